@@ -18,6 +18,19 @@ from lab.shell import output, run, say
 LABEL = "quorum.lab"
 # The second number of the second network's addresses, below that of the first one's: it is free in every lab.
 SECOND_BELOW = 50
+# A node sends what it has no rule or route for to its gateway: packets to a Service before kube-proxy runs, or to a pod
+# of a lost node. Around this machine, the same addresses may belong to somebody else.
+KEEP_INSIDE = """
+table inet {table} {{
+  chain forward {{
+    type filter hook forward priority -10;
+    iifname {bridge} oifname != {bridge} ip daddr {{ 10.96.0.0/12, 10.244.0.0/15 }} counter drop
+    iifname {bridge} oifname != {bridge} ip6 daddr {{ fd00:10:96::/112, fd00:10:244::/56 }} counter drop
+  }}
+}}
+"""
+# nft deletes only a table that exists.
+NO_TABLE = "table inet {table}\ndelete table inet {table}\n"
 
 
 def ensure(settings: Settings) -> str:
@@ -38,6 +51,16 @@ def ensure(settings: Settings) -> str:
                     "python3 -m lab down",
                 )
         return _create(settings)
+
+
+def keep_inside(settings: Settings, name: str) -> None:
+    """Let no packet for a Service or a pod leave this network. The rules last until this machine restarts."""
+    (bridge,) = (one["network_interface"] for one in _networks() if one["name"] == name)
+    _nft(settings, NO_TABLE + KEEP_INSIDE, bridge)
+
+
+def _nft(settings: Settings, rules: str, bridge: str = "") -> None:
+    run(["nft", "-f", "-"], stdin=rules.format(table=f"{LABEL}.{settings.name}", bridge=bridge).encode())
 
 
 def wanted(settings: Settings) -> list[str]:
@@ -118,5 +141,6 @@ def _networks() -> list[dict[str, Any]]:
 def remove(settings: Settings) -> None:
     for name in existing(settings):
         run(["podman", "network", "rm", name])
+        _nft(settings, NO_TABLE)
     if any(one["name"] == second_name(settings) for one in _networks()):
         run(["podman", "network", "rm", second_name(settings)])

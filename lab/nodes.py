@@ -50,6 +50,7 @@ def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0]) -> None
     sshkey.ensure(settings)
     (settings.cache / "bundles").mkdir(parents=True, exist_ok=True)
     blank = Blank(image, network.ensure(settings), repository)
+    network.keep_inside(settings, blank.network)
     existing = containers(settings)
     with step(f"nodes {' '.join(names)}"):
         parallel(lambda node: _start_node(settings, node, existing.get(node.name), blank), nodes)

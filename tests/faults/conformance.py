@@ -148,7 +148,7 @@ class ConformanceCampaign:
         """Give the workers the images. What a test lacks is not looked for outside the lab."""
         script = f"set -e; {IMPORT.format(f'{nodes.BUNDLES}/{suite.images.name}')}"
         parallel(lambda name: inside(self.site.settings, name, script, timeout=900), WORKERS)
-        publishing.fence(self.site.settings, WORKERS)
+        publishing.fence(self.site.settings, self.site.cluster.names)
 
     def test(self, suite: Suite, names: Sequence[str], log: str, processes: int = 0) -> list[SpecResult]:
         """Run these tests. processes: at the same time; by default as many as this machine bears."""

@@ -54,7 +54,7 @@ class PodmanWithNetworks:
         monkeypatch.setattr(subject, "run", self.run)
         monkeypatch.setattr(subject, "output", self.output)
 
-    def run(self, argv: list[str], check: bool = True) -> subprocess.CompletedProcess[str]:
+    def run(self, argv: list[str], **_options: Any) -> subprocess.CompletedProcess[str]:
         self.asked.append(argv)
         return subprocess.CompletedProcess(argv, 0, "", "")
 
@@ -112,4 +112,4 @@ def test_a_cluster_with_ipv6_gets_a_subnet_of_it(
 def test_down_removes_the_labs_networks_only(monkeypatch: pytest.MonkeyPatch, settings: lab_settings.Settings) -> None:
     podman = PodmanWithNetworks(monkeypatch, ("some-1", "10.199.7.0/24"))
     subject.remove(settings)
-    assert podman.asked == [["podman", "network", "rm", "some-1"]]
+    assert podman.asked == [["podman", "network", "rm", "some-1"], ["nft", "-f", "-"]]

@@ -31,6 +31,7 @@ def commands(monkeypatch: pytest.MonkeyPatch) -> list[list[str]]:
     monkeypatch.setattr(nodes.nodeimage, "ensure", lambda *_: "image")
     monkeypatch.setattr(nodes.sshkey, "ensure", lambda *_: None)
     monkeypatch.setattr(nodes.network, "ensure", lambda *_: "net")
+    monkeypatch.setattr(nodes.network, "keep_inside", lambda *_: None)
     return asked
 
 
