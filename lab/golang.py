@@ -90,6 +90,9 @@ def _go(cache: Path, module: Path, words: Sequence[str | Path], *, cgo: bool = F
         **_environment(module),
         "GOOS": "linux",
         "GOARCH": "amd64",
+        # The compiler collects its garbage less often, as long as it stays within this memory.
+        "GOGC": "600",
+        "GOMEMLIMIT": "2GiB",
         "CGO_ENABLED": "1" if cgo else "0",
     }
     return run(["nice", "-n", "10", go_command(cache), *words], cwd=module, env=environment).stdout
