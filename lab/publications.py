@@ -24,7 +24,7 @@ from lab.shell import output, run, step
 
 # Uses the collection's own table of published files.
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import checksums, download_sources
 
 REPOSITORY = "localhost/quorum-lab-publisher"
 SUITE = "trixie"
@@ -80,6 +80,12 @@ def tree(settings: Settings, bundle: Path) -> Path:
         bundle.resolve().name, made_by, Path(download_sources.__file__), Path(__file__), Path(rpms.__file__)
     )
     return cached(settings.cache, "publications", bundle.name, key, lambda work: _make(work, bundle.resolve(), made_by))
+
+
+def own_checksums(made: Path) -> dict[str, str]:
+    """Of the builds that stand in for files in the collection's table. The others are found by the list beside them."""
+    paths = {url: made / "www" / url.partition("://")[2] for url in checksums.CHECKSUMS}
+    return {url: file_sha256(path) for url, path in paths.items() if path.is_file()}
 
 
 def _make(work: Path, bundle: Path, made_by: str) -> None:

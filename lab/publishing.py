@@ -88,11 +88,17 @@ class Publisher:
         """The CA certificate of the mirror."""
         return (self.tree / "tls" / "company-ca.pem").read_text()
 
-    def facts(self) -> dict[str, str]:
+    @property
+    def checksums(self) -> dict[str, str]:
+        """For kube_source_checksums."""
+        return publications.own_checksums(self.tree)
+
+    def facts(self) -> dict[str, Any]:
         """The settings that a user of the mirror needs."""
         return {
             "mirror": MIRROR,
             "fingerprint": self.fingerprint,
+            "checksums": self.checksums,
             "ca": self.company_ca,
             "username": USER,
             "password": self.password,

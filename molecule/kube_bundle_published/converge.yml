@@ -13,6 +13,7 @@
     kube_source_repository: https://{{ __mirror.mirror }}/apt/v{series}/{kind}
     kube_source_key_fingerprint: "{{ __mirror.fingerprint }}"
     kube_source_files: https://{{ __mirror.mirror }}/files
+    kube_source_checksums: "{{ __mirror.checksums }}"
     kube_source_ca: "{{ __mirror.ca }}"
     kube_source_logins: "{{ {__mirror.mirror: {'username': __mirror.username, 'password': __mirror.password}} }}"
     containerd_registry_mirrors: {registry.k8s.io: "{{ __endpoints }}", ghcr.io: "{{ __endpoints }}"}

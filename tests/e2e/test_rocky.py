@@ -82,6 +82,7 @@ def arguments(machine: Site, publisher: publishing.Publisher, proxy: ForwardProx
         "kube_source": "public",
         "kube_bundle_dir": "/srv/delivered",
         "kube_source_key_fingerprint": publisher.fingerprint,
+        "kube_source_checksums": publisher.checksums,
         "kube_source_proxy": f"http://{LOGIN}@{proxy.server_address[0]!s}:{proxy.server_port}",
     }
     path.write_text(json.dumps(given))

@@ -84,6 +84,7 @@ class SourceCampaign:
             "kube_source": source,
             "kube_bundle_dir": DELIVERED,
             "kube_source_key_fingerprint": publisher.fingerprint,
+            "kube_source_checksums": publisher.checksums,
         }
         if source == "public":
             return shared
@@ -113,7 +114,7 @@ class SourceCampaign:
             "kube_bundle_dest": str(target),
             "kube_bundle_signing_key_file": str(key),
             "kube_source_files": f"http://{publisher.address}/files",
-            "kube_source_checksums": {},
+            "kube_source_checksums": publisher.checksums,
         }
         env = {**os.environ, "HOME": str(work / "home"), "XDG_CACHE_HOME": str(work)}
         argv = [str(PLAYBOOK), "playbooks/bundle.yml", "-e", json.dumps(given)]
@@ -180,7 +181,7 @@ class SourceCampaign:
         cases: dict[str, tuple[dict[str, Any], str]] = {
             "a portal answers 200 with its page": ({"kube_source_files": f"https://{MIRROR}/portal"}, "a web page"),
             "a mirror is away": ({"kube_source_files": f"https://{MIRROR}:4430/files"}, "does not answer"),
-            "a wrong checksum": ({"kube_source_checksums": wrong}, "expected SHA-256"),
+            "a wrong checksum": ({"kube_source_checksums": publisher.checksums | wrong}, "expected SHA-256"),
             "an expired repository key": (
                 {"kube_source_repository": f"https://{MIRROR}/expired/v{{series}}/{{kind}}",
                  "kube_source_key_fingerprint": ""},

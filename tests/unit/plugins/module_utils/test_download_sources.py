@@ -86,7 +86,8 @@ def test_checksums_are_of_files_that_are_published() -> None:
         url
         for version in VERSIONS
         for arch in subject.ARCHITECTURES
-        for row in subject.files_of(version, arch, subject.NODES)
+        for family in ("", *subject.STATIC_FAMILIES)
+        for row in subject.files_of(version, arch, subject.NODES, family=family)
         for url in row["urls"]
     }
     assert set(CHECKSUMS) <= published, "the table tells of files that no release needs"
