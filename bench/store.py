@@ -58,6 +58,7 @@ class Results:
             "command": command,
             "date": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
             "machine": machine(),
+            "kubernetes": [KUBE_VERSION, KUBE_VERSION_BEFORE],
             "upgrade": upgrade(),
             "runs": [],
         }

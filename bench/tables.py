@@ -27,12 +27,14 @@ def figure_row(goal: Goal, value: float | None) -> list[object]:
 
 
 def source_line(data: Run) -> list[str]:
-    """Date, command and hardware of a measurement."""
+    """Date, command, hardware and versions of a measurement."""
     machine = data["machine"]
     text = (
         f"{data['date']}, `{data['command']}`, {machine['cores']} cores ({machine['processor']}), "
         f"{machine['memory_gib']} GiB, {machine['system']}, Linux {machine['kernel']}."
     )
+    if "kubernetes" in data:
+        text += " Kubernetes {} (upgrades: from {}).".format(*data["kubernetes"])
     return [text, ""]
 
 

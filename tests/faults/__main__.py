@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import shlex
 import subprocess
@@ -19,6 +20,7 @@ from typing import TYPE_CHECKING, Any
 from bench.store import Results, load
 from lab import nodes
 from lab import settings as lab_settings
+from lab.cache import lock
 from lab.debian import SUITES
 from lab.delivered import KIND
 from lab.errors import LabError
@@ -34,6 +36,7 @@ from tests.faults import (
     drills,
     etcd_truth,
     external_etcd,
+    lifecycle,
     losses,
     networks,
     ordinary,
@@ -211,6 +214,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "upgrade": upgraded(upgrades.UpgradeCampaign.alone, compared=False),
     "upgrades-killed": upgraded(upgrades.UpgradeCampaign.killed),
     "upgrades-stopped": upgraded(upgrades.UpgradeCampaign.stopped),
+    "lifecycle": on_lab(lifecycle.MACHINES, lifecycle.CPUS, lambda site: lifecycle.LifecycleCampaign(site).steps()),
     "previews": on_lab(previews.MACHINES, previews.CPUS, lambda site: previews.PreviewCampaign(site).steps()),
     "losses": lost(losses.LossCampaign.stacked),
     "losses-external": lost(losses.LossCampaign.external),
@@ -259,23 +263,35 @@ def in_turn(found: Iterator[dict[str, Any]], command: Sequence[str]) -> Iterator
             return
 
 
+def store(results: Results, rows: Sequence[dict[str, Any]], points: Collection[int]) -> None:
+    """Write the rows of this run. With points, the other rows stay, also those that another lab is adding now."""
+    name, others = results.data["name"], []
+    with lock(report.RESULTS / "lock", "results"):
+        if points:
+            stored = load(name, report.RESULTS) or {"runs": [], "partial": report.is_written(name)}
+            own = {*points, *(row["number"] for row in rows if row.get("number"))}
+            written = json.loads(json.dumps(rows))
+            others = [row for row in stored["runs"] if row.get("number") not in own and row not in written]
+            # The results of the other rows may be missing here; then the section in RESULTS.md is kept.
+            results.data["partial"] = stored.get("partial", False)
+        results.data["runs"] = [*others, *rows[:-1]]
+        results.add(rows[-1])
+        report.write()
+
+
 def run(settings: lab_settings.Settings, names: Sequence[str], args: argparse.Namespace) -> bool:
     """Run these campaigns and store each result at once, except those of a part. Returns whether all went well."""
     good, part = True, bool(args.point or args.focus)
     for name in names:
         results = Results(name, f"python3 -m tests.faults {name}", report.RESULTS)
-        if args.points:
-            stored = load(name, report.RESULTS) or {"runs": [], "partial": report.is_written(name)}
-            results.data["runs"] = [found for found in stored["runs"] if found.get("number") not in args.points]
-            # The results of the other rows may be missing here; then the section in RESULTS.md is kept.
-            results.data["partial"] = stored.get("partial", False)
+        rows: list[dict[str, Any]] = []
         with tempfile.TemporaryDirectory() as work:
             for found in in_turn(CAMPAIGNS[name](settings, Path(work), args), shlex.split(args.before_each)):
                 say(f"{name}: {found}")
                 good = good and not found["problem"]
                 if not part:
-                    results.add(found)
-                    report.write()
+                    rows.append(found)
+                    store(results, rows, args.points or ())
     return good
 
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts import ALERTS, rules
-from lab import faults, inventory, nodes
+from lab import faults
 from lab.errors import LabError
 from lab.podman import inside
 from lab.settings import CHECKOUT
@@ -25,7 +25,7 @@ from lab.shell import parallel, say
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, AlertFault
-from tests.faults.cases import save_output, slug
+from tests.faults.cases import lose, save_output, slug
 from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 from tests.monitoring.browser import pictures
@@ -53,8 +53,6 @@ WELL_SECONDS, POLL_SECONDS = 1200.0, 2.0
 IDLE_MINUTES = 20
 UPGRADE_ROW = 4
 LOST = "cp3"
-# As in the campaign of lost machines.
-UNSEEN_SECONDS = 60.0
 HOST_METRICS = "systemctl start quorum-kubeadm-host-metrics.service"
 
 
@@ -247,10 +245,7 @@ class AlertCampaign:
         """As in the campaign of lost machines."""
         began = time.monotonic()
         self.site.version = KUBE_VERSION
-        faults.kill(self.site.settings, [LOST])
-        time.sleep(UNSEEN_SECONDS)
-        nodes.recreate(self.site.settings, [LOST])
-        inventory.write(self.site.settings, self.site.inventory)
+        lose(self.site, LOST)
         problem = problem_of(self.play("replacement", "playbooks/replace_node.yml", *GENTLY, "-e", f"node={LOST}"))
         self.wait_well()
         return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began)])))

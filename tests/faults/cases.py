@@ -8,11 +8,13 @@ from __future__ import annotations
 import json
 import re
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from lab import faults, inventory, nodes
+from lab.errors import LabError
 from lab.settings import CHECKOUT
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import watched
@@ -20,6 +22,9 @@ from tests.e2e.workload import Workload
 from tests.faults.killing import KilledRun
 
 LOGS = Path(CHECKOUT, ".build", "logs")
+BACKUPS = "/var/backups/kubernetes"
+# Between the loss and the command. It is refused until the machine's Lease is old enough to count the machine as dead.
+UNSEEN_SECONDS = 60.0
 
 
 @dataclass
@@ -90,3 +95,19 @@ def case_of(
         name, "; ".join(filter(None, [problem, *problems])), seconds, seen.api["longest_gap"],
         seen.api["failed_share"], seen.api["ledger"]["acknowledged"], seen.shop["asked"], len(seen.shop["failed"]),
     )  # fmt: skip
+
+
+def lose(site: Site, name: str) -> None:
+    """A machine dies, and a blank one has its name and address by the time the cluster has given it up."""
+    faults.kill(site.settings, [name])
+    time.sleep(UNSEEN_SECONDS)
+    nodes.recreate(site.settings, [name])
+    inventory.write(site.settings, site.inventory)
+
+
+def newest_backup(site: Site, hosts: Sequence[str], ending: str) -> tuple[str, str]:
+    """The first of these hosts that has backups, and its newest file with this ending."""
+    for host in hosts:
+        if path := site.on(host, "sh", "-c", f"ls -t {BACKUPS}/*.{ending} 2>/dev/null | head -n 1"):
+            return host, path
+    raise LabError(f"There is no {BACKUPS}/*.{ending} on {', '.join(hosts)}.")

@@ -19,7 +19,7 @@ from lab import faults, inventory, nodes
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, RATE, members, state, watched
 from tests.e2e.workload import Workload
-from tests.faults.cases import FaultCase, save_output, slug
+from tests.faults.cases import UNSEEN_SECONDS, FaultCase, save_output, slug
 from tests.faults.steps import problem_of, refused
 from tests.faults.upgrades import IMAGE
 from tests.lanes import KUBE_VERSION_BEFORE
@@ -33,8 +33,6 @@ SMALL, ADDED_CONTROL_PLANES = ("lb1", "cp1", "cp2", "cp3", "w1"), ("cp4", "cp5")
 RATE_OF_FIVE = 5.0
 CPUS = 1.0
 ADD, REMOVE, REPLACE = (f"playbooks/{name}.yml" for name in ("add_nodes", "remove_node", "replace_node"))
-# Between the loss and the command. It is refused until the machine's Lease is old enough to count the machine as dead.
-UNSEEN_SECONDS = 60.0
 # The longest API gaps in seconds: because of the loss, and during the command.
 LOSS_SECONDS, WORK_SECONDS = 4.0, 1.0
 # Effects of the command show up to this many seconds later. Machines are deleted only then, as that slows every disk.

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from lab.releases import RELEASES
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
-from tests.faults.cases import save_output
+from tests.faults.cases import newest_backup, save_output
 from tests.faults.reset import CONFIRM, RESET
 from tests.faults.restore import CLUSTER
 from tests.faults.steps import StepResult, problem_of, run_steps
@@ -21,7 +21,6 @@ MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 PLANES = MACHINES[1:4]
 CPUS = 0.0
 PREVIEW = next(version for version in RELEASES if "-" in version)
-BACKUPS = "/var/backups/kubernetes"
 # Files of a backup, with the names that they get on the controller.
 FILES = {"db": "snapshot.db", "pki.tar.gz": "pki.tar.gz"}
 KEPT, LOST = "before-the-backup", "after-the-upgrade"
@@ -51,10 +50,7 @@ class PreviewCampaign:
         if problem := self.play("backup", "playbooks/backup_etcd.yml").problem():
             return problem
         for ending, name in FILES.items():
-            newest = f"ls -t {BACKUPS}/*.{ending} 2>/dev/null | head -n 1"
-            (host, path), *_more = [
-                (host, found) for host in PLANES if (found := self.site.on(host, "sh", "-c", newest).strip())
-            ]
+            host, path = newest_backup(self.site, PLANES, ending)
             self.site.save(self.site.work / name, host, f"cat {path}")
         return ""
 

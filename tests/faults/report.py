@@ -409,6 +409,7 @@ SECTIONS: dict[str, Section] = {
     "upgrade": alone,
     "upgrades-killed": killed,
     "upgrades-stopped": stopped,
+    "lifecycle": report_runs.lifecycle,
     "previews": report_runs.previews,
     "losses": losses,
     "losses-external": losses_external,

@@ -140,6 +140,18 @@ def zones(data: Run) -> list[str]:
     ]
 
 
+def lifecycle(data: Run) -> list[str]:
+    """Every operation once."""
+    return [
+        "## The life of a cluster",
+        "",
+        *source_line(data),
+        "1 load balancer, 3 control planes, 1 worker. The times hold for a machine with other work beside.",
+        "",
+        *steps(data),
+    ]
+
+
 def previews(data: Run) -> list[str]:
     """To a preview and back."""
     return [

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from bench.document import sections_of
-from bench.store import load
+from bench.store import Results, load
 from tests.faults import report
-from tests.faults.__main__ import CAMPAIGNS, run
+from tests.faults.__main__ import CAMPAIGNS, run, store
 from tests.faults.report import SECTIONS, TARGET, render
 from tests.faults.sources import imports, is_control_plane_image
 
@@ -52,6 +52,17 @@ def test_some_points_are_a_part_until_all_were_run(monkeypatch: pytest.MonkeyPat
     assert both["runs"] == rows
     assert not found(None).get("partial")
     assert not found(range(1, 2))["partial"], "the others' figures are there"
+
+
+def test_parts_that_run_side_by_side_keep_each_others_rows(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(report, "RESULTS", tmp_path)
+    monkeypatch.setattr(report, "write", lambda: None)
+    one, other = (Results("alerts", "make faults", tmp_path) for _lab in range(2))
+    built, calm = {"number": 1}, {"walls": (1, 2)}
+    store(one, [built, calm], [2])
+    store(other, [{**built, "seconds": 5}, {"number": 3}], [3])
+    store(one, [built, calm, {"number": 2}], [2])
+    assert (load("alerts", tmp_path) or {})["runs"] == [{"number": 3}, built, {"walls": [1, 2]}, {"number": 2}]
 
 
 def test_a_campaign_without_a_section_gets_one_that_grows_with_each_row(
