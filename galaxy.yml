@@ -44,3 +44,4 @@ build_ignore:
   - lab/test-images
   - tests/[!f]*
   - tests/faults/*.py
+  - tests/faults/results

@@ -35,7 +35,12 @@ def source_line(data: Run) -> list[str]:
     )
     if "kubernetes" in data:
         text += " Kubernetes {} (upgrades: from {}).".format(*data["kubernetes"])
-    return [text, ""]
+    # Rows of other runs, by their numbers.
+    others: dict[str, list[str]] = {}
+    for number, origin in data.get("origins", {}).items():
+        others.setdefault(origin, []).append(number)
+    parts = [f"Number {', '.join(numbers)}: {origin}" for origin, numbers in others.items()]
+    return [line for part in (text, *parts) for line in (part, "")]
 
 
 def upgrade_of(data: Run) -> str:

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import shlex
 import subprocess
@@ -20,7 +19,6 @@ from typing import TYPE_CHECKING, Any
 from bench.store import Results, load
 from lab import nodes
 from lab import settings as lab_settings
-from lab.cache import lock
 from lab.debian import SUITES
 from lab.delivered import KIND
 from lab.errors import LabError
@@ -60,6 +58,7 @@ from tests.faults.cases import FaultCase
 from tests.faults.interrupted import POINTS, try_point
 from tests.faults.quorum_lost import QuorumLossCampaign
 from tests.faults.sources import SourceCampaign
+from tests.faults.storing import store
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
@@ -263,27 +262,11 @@ def in_turn(found: Iterator[dict[str, Any]], command: Sequence[str]) -> Iterator
             return
 
 
-def store(results: Results, rows: Sequence[dict[str, Any]], points: Collection[int]) -> None:
-    """Write the rows of this run. With points, the other rows stay, also those that another lab is adding now."""
-    name, others = results.data["name"], []
-    with lock(report.RESULTS / "lock", "results"):
-        if points:
-            stored = load(name, report.RESULTS) or {"runs": [], "partial": report.is_written(name)}
-            own = {*points, *(row["number"] for row in rows if row.get("number"))}
-            written = json.loads(json.dumps(rows))
-            others = [row for row in stored["runs"] if row.get("number") not in own and row not in written]
-            # The results of the other rows may be missing here; then the section in RESULTS.md is kept.
-            results.data["partial"] = stored.get("partial", False)
-        results.data["runs"] = [*others, *rows[:-1]]
-        results.add(rows[-1])
-        report.write()
-
-
 def run(settings: lab_settings.Settings, names: Sequence[str], args: argparse.Namespace) -> bool:
     """Run these campaigns and store each result at once, except those of a part. Returns whether all went well."""
     good, part = True, bool(args.point or args.focus)
     for name in names:
-        results = Results(name, f"python3 -m tests.faults {name}", report.RESULTS)
+        results = Results(name, f"python3 -m tests.faults {name}", report.place(name))
         rows: list[dict[str, Any]] = []
         with tempfile.TemporaryDirectory() as work:
             for found in in_turn(CAMPAIGNS[name](settings, Path(work), args), shlex.split(args.before_each)):

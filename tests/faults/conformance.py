@@ -46,7 +46,7 @@ EXTERNAL = (*STACKED, "etcd1", "etcd2", "etcd3")
 # Some pods may take more than one processor, and the kernel allows none more than its machine.
 CPUS = 2.0
 # Tests wait for the cluster more than they compute.
-TESTS_PER_PROCESSOR = 2
+TESTS_PER_PROCESSOR = 3
 MINUTES = 240
 # If more tests fail, the cause is not that they ran beside others.
 MOST_AGAIN = 50

@@ -20,6 +20,9 @@ from tests.faults.report_rows import Run, numbered, steps, verdict
 
 TARGET = Path(__file__).resolve().parent / "RESULTS.md"
 RESULTS = RESULTS_DIR / "faults"
+# These take hours, and are mostly run in parts. Their raw figures are committed, so that any clone can add a part.
+LONG = ("alerts", "conformance", "drills", "networks")
+COMMITTED = TARGET.with_name("results")
 
 
 def interrupted(data: Run) -> list[str]:
@@ -436,7 +439,8 @@ SECTIONS: dict[str, Section] = {
 HEAD = (
     "# Faults",
     "",
-    "Written by `make faults`, which keeps the raw figures in `.build/results/faults/`. Faults of a running cluster, "
+    "Written by `make faults`, which keeps the raw figures in `.build/results/faults/`, and those of the longest "
+    "campaigns in `results/` beside this page. Faults of a running cluster, "
     "seen by clients, are in [bench/RESULTS.md](../../bench/RESULTS.md).",
 )
 
@@ -451,6 +455,11 @@ def is_written(name: str, target: Path = TARGET) -> bool:
     return target.exists() and name in sections_of(target.read_text(encoding="utf-8"))
 
 
-def write(directory: Path = RESULTS, target: Path = TARGET) -> None:
+def place(name: str) -> Path:
+    """The directory with the raw figures of a campaign."""
+    return COMMITTED if name in LONG else RESULTS
+
+
+def write(target: Path = TARGET) -> None:
     before = target.read_text(encoding="utf-8") if target.exists() else ""
-    target.write_text(render({name: load(name, directory) for name in SECTIONS}, before), encoding="utf-8")
+    target.write_text(render({name: load(name, place(name)) for name in SECTIONS}, before), encoding="utf-8")

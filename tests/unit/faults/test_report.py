@@ -10,10 +10,12 @@ import pytest
 
 from bench.document import sections_of
 from bench.store import Results, load
+from bench.tables import source_line
 from tests.faults import report
-from tests.faults.__main__ import CAMPAIGNS, run, store
+from tests.faults.__main__ import CAMPAIGNS, run
 from tests.faults.report import SECTIONS, TARGET, render
 from tests.faults.sources import imports, is_control_plane_image
+from tests.faults.storing import store
 
 MACHINE = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
 
@@ -63,6 +65,30 @@ def test_parts_that_run_side_by_side_keep_each_others_rows(monkeypatch: pytest.M
     store(other, [{**built, "seconds": 5}, {"number": 3}], [3])
     store(one, [built, calm, {"number": 2}], [2])
     assert (load("alerts", tmp_path) or {})["runs"] == [{"number": 3}, built, {"walls": [1, 2]}, {"number": 2}]
+
+
+def test_a_long_campaign_goes_on_elsewhere_until_the_release_changes(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr(report, "RESULTS", tmp_path)
+    monkeypatch.setattr(report, "write", lambda: None)
+
+    def part(number: int, **about: Any) -> dict[str, Any]:
+        made = Results("alerts", "make faults", tmp_path)
+        made.data.update(about)
+        store(made, [{"number": number}], [number])
+        return load("alerts", tmp_path) or {}
+
+    assert not part(1, date="Monday")["partial"]
+    part(2, date="Tuesday")
+    lines = source_line(part(3, date="Friday"))
+    assert [line.partition(",")[0] for line in lines if line] == ["Friday", "Number 1: Monday", "Number 2: Tuesday"]
+    assert part(4, kubernetes=["9.1.0", "9.0.0"])["runs"] == [{"number": 4}]
+
+
+def test_the_document_shows_the_committed_figures() -> None:
+    text = TARGET.read_text()
+    assert render({name: load(name, report.COMMITTED) for name in report.LONG}, text) == text
 
 
 def test_a_campaign_without_a_section_gets_one_that_grows_with_each_row(
