@@ -35,6 +35,7 @@ from tests.faults.conformance_specs import (
     listing,
     pattern,
     read,
+    read_printed,
 )
 from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -46,7 +47,7 @@ EXTERNAL = (*STACKED, "etcd1", "etcd2", "etcd3")
 # Some pods may take more than one processor, and the kernel allows none more than its machine.
 CPUS = 2.0
 # Tests wait for the cluster more than they compute.
-TESTS_PER_PROCESSOR = 3
+TESTS_PER_PROCESSOR = 2
 MINUTES = 240
 # If more tests fail, the cause is not that they ran beside others.
 MOST_AGAIN = 50
@@ -163,7 +164,7 @@ class ConformanceCampaign:
                 suite.programs / "ginkgo",
                 f"--procs={processes}",
             ]
-            argv += [f"--timeout={MINUTES}m", "--no-color", *(f"--focus={pattern(name)}" for name in names)]
+            argv += [f"--timeout={MINUTES}m", "--no-color", "-v", *(f"--focus={pattern(name)}" for name in names)]
             argv += [suite.programs / PROGRAM, "--", f"--kubeconfig={self.site.cluster.kubeconfig}"]
             argv += [f"--kubectl-path={kubectl}", "--provider=skeleton", "--disable-log-dump"]
             argv += [f"--report-dir={folder}", f"--e2e-output-dir={folder}"]
@@ -177,4 +178,6 @@ class ConformanceCampaign:
                     stderr=subprocess.STDOUT, check=False,
                 )  # fmt: skip
             report = Path(folder, "junit_01.xml")
-            return read(report.read_text(encoding="utf-8") if report.exists() else "", names)
+            if not report.exists():
+                return read_printed(path.read_text(encoding="utf-8", errors="replace"), names)
+            return read(report.read_text(encoding="utf-8"), names)

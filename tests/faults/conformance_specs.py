@@ -25,6 +25,9 @@ MESSAGE_LENGTH = 300
 SPEC, TAG = "[It] ", "[Conformance]"
 # Where the suite's own setup and reports fail, no test of it is to blame.
 BROKEN = {"failed", "panicked", "timedout", "interrupted", "aborted"}
+# A test that has passed, in ginkgo's verbose output. Other endings have a word before the time.
+PRINTED = re.compile(r"^• \[[\d.]+ seconds\]\n(.+)$", re.MULTILINE)
+UNREPORTED = "it failed or did not end, and the suite wrote no report: see its log"
 SPECIAL = re.compile(r"([\\.+*?()|\[\]{}^$])")
 
 
@@ -65,6 +68,12 @@ def read(junit: str, names: Sequence[str]) -> list[SpecResult]:
         if not name.startswith(SPEC) and case.get("status") in BROKEN
     ]
     return found + parts
+
+
+def read_printed(output: str, names: Sequence[str]) -> list[SpecResult]:
+    """How these tests ended, by what the suite has printed. It writes no report if one test ends its process."""
+    passed = set(map(_short, PRINTED.findall(output)))
+    return [SpecResult(one, PASSED) if _short(one) in passed else SpecResult(one, FAILED, UNREPORTED) for one in names]
 
 
 def _short(name: str) -> str:

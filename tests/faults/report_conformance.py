@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bench.tables import source_line, table
+from tests.faults.conformance import CLUSTERS
 from tests.faults.conformance_specs import ALONE, ENDINGS, FAILED, NOT_RUN, OMITTED, PASSED
 from tests.faults.report_rows import Run, numbered, verdict
 
@@ -15,6 +16,8 @@ from tests.faults.report_rows import Run, numbered, verdict
 def conformance(data: Run) -> list[str]:
     """How many tests passed on each cluster, and each test that did not simply pass."""
     runs = numbered(data)
+    ran = {run["number"] for run in runs}
+    missing = [cluster.name for number, cluster in enumerate(CLUSTERS, 1) if number not in ran]
     rows = [
         [
             run["number"],
@@ -35,6 +38,7 @@ def conformance(data: Run) -> list[str]:
         "that fail run again one by one, because two processors carry the tests and all machines: `passed alone`.",
         "",
         *table(["", "cluster", "min", PASSED, ALONE, OMITTED, FAILED, "result"], rows),
+        *([f"Not run yet: {'; '.join(missing)}.", ""] if missing else []),
         *_others(runs),
     ]
 

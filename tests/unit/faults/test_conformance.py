@@ -18,6 +18,7 @@ from tests.faults.conformance_specs import (
     listing,
     pattern,
     read,
+    read_printed,
 )
 from tests.faults.report_conformance import conformance
 
@@ -73,6 +74,17 @@ def test_a_test_that_the_suite_did_not_reach_has_failed() -> None:
         SpecResult(missing, FAILED, NOT_RUN),
     ]
     assert read("", [PODS]) == [SpecResult(PODS, FAILED, NOT_RUN)], "the suite has written no report"
+
+
+def test_a_process_that_dies_does_not_cost_the_results_of_the_others() -> None:
+    output = (
+        f"• [15.032 seconds]\n{PODS} [sig-node, Conformance]\npods.go:254\n------------------------------\n"
+        f"• [FAILED] [42.781 seconds]\n{DNS} [sig-network, Conformance]\ndns.go:1\n------------------------------\n"
+        "Ginkgo timed out waiting for all parallel procs to report back\n"
+    )
+    found = read_printed(output, [PODS, DNS, PROXY])
+    assert [one.ending for one in found] == [PASSED, FAILED, FAILED]
+    assert NOT_RUN not in {one.message for one in found}, "they are run again"
 
 
 def test_a_failure_of_the_suite_itself_is_a_failure() -> None:
