@@ -76,7 +76,7 @@ bench: venv ## The measured claims, written to bench/RESULTS.md (by hand; takes 
 
 .PHONY: docs
 docs: venv ## Write the reference pages in docs/ from the code, and the README's figures
-	@python3 -m docs.generate
+	@PYTHONPATH=.build/collections python3 -m docs.generate
 
 .PHONY: clean
 clean: ## Remove what was built inside the checkout; the cache stays

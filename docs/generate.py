@@ -1,14 +1,15 @@
-"""Writes the reference pages and the README's figures. Run it by `make docs`; a test keeps them fresh."""
+"""Writes the reference pages, the README's figures and the table of versions: `make docs`. A test keeps them fresh."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable
 
-from docs.reference import figures, modules, playbooks, variables
+from docs.reference import figures, modules, playbooks, support, variables
 from docs.reference.source import ROOT
 
 DOCS, README = ROOT / "docs", ROOT / "README.md"
+REQUIREMENTS = DOCS / "requirements.md"
 PAGES: dict[str, Callable[[], str]] = {
     "measurements.md": figures.render,
     "modules.md": modules.render,
@@ -23,6 +24,7 @@ def main() -> int:
     for name, render in PAGES.items():
         (DOCS / name).write_text(render())
     README.write_text(figures.headlines(README.read_text()))
+    REQUIREMENTS.write_text(support.update(REQUIREMENTS.read_text()))
     return 0
 
 

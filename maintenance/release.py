@@ -194,7 +194,7 @@ def main(
     else:
         status = publishers()
     report.steps += [
-        f"name {version.series} in the table of versions in docs/requirements.md",
+        f"make docs, which names {version.series} in the table of versions in docs/requirements.md",
         "go on with CONTRIBUTING.md, A new Kubernetes version" if not version.is_preview
         else "a preview never becomes the default: run the command again when the release is final",
     ]  # fmt: skip

@@ -52,7 +52,7 @@ def value(figure: Mapping[str, Any]) -> str:
     if "said" in figure:
         return str(figure.get("show", "{} s")).format(*section.said(figure["said"]))
     taken = [short(section.median(column, figure.get("row", ""))) for column in figure["take"]]
-    return str(figure.get("show", ("{} s", "{} s, gap {} s")[len(taken) - 1])).format(*taken)
+    return str(figure.get("show") or ("{} s", "{} s, gap {} s")[len(taken) - 1]).format(*taken)
 
 
 def render() -> str:

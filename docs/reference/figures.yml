@@ -228,3 +228,10 @@ Runs that are killed:
     from: [faults, pairs]
     take: [median s]
     row: two controllers
+Conformance:
+  conformance-external:
+    text: "Kubernetes' own conformance tests, with an external etcd after `site`"
+    from: [faults, conformance]
+    take: [passed, passed alone, failed, left out]
+    row: "3"
+    show: "{} passed, {} more when run again, {} failed, {} left out"

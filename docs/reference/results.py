@@ -12,6 +12,9 @@ from .source import ROOT
 
 MARKER = re.compile(r"^<!-- ([\w-]+) -->\n", re.MULTILINE)
 RUN = re.compile(r"^(\d{4}-\d\d-\d\d) [\d:]+ UTC, `([^`]+)`, (.+?), Debian", re.MULTILINE)
+VERSIONS = re.compile(r"Kubernetes (\S+) \(upgrades: from (\S+)\)")
+# Of results that do not name theirs.
+FIRST_VERSIONS = ("1.36.3", "1.35.4")
 Row = Mapping[str, str]
 
 
@@ -26,6 +29,12 @@ class Section:
     hardware: str
     rows: Sequence[Row]
     text: str
+
+    @property
+    def versions(self) -> tuple[str, ...]:
+        """The Kubernetes that was run, and the one with which upgrades began."""
+        match = VERSIONS.search(self.text)
+        return match.groups() if match else FIRST_VERSIONS
 
     def column(self, name: str, row: str = "") -> list[str]:
         """The cells of a column, of rows whose first cell begins like this."""

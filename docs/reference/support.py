@@ -1,0 +1,50 @@
+"""The table of Kubernetes versions: what the campaigns have run with each, as support.yml says."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION, RELEASES
+
+from .figures import PAGES
+from .results import Section, sections
+from .source import load, table
+
+PART = re.compile(r"(?<=<!-- support -->\n).*?(?=<!-- end -->)", re.DOTALL)
+Claim = Mapping[str, str]
+
+
+def proven(claims: Iterable[Claim], results: Mapping[str, Section]) -> Iterator[tuple[str, str]]:
+    """Version and text of each claim whose rows have all ended well. Failures are bold in the results."""
+    for claim in claims:
+        section = results[claim["from"]]
+        if any(cell.startswith("**") for cell in section.column("result", claim.get("row", ""))):
+            continue
+        version, before = section.versions
+        if "version" in claim:
+            (version,) = section.said(claim["version"])
+        yield version, claim["text"].format(before=before)
+        if "{before}" in claim["text"]:
+            yield before, "installed"
+
+
+def rows(facts: Iterable[tuple[str, str]]) -> Iterator[tuple[str, ...]]:
+    """A row for each supported minor version."""
+    texts: dict[str, list[str]] = {}
+    for version, text in dict.fromkeys(facts):
+        texts.setdefault(version, []).append(text)
+    for series, release in RELEASES.items():
+        newest = parse_version(release.newest_patch)
+        kind = ", a preview" if newest.is_preview else ", the default" if str(newest) == DEFAULT_VERSION else ""
+        ran = [f"{one}: {', '.join(texts[one])}" for one in texts if parse_version(one).series == series]
+        yield series + kind, str(newest), release.etcd, ". ".join(ran) or "never"
+
+
+def update(requirements: str) -> str:
+    """The page with the newest table between its two markers."""
+    facts = proven(load(Path(__file__).with_name("support.yml")), sections(PAGES["faults"]))
+    lines = table(("Kubernetes", "newest patch", "etcd", "run in the lab"), rows(facts))
+    return PART.sub(lambda _match: "\n".join(lines), requirements)
