@@ -5,6 +5,7 @@
 - {text: installed, from: colocated, row: "`site` from"}
 - {text: "upgraded from {before}", from: upgrade, row: an undisturbed upgrade}
 - {text: "upgraded from {before}", from: upgrades-stopped, row: the upgrade that was stopped}
+- {text: "upgraded from {before}", from: alerts, row: an upgrade}
 - {text: upgraded to it, from: previews, version: '`upgrade` to (\S+)'}
 - {text: backed up, from: lifecycle, row: "`backup_etcd`"}
 - {text: backed up, from: secrets, row: "`backup_etcd`"}

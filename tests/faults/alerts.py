@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import contextlib
 import json
-import subprocess
-import tempfile
+import math
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts import ALERTS, rules
@@ -29,10 +27,10 @@ from tests.faults.cases import lose, save_output, slug
 from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 from tests.monitoring.browser import pictures
-from tests.monitoring.day import DAY_MINUTES, a_day, raw_samples
+from tests.monitoring.day import DAY_MINUTES, a_day, raw_samples, replay
 from tests.monitoring.monitor import Monitor, looks_back, names, seconds, shortened, unfilled
 from tests.monitoring.queries import all_selectors, empty_panels, without_samples
-from tests.promtool import promtool
+from tests.monitoring.recorded import complaint, keep_upgrade
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 CPUS = 1.0
@@ -99,7 +97,7 @@ class AlertCampaign:
             ("the queries that had no samples, after all faults", self.late_queries),
             ("`verify`, after all faults", self.verify),
         ]
-        yield self.timed("a new cluster", self.build, 1)
+        yield self.timed("the cluster of the run before" if self.built else "a new cluster", self.build, 1)
         for number, (name, part) in enumerate(parts, 2):
             if not self.stuck and (not self.only or number in self.only):
                 yield self.timed(name, part, number)
@@ -139,9 +137,9 @@ class AlertCampaign:
         if not max((float(one["value"][1]) for one in self.wait_query("node_timex_sync_status")), default=0.0):
             self.known.add(CLOCK)
         self.wait_well()
-        problems = [] if WATCHDOG in self.monitor.received() else [f"Alertmanager has no {WATCHDOG}"]
-        problems += self.look("well")
-        return AlertRow("", problem="; ".join(problems))
+        # It may fire before a new Prometheus has found its Alertmanager, and is sent again a minute later.
+        self.wait(lambda: WATCHDOG in self.monitor.received(), f"Alertmanager has no {WATCHDOG}", LATE_SECONDS)
+        return AlertRow("", problem="; ".join(self.look("well")))
 
     def wait_query(self, expression: str) -> list[dict[str, Any]]:
         """The result as soon as there is one."""
@@ -226,19 +224,18 @@ class AlertCampaign:
         time.sleep(60 * IDLE_MINUTES)
         begin = time.time() - 60 * IDLE_MINUTES
         recorded = self.monitor.query(raw_samples(IDLE_MINUTES))
-        test = a_day(recorded, begin, IDLE_MINUTES, self.known)
-        with tempfile.TemporaryDirectory() as folder:
-            Path(folder, "rules.yml").write_text(json.dumps(rules()), encoding="utf-8")
-            Path(folder, "day.yml").write_text(json.dumps(test), encoding="utf-8")
-            argv = [promtool(), "test", "rules", "day.yml"]
-            ended = subprocess.run(argv, cwd=folder, capture_output=True, text=True, check=False)
-        day = f"in {DAY_MINUTES // 60} hours of it: {ended.stdout} {ended.stderr}" if ended.returncode else ""
+        found = complaint(rules(), a_day(recorded, begin, IDLE_MINUTES, self.known))
+        day = f"in {DAY_MINUTES // 60} hours of it: {found}" if found else ""
         return AlertRow("", problem="; ".join(filter(None, [self.quiet(began), day])))
 
     def upgrade(self) -> AlertRow:
         began = time.monotonic()
         self.site.version = KUBE_VERSION
         problem = problem_of(self.play("upgrade", "playbooks/upgrade.yml", *GENTLY))
+        if not problem:
+            minutes = math.ceil((time.monotonic() - began) / 60)
+            begin = time.time() - 60 * minutes
+            keep_upgrade(replay(self.monitor.query(raw_samples(minutes)), begin, minutes, self.known))
         return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began)])))
 
     def replacement(self) -> AlertRow:

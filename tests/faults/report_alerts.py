@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts import ALERTS
 from bench.tables import source_line, table
-from tests.faults.alert_faults import CLOCK
+from tests.faults.alert_faults import CLOCK, FAULTS
 from tests.faults.alerts import FACTOR, LONGEST, LOOKING_BACK, waiting_times
 from tests.faults.report_rows import Run, numbered, verdict
 from tests.monitoring.monitor import seconds
@@ -42,6 +42,7 @@ def alerts(data: Run) -> list[str]:
     ]
     missing = [[f"`{name}`", why] for run in runs for name, why in run["missing"].items() if why]
     caused = [line for run in runs if run["fault"] for line in _caused(run)]
+    left = [fault.name for fault in FAULTS if all(run["name"] != fault.name for run in runs)]
     head = ["fault", "alert", "waits", "s", "well again after s", "other alerts", "result"]
     return [
         "## Alerts",
@@ -60,6 +61,7 @@ def alerts(data: Run) -> list[str]:
         "have ended. Hosts write their own metrics every five minutes, and here right after the fault.",
         "",
         *(table(head, caused) if caused else []),
+        *([f"Not caused yet: {'; '.join(left)}."] if left else []),
     ]
 
 

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A day of an idle cluster: what Prometheus has read in some minutes, repeated, with the rules as they are. Pure.
+"""What Prometheus has read in some minutes, as a test for promtool: once, or repeated until it is a day. Pure.
 
 Counters go on rising, and moments, such as that of the newest backup, move along: as if it all happened again.
 """
@@ -9,14 +9,17 @@ Counters go on rising, and moments, such as that of the newest backup, move alon
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Collection, Mapping, Sequence
 from itertools import groupby
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import SCRAPE_SECONDS
 from tests.monitoring.queries import all_selectors
 from tests.monitoring.world import MOMENT
 
 DAY_MINUTES = 24 * 60
+GAP = re.compile(r"_x(\d+)")
 COUNTERS = ("_total", "_bucket", "_count", "_sum")
 Series = Mapping[str, Any]
 
@@ -27,22 +30,22 @@ def raw_samples(minutes: int) -> str:
     return f'{{__name__=~"{"|".join(names)}"}}[{minutes}m]'
 
 
-def _each_minute(values: Sequence[Sequence[Any]], begin: float, minutes: int) -> list[float | None]:
-    """The last value in each minute."""
-    found: list[float | None] = [None] * minutes
+def _each_step(values: Sequence[Sequence[Any]], begin: float, minutes: int, step: int) -> list[float | None]:
+    """The last value in each step of so many seconds."""
+    found: list[float | None] = [None] * (60 * minutes // step)
     for at, value in values:
-        number = int((float(at) - begin) // 60)
-        if 0 <= number < minutes:
+        number = int((float(at) - begin) // step)
+        if 0 <= number < len(found):
             found[number] = float(value)
     return found
 
 
-def _repeated(name: str, once: Sequence[float | None], begin: float, times: int) -> list[float | None]:
+def _repeated(name: str, once: Sequence[float | None], begin: float, minutes: int, times: int) -> list[float | None]:
     """Time begins at 0 in promtool's tests."""
     known = [value for value in once if value is not None]
     offset, rise = 0.0, 0.0
     if MOMENT.match(name):
-        offset, rise = begin, 60.0 * len(once)
+        offset, rise = begin, 60.0 * minutes
     elif name.endswith(COUNTERS):
         rise = known[-1] - known[0]
     return [
@@ -66,18 +69,33 @@ def a_day(
 
     recorded: the series of the query `raw_samples`. begin: when their first minute began. whole: minutes of the day.
     """
-    times = whole // minutes
+    return _silent(_series(recorded, begin, minutes, whole // minutes, 60), whole // minutes * minutes, "1m", known)
+
+
+def replay(recorded: Sequence[Series], begin: float, minutes: int, known: Collection[str]) -> dict[str, Any]:
+    """The same for these minutes alone, reading by reading."""
+    series = _series(recorded, begin, minutes, 1, SCRAPE_SECONDS)
+    # Prometheus ends the series of a target that does not answer. promtool would go on with the last value.
+    ended = [{**one, "values": GAP.sub(lambda gap: " ".join(["stale"] * int(gap[1])), one["values"])} for one in series]
+    return _silent(ended, minutes, f"{SCRAPE_SECONDS}s", known)
+
+
+def _series(recorded: Sequence[Series], begin: float, minutes: int, times: int, step: int) -> list[dict[str, str]]:
     series = []
     for one in recorded:
         labels = dict(one["metric"])
         name = labels.pop("__name__")
-        once = _each_minute(one["values"], begin, minutes)
+        once = _each_step(one["values"], begin, minutes, step)
         if any(value is not None for value in once):
             text = ",".join(f"{key}={json.dumps(value)}" for key, value in labels.items())
-            values = _notation(_repeated(name, once, begin, times))
+            values = _notation(_repeated(name, once, begin, minutes, times))
             series.append({"series": f"{name}{{{text}}}", "values": values})
+    return series
+
+
+def _silent(series: Sequence[Series], minutes: int, interval: str, known: Collection[str]) -> dict[str, Any]:
     others = f'alertstate="firing",alertname!~"{"|".join(sorted(known))}"'
     asked = f"max by (alertname) (max_over_time(ALERTS{{{others}}}[1d]))"
-    question = {"expr": asked, "eval_time": f"{times * minutes - 1}m", "exp_samples": []}
-    test = {"interval": "1m", "input_series": series, "promql_expr_test": [question]}
-    return {"rule_files": ["rules.yml"], "evaluation_interval": "1m", "tests": [test]}
+    question = {"expr": asked, "eval_time": f"{minutes - 1}m", "exp_samples": []}
+    test = {"interval": interval, "input_series": series, "promql_expr_test": [question]}
+    return {"rule_files": ["rules.yml"], "evaluation_interval": interval, "tests": [test]}

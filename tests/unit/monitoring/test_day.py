@@ -4,16 +4,14 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts import rules
-from tests.monitoring.day import a_day, raw_samples
+from tests.monitoring.day import a_day, raw_samples, replay
+from tests.monitoring.recorded import complaint
 from tests.monitoring.world import CASES, MOMENT, World, healthy, minutes
-from tests.promtool import promtool
 
 MINUTES, BEGIN = 20, 1_700_000_000.0
 # Longer than any alert waits, and promtool is done with it in a moment.
@@ -34,22 +32,18 @@ def recorded(world: World) -> list[dict[str, Any]]:
     return found
 
 
-def promtool_says(folder: Path, world: World) -> str:
+def promtool_says(world: World) -> str:
     """What promtool says, "" if it is content."""
-    (folder / "rules.yml").write_text(json.dumps(rules()))
-    (folder / "day.yml").write_text(json.dumps(a_day(recorded(world), BEGIN, MINUTES, {"Watchdog"}, SHORT_DAY)))
-    argv = [promtool(), "test", "rules", "day.yml"]
-    done = subprocess.run(argv, cwd=folder, capture_output=True, text=True, check=False)
-    return done.stdout + done.stderr if done.returncode else ""
+    return complaint(rules(), a_day(recorded(world), BEGIN, MINUTES, {"Watchdog"}, SHORT_DAY))
 
 
-def test_a_healthy_day_fires_nothing(tmp_path: Path) -> None:
-    assert promtool_says(tmp_path, healthy()) == ""
+def test_a_healthy_day_fires_nothing() -> None:
+    assert promtool_says(healthy()) == ""
 
 
 @pytest.mark.parametrize("name", ["OperationUnfinished", "BackupFailed"])
-def test_what_lasts_for_longer_than_was_recorded_is_found(tmp_path: Path, name: str) -> None:
-    assert name in promtool_says(tmp_path, healthy() | CASES[name])
+def test_what_lasts_for_longer_than_was_recorded_is_found(name: str) -> None:
+    assert name in promtool_says(healthy() | CASES[name])
 
 
 def test_counters_rise_and_moments_move_along() -> None:
@@ -70,3 +64,9 @@ def test_the_query_has_no_recorded_series() -> None:
     assert query.endswith('"}[20m]')
     assert "etcd_server_has_leader" in query
     assert "quorum_kubeadm:" not in query
+
+
+def test_a_series_that_was_not_read_has_ended() -> None:
+    series = {"metric": {"__name__": "a"}, "values": [[BEGIN + 1, "1"], [BEGIN + 46, "2"]]}
+    (test,) = replay([series], BEGIN, 1, {"x"})["tests"]
+    assert test["input_series"] == [{"series": "a{}", "values": "1 stale stale 2"}]

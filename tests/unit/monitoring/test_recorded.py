@@ -1,0 +1,21 @@
+"""Today's rules, on what Prometheus has read during a real upgrade in the lab."""
+
+from __future__ import annotations
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts import rules
+from tests.monitoring.recorded import complaint, kept_upgrade
+
+
+def test_a_real_upgrade_fires_no_alert() -> None:
+    assert complaint(rules(), kept_upgrade()) == ""
+
+
+def test_alerts_that_did_not_wait_would_fire() -> None:
+    """So the samples have the restarts in them."""
+    impatient = rules()
+    for group in impatient["groups"]:
+        for rule in group["rules"]:
+            rule.pop("for", None)
+    found = complaint(impatient, kept_upgrade())
+    assert "ApiServerDown" in found
+    assert "EtcdMemberDown" in found
