@@ -8,19 +8,24 @@ from __future__ import annotations
 import time
 
 from tests.faults.etcd_writer import EtcdWriter
-from tests.integration.etcd_cluster import EtcdCluster
+from tests.integration.etcd_cluster import EtcdCluster, eventually
 from tests.integration.servers import client_context
 
+# Before the loss. They are counted, because a busy machine manages fewer in the same time.
+WRITES = 300
 
-def lose_majority(cluster: EtcdCluster, seconds: float = 2) -> EtcdWriter:
+
+def lose_majority(cluster: EtcdCluster) -> EtcdWriter:
     """All but the first are killed at once, without a chance to tell anything to it; then it ends as well."""
     context = client_context(cluster.authority.pair, cluster.client)
     writer = EtcdWriter(lambda: [one.url for one in cluster.members.values()], context, rate=400, streams=6)
     writer.start()
-    time.sleep(seconds)
-    for name in list(cluster.members)[1:]:
-        cluster.members[name].kill()
-    time.sleep(0.5)
-    writer.stop()
+    try:
+        eventually(lambda: len(writer.acknowledged), lambda count: count > WRITES, 60)
+        for name in list(cluster.members)[1:]:
+            cluster.members[name].kill()
+        time.sleep(0.5)
+    finally:
+        writer.stop()
     cluster.stop()
     return writer

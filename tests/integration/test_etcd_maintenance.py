@@ -152,7 +152,9 @@ def test_nospace_is_healed_and_writes_go_on(make: Make) -> None:
     assert "NOSPACE" in refused["error"]["found"]
     assert "90% are allowed" in cluster.maintain("disarm")["error"]["found"], "the cause is still there"
 
-    first = leader(cluster)
+    # The members' files differ in size, and only full ones are defragmented. The leader has to be one of them.
+    first = max(NAMES, key=lambda name: int(cluster.api(name).status()["dbSize"]))
+    well(cluster.maintain("move_leader", name=first))
     done = the_same_twice(cluster, "auto")
     assert done["steps"][0].startswith("compact to revision ")
     assert [word for word in done["steps"] if word.startswith("defragment")][-1] == f'defragment "{first}"'

@@ -80,7 +80,6 @@ def test_acknowledged_writes_survive_the_loss_of_the_majority(make: Make, _time:
     assert done["etcd"]["phase"] == "prepared"
     well(ask("activated", data))
     revive(cluster)
-    assert len(writer.acknowledged) > 300
     assert writer.lost(cluster.api("e1")) == []
     seen = cluster.info()["etcd"]
     assert [(one["name"], one["peer_urls"]) for one in seen["members"]] == [("e1", [cluster.members["e1"].peer_url])]
