@@ -68,6 +68,7 @@
     kube_monitor_peers: >-
       {{ (groups['kube_monitor'] | difference([inventory_hostname]) | quorum.kubeadm.node_addresses(hostvars)).values() | sort }}
     kube_monitor_installed_packages: *packages
+    kube_monitor_http2_option: "{{ [__kube_monitor_node.node.os.id, __kube_monitor_node.node.os.version] != ['ubuntu', '22.04'] }}"
     kube_monitor_ca: "{{ __kube_monitor_authority.ca }}"
     # One that has just responded.
     kube_monitor_ca_host: >-

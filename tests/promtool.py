@@ -1,4 +1,4 @@
-"""promtool, which checks and tests the rules: this machine's, or out of Debian's package, which is not installed."""
+"""Prometheus, and promtool for the rules: this machine's, or out of Debian's package, which is not installed."""
 
 from __future__ import annotations
 
@@ -23,8 +23,13 @@ def _unpack(folder: Path) -> None:
 
 def promtool() -> str:
     """Its path."""
-    found = shutil.which("promtool")
+    return program("promtool")
+
+
+def program(name: str) -> str:
+    """The path of a program of Prometheus."""
+    found = shutil.which(name)
     if found:
         return found
     folder = cached(settings.load().cache, "debian", PACKAGE, content_key(Path(__file__)), _unpack)
-    return str(folder / "root" / "usr" / "bin" / "promtool")
+    return str(folder / "root" / "usr" / "bin" / name)

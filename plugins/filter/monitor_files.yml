@@ -25,7 +25,7 @@ DOCUMENTATION:
       type: str
       required: true
     settings:
-      description: C(name) of the cluster, C(vip), C(api_port), C(bind_port) and C(kubelets_verified).
+      description: C(name) of the cluster, C(vip), C(api_port), C(bind_port), C(kubelets_verified) and C(http2_option).
       type: dict
       required: true
 

@@ -32,6 +32,8 @@ class AlertFault:
     power: tuple[str, ...] = ()
     # Machines whose own metrics show it. They are written every five minutes, and for the fault at once.
     told_by: str = ""
+    # Alerts that would be false, during the fault and after it.
+    never: tuple[str, ...] = ()
 
 
 def _pods(name: str, alerts: tuple[str, ...], pod: str, machines: str) -> AlertFault:
@@ -142,9 +144,10 @@ FAULTS = (
     AlertFault("keepalived stops on both load balancers", ("VipMissing", "ApiUnavailable"),
                {"lb1 lb2": "systemctl stop keepalived"}, {"lb1 lb2": "systemctl start keepalived"}),
     AlertFault("a firewall between the load balancers drops VRRP", ("VipTwice",),
-               {"lb1 lb2": DROP_VRRP.format(verb="I")}, {"lb1 lb2": DROP_VRRP.format(verb="D")}),
+               {"lb1 lb2": DROP_VRRP.format(verb="I")}, {"lb1 lb2": DROP_VRRP.format(verb="D")},
+               never=("ApiUnavailable",)),
     AlertFault("HAProxy stops on one load balancer", ("LoadBalancerDown",),
-               {"lb2": "systemctl stop haproxy"}, {"lb2": "systemctl start haproxy"}),
+               {"lb2": "systemctl stop haproxy"}, {"lb2": "systemctl start haproxy"}, never=("ApiUnavailable",)),
     _pods("two of three API servers stop", ("ApiRedundancyLost", "ApiServerDown"), "kube-apiserver", "cp2 cp3"),
     AlertFault("an API server stays in maintenance in HAProxy", ("ApiServerOutOfService",),
                {"lb1 lb2": MAINTENANCE.format(state="maint")}, {"lb1 lb2": MAINTENANCE.format(state="ready")}),

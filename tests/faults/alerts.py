@@ -297,6 +297,7 @@ class AlertCampaign:
             self.tell(fault)
         ended = self.wait_well(fault.alerts)
         also = self.monitor.fired(time.monotonic() - began) - self.known - earlier - set(fault.alerts)
+        problems += [f"{name} fired without a cause" for name in fault.never if name in also]
         return AlertRow(
             "", fault=True, fired=fired, ended=round(ended, 1), also=sorted(also), problem="; ".join(problems)
         )  # fmt: skip

@@ -69,6 +69,8 @@ class MonitoredCluster:
     api_port: int = 6443
     bind_port: int = 6443
     kubelets_verified: bool = False
+    # Prometheus before 2.35 refuses a file with the option enable_http2.
+    http2_option: bool = True
 
     def port(self, job: Job) -> int:
         return {API: self.bind_port, VIP: self.api_port}.get(job.name, job.port)
@@ -121,6 +123,10 @@ def scrape_configs(cluster: MonitoredCluster, monitor: str) -> Iterator[dict[str
             # Key and certificate are in one file, so that no reader ever sees a new one with an old one.
             authority = {"ca_file": "ca.crt"} if cluster.is_verified(job) else {"insecure_skip_verify": True}
             config["tls_config"] = {"cert_file": "client.pem", "key_file": "client.pem", **authority}
+            if cluster.http2_option:
+                # HTTP/1.1 connects again after a scrape without an answer. HTTP/2 keeps a dead connection for more
+                # than a minute, which is enough for a page. A monitor that has lost the VIP has such a connection.
+                config["enable_http2"] = False
         config["file_sd_configs"] = [{"files": [f"targets/{job.name}.yml"]}]
         if job.metrics:
             keep = {"source_labels": ["__name__"], "regex": "|".join(job.metrics), "action": "keep"}

@@ -1,6 +1,7 @@
 ---
 kube_monitor_peers: []
 kube_monitor_installed_packages: []
+kube_monitor_http2_option: true
 kube_monitor_haproxy_port: 8405
 kube_monitor_server: true
 kube_monitor_exporter: true

@@ -25,6 +25,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_monitor_http2_option:
+        description:
+          - Whether Prometheus knows the option C(enable_http2), as it does since 2.35. An older one, like that of
+            Ubuntu 22.04, is kept from HTTP/2 by its environment.
+        type: bool
+        default: true
       kube_monitor_server:
         description:
           - Whether Prometheus and Alertmanager run here. With V(false) the host only gets the files and the client

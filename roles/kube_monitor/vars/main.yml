@@ -11,6 +11,7 @@ __kube_monitor_cluster:
   api_port: "{{ kube_api_port | int }}"
   bind_port: "{{ kube_api_bind_port | int }}"
   kubelets_verified: "{{ kube_kubelet_serving_certificates | bool }}"
+  http2_option: "{{ kube_monitor_http2_option | bool }}"
 __kube_monitor_machine_files:
   - path: "{{ __kube_monitor_program }}"
     mode: "0755"

@@ -52,6 +52,16 @@ def test_every_machine_is_read_and_the_monitors_read(tmp_path: Path) -> None:
     }
 
 
+def test_each_prometheus_is_kept_from_http2_in_the_way_that_it_knows(tmp_path: Path) -> None:
+    plays = watched(tmp_path, "lb1", "lb2")
+    node = plays.answers["node_info"]["lb2"]["node"]
+    node["os"] = {**node["os"], "id": "ubuntu", "version": "22.04"}
+    assert plays.play("monitoring") == 0, plays.output
+    new, old = ("".join(written(plays, name).values()) for name in ("lb1", "lb2"))
+    assert ("enable_http2: false" in new, "DISABLE_HTTP2" in new) == (True, False)
+    assert ("enable_http2" in old, "DISABLE_HTTP2" in old) == (False, True)
+
+
 def test_without_a_monitor_it_says_what_is_missing(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     assert plays.play("monitoring") != 0
