@@ -6,7 +6,7 @@
 #   -e renew_within_days=DAYS    renew what ends within so many days, but nothing before two thirds of its life are over (90)
 #   -e renew_all=true            renew all of them (false)
 #   -e renew_valid_days=DAYS     how long the new ones live, for a CA that ends sooner; 0 for a year (0)
-#   -e renew_allow_downtime=true go on with fewer than three control planes (false)
+#   -e renew_allow_downtime=true go on with one control plane, or two with stacked etcd (false)
 
 - name: Check | Find certificates that are due
   hosts: >-

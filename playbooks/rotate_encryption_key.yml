@@ -3,7 +3,7 @@
 # one at a time.
 # Changes: the encryption configuration of the control planes, and what etcd stores.
 #   --check                           print the keys and the steps
-#   -e upgrade_allow_downtime=true    go on with fewer than three control planes (false)
+#   -e upgrade_allow_downtime=true    go on with one control plane, or two with stacked etcd (false)
 # A run that was killed is finished by the same command. On a cluster with one key a run begins a new rotation.
 
 - name: Check | Read the keys of every control plane

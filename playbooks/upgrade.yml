@@ -12,7 +12,7 @@
 #   -e upgrade_drain_wait_seconds=SECONDS the same with upgrade_drain_policy=wait (3600)
 #   -e upgrade_drain_unmanaged=delete     delete pods that no controller would start again (fail)
 #   -e upgrade_worker_stable_seconds=N    how long a worker has to stay well before the next one is taken (5)
-#   -e upgrade_allow_downtime=true        go on with fewer than three control planes (false)
+#   -e upgrade_allow_downtime=true        go on with one control plane, or two with stacked etcd (false)
 #   -e upgrade_allow_deprecated_apis=true go on although clients use APIs that the version removes (false)
 #   -e upgrade_record_directory=DIR       where the record is written (.upgrades beside the inventory)
 #   -e upgrade_availability_file=FILE     a prober's JSON to take into the record

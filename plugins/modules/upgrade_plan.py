@@ -73,7 +73,7 @@ options:
     type: str
     default: ""
   allow_downtime:
-    description: Allow the API to be unavailable during the upgrade of fewer than three control planes.
+    description: Allow the API to be unavailable during the upgrade of one control plane, or two with stacked etcd.
     type: bool
     default: false
   allow_deprecated:

@@ -16,8 +16,9 @@ from ..releases import version_skew as skew
 from .order import TODO, NodeToUpgrade, UpgradeTarget, state_of
 
 AGAIN = "then run the same playbook again"
-# With fewer control planes the API is unavailable during the upgrade.
-CONTROL_PLANES_FOR_NO_DOWNTIME = 3
+# With fewer control planes the API is unavailable during the upgrade. A stacked etcd has to keep its majority; with an
+# external one, another API server is enough.
+STACKED_FOR_NO_DOWNTIME, EXTERNAL_FOR_NO_DOWNTIME = 3, 2
 
 
 @dataclass(frozen=True)
@@ -213,10 +214,11 @@ def _balancers(cluster: ClusterUpgradeFacts) -> list[Finding]:
 
 def _downtime(cluster: ClusterUpgradeFacts) -> list[Finding]:
     count = len(cluster.control_planes)
-    if count >= CONTROL_PLANES_FOR_NO_DOWNTIME or not any(node.is_control_plane for node in cluster.todo):
+    needed = STACKED_FOR_NO_DOWNTIME if cluster.target.etcd else EXTERNAL_FOR_NO_DOWNTIME
+    if count >= needed or not any(node.is_control_plane for node in cluster.todo):
         return []
     found = f"with {count} control plane(s), the API is unavailable while one of them restarts"
     if cluster.allow_downtime:
         return [warning("", "gap", found, "Nothing: upgrade_allow_downtime accepts it")]
-    step = "Add control planes until there are three, or accept the downtime: -e upgrade_allow_downtime=true"
+    step = f"Add control planes until there are {needed}, or accept the downtime: -e upgrade_allow_downtime=true"
     return [fatal("", "gap", found, step)]

@@ -190,7 +190,7 @@ argument_specs:
         elements: str
         default: []
       kube_control_plane_allow_downtime:
-        description: Whether the API and etcd may be interrupted. Needed with fewer than three control planes.
+        description: Whether the API and etcd may be interrupted. Needed with one control plane, or two with stacked etcd.
         type: bool
         default: false
   restart:

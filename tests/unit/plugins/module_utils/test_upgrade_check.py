@@ -342,6 +342,16 @@ def test_fewer_than_three_control_planes_have_a_gap(count: int) -> None:
     assert [(item.level, item.check) for item in accepted] == [(WARNING, "gap")]
 
 
+@pytest.mark.parametrize(("count", "refused"), [(1, ["gap"]), (2, [])])
+def test_two_control_planes_are_enough_with_an_external_etcd(count: int, refused: list[str]) -> None:
+    cluster = ClusterUpgradeFacts(
+        nodes=tuple(plane(name) for name in PLANES[:count]),
+        target=replace(TARGET, etcd=""),
+        etcd=etcd(["etcd1", "etcd2", "etcd3"], version=NEW_ETCD),
+    )
+    assert [item.check for item in check(cluster)] == refused
+
+
 def test_a_worker_alone_has_no_gap() -> None:
     one = ClusterUpgradeFacts(
         nodes=(plane("cp1", NEW), worker("w1")), target=TARGET, etcd=etcd(["cp1"], version=NEW_ETCD)
