@@ -98,6 +98,11 @@ def power_on(settings: Settings, names: Sequence[str]) -> None:
         wait_for(f"{name} over SSH", partial(ssh_answers, node), BOOT_TIMEOUT)
 
 
+def limit_cpus(settings: Settings, names: Sequence[str]) -> None:
+    """Give running nodes the processors of these settings, whatever they were made with."""
+    parallel(lambda name: run(["podman", "update", "--cpus", str(settings.cpus), settings.container(name)]), names)
+
+
 def _set_cpu_weight(machines: int) -> None:
     """Give the containers together the CPU weight of this many nodes. By default they share that of one program."""
     for path, each in WEIGHTS:

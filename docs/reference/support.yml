@@ -18,4 +18,5 @@
 - {text: with an external etcd, from: external-etcd}
 - {text: with an external etcd, from: losses-external}
 - {text: with an external etcd, from: conformance, row: "3"}
+- {text: upgraded with an external etcd, from: external-upgrade, row: "`upgrade` to"}
 - {text: "[conformance tests](measurements.md#conformance)", from: conformance}

@@ -204,6 +204,9 @@ CAMPAIGNS: dict[str, Campaign] = {
     "interrupted": interrupted,
     "colocated": together,
     "external-etcd": external,
+    "external-upgrade": on_lab(
+        external_etcd.UPGRADED, upgrades.CPUS, lambda site: external_etcd.ExternalEtcdCampaign(site).upgrades()
+    ),
     **{f"sources-{suite}": through_sources(suite) for suite in SUITES},
     "sources-broken": broken_sources,
     "etcd-truth": etcd_rows,
@@ -299,7 +302,7 @@ def main() -> int:
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="alerts, anywhere-*, conformance: keep the lab afterwards, and start with the one that was kept",
+        help="keep the lab afterwards; alerts, anywhere-* and conformance also start with the one that was kept",
     )
     parser.add_argument(
         "--focus",

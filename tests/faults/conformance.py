@@ -22,6 +22,7 @@ from lab.podman import containers, inside
 from lab.shell import parallel, say
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
+from tests.faults import upgrades
 from tests.faults.cases import LOGS, save_output, save_text
 from tests.faults.conformance_specs import (
     FAILED,
@@ -64,7 +65,8 @@ class ConformanceCluster:
 
 CLUSTERS = (
     ConformanceCluster("stacked etcd, `site`", STACKED),
-    ConformanceCluster("stacked etcd, `upgrade`", STACKED, ("upgrade",)),
+    # On the machines of the campaign `upgrade`, so that the cluster which it keeps can be tested.
+    ConformanceCluster("stacked etcd, `upgrade`", upgrades.MACHINES, ("upgrade",)),
     ConformanceCluster("external etcd, `site`", EXTERNAL),
     ConformanceCluster("external etcd, `upgrade_etcd` and `upgrade`", EXTERNAL, ("upgrade_etcd", "upgrade")),
 )
@@ -129,6 +131,7 @@ class ConformanceCampaign:
         self.site.cluster.names = list(cluster.machines)
         kept, self.keep = self.keep, False
         if kept and set(containers(self.site.settings)) == set(cluster.machines):
+            nodes.limit_cpus(self.site.settings, cluster.machines)
             return ""
         self.site.cluster.recreate()
         self.site.version = KUBE_VERSION_BEFORE if cluster.upgrades else KUBE_VERSION

@@ -9,14 +9,22 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from bench.faults import probing, report
 from lab import faults
 from lab.releases import release
+from lab.shell import say
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY
+from tests.e2e.upgrading import ASKED, GENTLY, Watched
+from tests.faults.cases import save_output
 from tests.faults.steps import StepResult, problem_of, run_steps
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", *(f"etcd{number}" for number in range(1, 6)))
+# The fewest control planes that are upgraded without an outage.
+UPGRADED = ("lb1", "cp1", "cp2", "w1", "etcd1", "etcd2", "etcd3")
+# Without any answer. Less than an API server needs to restart, more than a busy machine makes clients wait.
+OUTAGE_SECONDS = 3.0
+PROBES_PER_SECOND = 2.0
 CONFIGURED = ("-e", "etcd_heartbeat_ms=150")
 SCALE = "playbooks/scale_etcd.yml"
 STARTED = ("systemctl", "show", "--property=ActiveEnterTimestampMonotonic", "--value", "etcd")
@@ -39,7 +47,9 @@ class ExternalEtcdCampaign:
 
     def play(self, playbook: str, count: int, *arguments: str) -> Run:
         inventory: Path = self.site.edit(members(count))
-        return self.site.play(playbook, *self.arguments, *arguments, inventory=inventory)
+        run = self.site.play(playbook, *self.arguments, *arguments, inventory=inventory)
+        save_output(f"external-{Path(playbook).stem}", run)
+        return run
 
     def converge(self, playbook: str, count: int, *arguments: str, unchanged: bool = False) -> str:
         """Run the playbook and return the problem. By verify's result, etcd must have the members of the inventory."""
@@ -127,7 +137,13 @@ class ExternalEtcdCampaign:
 
     def upgrade(self) -> str:
         self.site.version = KUBE_VERSION
-        return self.converge("playbooks/upgrade.yml", 3, *GENTLY) or self.healthy(3)
+        seen = Watched(self.site.work / "probes")
+        with probing(self.site.cluster, seen.out, PROBES_PER_SECOND, ASKED):
+            problem = self.converge("playbooks/upgrade.yml", 3, *GENTLY)
+        seen.api = report(seen.out)
+        say(silence := f"the API did not answer for {seen.silence:.2f} s")
+        outage = silence if seen.silence > OUTAGE_SECONDS else ""
+        return problem or outage or "; ".join(seen.ledger) or self.healthy(3)
 
     def steps(self) -> Iterator[StepResult]:
         """The steps, up to the first that fails."""
@@ -146,10 +162,17 @@ class ExternalEtcdCampaign:
                 ("a machine killed for good, another one in its place", self.replace),
                 ("`site` from blank machines, 5 members", self.five),
                 ("`site` again: nothing changes", lambda: self.converge("site.yml", 5, unchanged=True)),
+            )
+        )
+
+    def upgrades(self) -> Iterator[StepResult]:
+        """From the version before: first etcd, then Kubernetes."""
+        yield from run_steps(
+            (
                 (f"`site` from blank machines with Kubernetes {KUBE_VERSION_BEFORE}, 3 members", self.older),
                 (f"`upgrade_etcd`: {release(KUBE_VERSION).etcd} under the older Kubernetes", self.upgrade_etcd),
                 ("`site` with the older Kubernetes: nothing changes", self.between),
-                (f"`upgrade` to {KUBE_VERSION}", self.upgrade),
+                (f"`upgrade` to {KUBE_VERSION}: no outage, no write is lost", self.upgrade),
                 # Of the new release nothing is proven yet, so there are more calls than one.
                 ("`site`: nothing changes", lambda: problem_of(self.play("site.yml", 3), unchanged=True)),
             )

@@ -403,6 +403,7 @@ SECTIONS: dict[str, Section] = {
     "interrupted": interrupted,
     "colocated": colocated,
     "external-etcd": external,
+    "external-upgrade": report_runs.external_upgrade,
     **{f"sources-{suite}": sources for suite in SUITES},
     "sources-broken": broken,
     "etcd-truth": truth,

@@ -33,7 +33,7 @@ def conformance(data: Run) -> list[str]:
         "## Kubernetes' own conformance suite",
         "",
         *source_line(data),
-        "1 load balancer, 3 control planes, 2 workers, and 3 machines for an external etcd. The suite is built from "
+        "1 or 2 load balancers, 3 control planes, 2 workers, 3 machines for an external etcd. The suite is built from "
         "the source of the Kubernetes that runs. All of its tests for conformance are run, several at a time. Those "
         "that fail run again one by one, because two processors carry the tests and all machines: `passed alone`.",
         "",

@@ -140,6 +140,19 @@ def zones(data: Run) -> list[str]:
     ]
 
 
+def external_upgrade(data: Run) -> list[str]:
+    """An upgrade where etcd has machines of its own."""
+    return [
+        "## An upgrade with an external etcd",
+        "",
+        *source_line(data),
+        "1 load balancer, 2 control planes, 1 worker, 3 machines for etcd. The version of etcd is that of the running "
+        "processes. The times hold for a machine with other work beside.",
+        "",
+        *steps(data),
+    ]
+
+
 def lifecycle(data: Run) -> list[str]:
     """Every operation once."""
     return [
