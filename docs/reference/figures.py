@@ -55,6 +55,17 @@ def value(figure: Mapping[str, Any]) -> str:
     return str(figure.get("show") or ("{} s", "{} s, gap {} s")[len(taken) - 1]).format(*taken)
 
 
+def alert_times() -> list[str]:
+    """Each fault that was caused, and after how long its alerts fired."""
+    section, columns = sections(PAGES["faults"])["alerts"], ("fault", "alert", "waits", "s", "result")
+    rows = [[row[name] for name in columns] for row in section.rows if "alert" in row]
+    intro = (
+        "Seconds from a fault until Alertmanager has its [alert](alerts.md). `waits`: how long the cause has to last;\n"
+        f"long times were shortened for the run. `{section.command}`, {section.date}, {section.hardware}.\n"
+    )
+    return ["## Alerts\n", intro, *table(columns, rows)]
+
+
 def render() -> str:
     """The whole page."""
     lines = [INTRO]
@@ -64,7 +75,7 @@ def render() -> str:
             section = sections(PAGES[figure["from"][0]])[figure["from"][1]]
             rows.append((figure["text"], value(figure), f"`{section.command}`", section.date, section.hardware))
         lines += [f"## {topic}\n", *table(("figure", "value", "command", "date", "hardware"), rows)]
-    return page(lines)
+    return page([*lines, *alert_times()])
 
 
 def headlines(readme: str) -> str:

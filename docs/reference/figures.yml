@@ -229,6 +229,12 @@ Runs that are killed:
     take: [median s]
     row: two controllers
 Conformance:
+  conformance-upgraded:
+    text: "Kubernetes' own conformance tests, with a stacked etcd after `upgrade`"
+    from: [faults, conformance]
+    take: [passed, failed, left out]
+    row: "2"
+    show: "{} passed, {} failed, {} left out"
   conformance-external:
     text: "Kubernetes' own conformance tests, with an external etcd after `site`"
     from: [faults, conformance]
