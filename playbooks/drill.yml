@@ -282,6 +282,7 @@
         url: >-
           http://127.0.0.1:9090/api/v1/query_range?query={{ 'ALERTS{alertstate="firing"}' | urlencode }}&step=5&start={{
           __drill_measured.measurement.wall | int }}&end={{ now().timestamp() | int }}
+        use_proxy: false
       register: __drill_alerts
       delegate_to: "{{ __monitor }}"
       loop: "{{ groups['kube_monitor'] | default([]) }}"

@@ -47,3 +47,10 @@
     monitoring_hosts: >-
       {{ groups['kube_monitor'] | default([]) | difference(node | default('') | split(',') | map('trim') | list)
          if not ansible_check_mode else [] }}
+
+- name: Monitoring | Send alerts again
+  hosts: "{{ groups['kube_removal_silences'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Monitoring | Send alerts again
+      ansible.builtin.import_tasks: tasks/silence_end.yml

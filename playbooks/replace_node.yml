@@ -69,3 +69,10 @@
                                                replacement | default(node, true)) }}
     verify_hosts: "{{ groups['kube_removal_look'] | default([]) }}"
     verify_balancers: "{{ groups['kube_removal_look'] | default([]) | intersect(groups['kube_lb'] | default([])) }}"
+
+- name: Monitoring | Send alerts again
+  hosts: "{{ groups['kube_removal_silences'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Monitoring | Send alerts again
+      ansible.builtin.import_tasks: tasks/silence_end.yml

@@ -87,6 +87,10 @@
   vars:
     etcd_member_urls: "{{ __cluster.etcd_urls }}"
   tasks:
+    - name: Etcd | Send no alerts about it
+      ansible.builtin.include_tasks: tasks/silence.yml
+      when: groups['kube_monitor'] | default([]) | length > 0
+
     - name: Etcd | Install the new programs
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"
@@ -98,6 +102,10 @@
         name: quorum.kubeadm.etcd
         tasks_from: restart
         rolespec_validate: false
+
+    - name: Etcd | Send alerts again
+      ansible.builtin.include_tasks: tasks/silence_end.yml
+      when: groups['kube_monitor'] | default([]) | length > 0
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

@@ -1,4 +1,4 @@
-"""Prometheus, and promtool for the rules: this machine's, or out of Debian's package, which is not installed."""
+"""Prometheus, Alertmanager and promtool: this machine's, or out of Debian's packages, which are not installed."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PACKAGE = "prometheus"
 
 def _unpack(folder: Path) -> None:
     # Debian 13 has promtool in a package of its own.
-    for name, needed in ((PACKAGE, True), ("promtool", False)):
+    for name, needed in ((PACKAGE, True), ("prometheus-alertmanager", True), ("promtool", False)):
         subprocess.run(["apt-get", "download", "-q", name], cwd=folder, check=needed, capture_output=True)
     for package in folder.glob("*.deb"):
         subprocess.run(["dpkg", "-x", package, folder / "root"], check=True, capture_output=True)

@@ -2,6 +2,7 @@
 - name: silence_end | End the silence of the host
   ansible.builtin.uri:
     url: http://127.0.0.1:9093/api/v2/silence/{{ __silence.json.silenceID }}
+    use_proxy: false
     method: DELETE
   delegate_to: "{{ __silence.__monitor }}"
   loop: "{{ __silences.results | default([]) | selectattr('json', 'defined') | selectattr('json.silenceID', 'defined') }}"

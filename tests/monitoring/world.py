@@ -134,7 +134,8 @@ CASES: dict[str, World] = {
     "KubeletDown": off(up("kube-kubelet", "w1")),
     "NodesNotReady": {UNREADY: "1x90"},
     "ManyNodesNotReady": {UNREADY: "2x90"},
-    "DiskFull": {disk("avail", "cp1"): "9x90"},
+    # The kubelet evicts a pod whenever less than 10 % are left.
+    "DiskFull": {disk("avail", "cp1"): " ".join(["12 11 9"] * 31)},
     "ClockWrong": {of("node_timex_offset_seconds", "kube-machines", "w1"): "-0.7x90"},
     "BackupTooOld": {backup("newest_timestamp_seconds"): "1x90", backup("old_after_seconds"): "600x90"},
     "BackupFailed": {backup("copy_failed", destination="nas"): "1x90"},

@@ -149,7 +149,8 @@ NODE_ALERTS = (
           f"{_UNHEALTHY} / sum by (cluster) (max by (cluster, zone) (node_collector_zone_size)) > 1 / 3", "5m", PAGE,
           f"{{{{ $value | humanizePercentage }}}} of the nodes of {CLUSTER} are not ready",
           "Often a network, or the way from the nodes to the API", VERIFY),
-    Alert("DiskFull", f"node_filesystem_avail_bytes{{{DISKS}}} / node_filesystem_size_bytes{{{DISKS}}} < 0.1", "15m",
+    # The kubelet evicts pods until 10 % are free again, so a disk does not stay below that.
+    Alert("DiskFull", f"node_filesystem_avail_bytes{{{DISKS}}} / node_filesystem_size_bytes{{{DISKS}}} < 0.15", "15m",
           TICKET, f"{{{{ $labels.mountpoint }}}} on {HOST} has {{{{ $value | humanizePercentage }}}} left",
           "The kubelet evicts pods at 10 %, and etcd stops at 0",
           f"On {HOST}: du -xh --max-depth=3 {{{{ $labels.mountpoint }}}} | sort -h | tail"),

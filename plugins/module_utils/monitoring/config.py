@@ -17,6 +17,19 @@ SCRAPE_SECONDS = 15
 # Alerts stay on the dashboard if nobody is told.
 NOBODY = "dashboard"
 SEVERITIES = (PAGE, TICKET, NONE)
+SAME_CLUSTER, SAME_HOST = ("cluster",), ("cluster", "instance")
+# What follows from another alert is not sent: the cause, what follows, and the labels that both share.
+# A ticket never hides a page, because nobody reads it at night.
+INHIBITIONS = (
+    ("MachineDown", f'severity="{TICKET}"', SAME_HOST),
+    ("EtcdQuorumLost", 'alertname=~"Api.*|EtcdNoToleranceLeft|NobodyLeads|.*NotReady"', SAME_CLUSTER),
+    # Kubelets and controllers ask the API whether the monitor may read them; on a control plane, its own server.
+    ("EtcdQuorumLost|ApiUnavailable", 'alertname=~"KubeletDown|ControllerDown"', SAME_CLUSTER),
+    ("ApiServerDown", 'alertname=~"KubeletDown|ControllerDown"', SAME_HOST),
+    ("ManyNodesNotReady", 'alertname="NodesNotReady"', SAME_CLUSTER),
+    ("EtcdAlmostFull", 'alertname="EtcdSpace"', SAME_HOST),
+    ("CertificateEndsSoon", 'alertname="CertificateEnds"', (*SAME_HOST, "name")),
+)
 
 
 def prometheus_config(cluster: MonitoredCluster, monitor: str) -> dict[str, Any]:
@@ -48,18 +61,12 @@ def alertmanager_config(receivers: Mapping[str, Mapping[str, Any]]) -> dict[str,
             "routes": routes,
         },
         "receivers": [{"name": NOBODY}, *({**receivers[severity], "name": severity} for severity in chosen)],
-        # What follows from another alert is not sent.
-        "inhibit_rules": [
-            _inhibit("MachineDown", 'alertname!="MachineDown"', "cluster", "instance"),
-            _inhibit("EtcdQuorumLost", 'alertname=~"Api.*|EtcdNoToleranceLeft|NobodyLeads|.*NotReady"', "cluster"),
-            _inhibit("EtcdAlmostFull", 'alertname="EtcdSpace"', "cluster", "instance"),
-            _inhibit("CertificateEndsSoon", 'alertname="CertificateEnds"', "cluster", "instance", "name"),
-        ],
+        "inhibit_rules": [_inhibit(*rule) for rule in INHIBITIONS],
     }
 
 
-def _inhibit(source: str, target: str, *equal: str) -> dict[str, Any]:
-    return {"source_matchers": [f'alertname="{source}"'], "target_matchers": [target], "equal": list(equal)}
+def _inhibit(causes: str, target: str, equal: tuple[str, ...]) -> dict[str, Any]:
+    return {"source_matchers": [f'alertname=~"{causes}"'], "target_matchers": [target], "equal": list(equal)}
 
 
 def monitor_files(cluster: MonitoredCluster, monitor: str) -> Iterator[tuple[str, Any]]:

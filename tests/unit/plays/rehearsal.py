@@ -272,3 +272,15 @@ def serving(folder: Path) -> Rehearsal:
     servers = {name: {"up": True, "admin": "ready"} for name in PLANES}
     made.answers["lb_backend"] = {"*": {"answered": True, "servers": servers, "backends_up": 3}}
     return made
+
+
+def watched(folder: Path, *monitors: str) -> Rehearsal:
+    """A cluster that these hosts watch."""
+    plays = serving(folder)
+    plays.answers["monitor_certificate"] = {"*": {"ca": "CA", "request": "REQUEST", "certificate": "CERTIFICATE"}}
+    inventory = plays.inventory()
+    inventory["all"]["children"]["kube_monitor"] = {"hosts": {name: {} for name in monitors}}
+    source = folder / "inventory.yml"
+    source.write_text(yaml.safe_dump(inventory))
+    plays.inventory_file = str(source)
+    return plays

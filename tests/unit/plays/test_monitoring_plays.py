@@ -9,20 +9,8 @@ from pathlib import Path
 
 import yaml
 
-from tests.unit.plays.rehearsal import Rehearsal, serving
+from tests.unit.plays.rehearsal import Rehearsal, serving, watched
 from tests.unit.preflight_world import PLANES, WORKERS
-
-
-def watched(folder: Path, *monitors: str) -> Rehearsal:
-    """A cluster that these hosts watch."""
-    plays = serving(folder)
-    plays.answers["monitor_certificate"] = {"*": {"ca": "CA", "request": "REQUEST", "certificate": "CERTIFICATE"}}
-    inventory = plays.inventory()
-    inventory["all"]["children"]["kube_monitor"] = {"hosts": {name: {} for name in monitors}}
-    source = folder / "inventory.yml"
-    source.write_text(yaml.safe_dump(inventory))
-    plays.inventory_file = str(source)
-    return plays
 
 
 def written(plays: Rehearsal, host: str) -> dict[str, str]:
