@@ -66,6 +66,17 @@ def alert_times() -> list[str]:
     return ["## Alerts\n", intro, *table(columns, rows)]
 
 
+def drill_waits() -> list[str]:
+    """What clients noticed of each drill."""
+    section = sections(PAGES["faults"])["drills"]
+    rows = [row for row in section.rows if "times" in row]
+    intro = (
+        "Gaps in seconds during each [drill](drills.md) and at its end, median and longest.\n"
+        f"`{section.command}`, {section.date}, {section.hardware}.\n"
+    )
+    return ["## Drills\n", intro, *table(list(rows[0]), [list(row.values()) for row in rows])]
+
+
 def render() -> str:
     """The whole page."""
     lines = [INTRO]
@@ -75,7 +86,7 @@ def render() -> str:
             section = sections(PAGES[figure["from"][0]])[figure["from"][1]]
             rows.append((figure["text"], value(figure), f"`{section.command}`", section.date, section.hardware))
         lines += [f"## {topic}\n", *table(("figure", "value", "command", "date", "hardware"), rows)]
-    return page([*lines, *alert_times()])
+    return page([*lines, *alert_times(), *drill_waits()])
 
 
 def headlines(readme: str) -> str:

@@ -42,6 +42,7 @@ from tests.faults import (
     pairs,
     partition,
     previews,
+    queries,
     recover_other,
     renewal,
     report,
@@ -232,6 +233,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     ),
     "renewal": in_parts(renewal.MACHINES, renewal.CPUS, lambda site, only: renewal.RenewalCampaign(site, only).rows()),
     "alerts": alerted,
+    "queries": in_parts(queries.MACHINES, queries.CPUS, queries.rows),
     "drills": in_parts(drills.MACHINES, drills.CPUS, lambda site, only: drills.DrillCampaign(site, only).rows()),
     "addons": on_lab(addons.MACHINES, addons.CPUS, lambda site: addons.AddonCampaign(site).steps()),
     "networks": in_parts(

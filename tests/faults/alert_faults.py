@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import MARKER
+
 # Where a machine keeps what a fault has taken away.
 KEPT = "/var/tmp/alerts"
 MANIFESTS = "/etc/kubernetes/manifests"
@@ -131,6 +133,12 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 
 cat /run/alerts.crt >{PKI}/apiserver.crt
 rm /run/alerts.crt
 """
+INTERRUPTED = f"""
+printf '{{"action": "upgrade", "started": %s}}' "$(date +%s)" >{MARKER}
+mkdir -p {STOPPED}
+mv {MANIFESTS}/kube-scheduler.yaml {STOPPED}/
+"""
+FINISHED = f"rm {MARKER}; mv {STOPPED}/kube-scheduler.yaml {MANIFESTS}/; rmdir {STOPPED} || true"
 MAINTENANCE = "echo 'set server kube_api/cp3 state {state}' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
 DROP_VRRP = "iptables -w -{verb} INPUT -p 112 -j DROP"
 
@@ -173,8 +181,7 @@ FAULTS = (
     AlertFault("the renewal at night fails", ("RenewalFailed",), {"cp3": _NO_CONFIG},
                {"cp3": f"{_CONFIG}; systemctl reset-failed quorum-kubeadm-certificates.service"}, told_by="cp3"),
     AlertFault("an interrupted run has left the scheduler stopped", ("OperationUnfinished",),
-               {"cp3": f"mkdir -p {STOPPED}; mv {MANIFESTS}/kube-scheduler.yaml {STOPPED}/"},
-               {"cp3": f"mv {STOPPED}/kube-scheduler.yaml {MANIFESTS}/; rmdir {STOPPED} || true"}, told_by="cp3"),
+               {"cp3": INTERRUPTED}, {"cp3": FINISHED}, told_by="cp3"),
     AlertFault("the second monitor's Alertmanager stops", ("MonitoringBroken",),
                {"lb2": "systemctl stop quorum-kubeadm-alertmanager"},
                {"lb2": "systemctl start quorum-kubeadm-alertmanager"}),

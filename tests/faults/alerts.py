@@ -24,6 +24,7 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, AlertFault
 from tests.faults.cases import lose, save_output, slug
+from tests.faults.drills import ALLOWED, look_at, play_drill
 from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 from tests.monitoring.browser import pictures
@@ -95,6 +96,7 @@ class AlertCampaign:
             ("nothing keeps the clock right", self.clock),
             *((fault.name, partial(self.fault, fault)) for fault in FAULTS),
             ("the queries that had no samples, after all faults", self.late_queries),
+            ("the drill `control_plane`: its alerts are in the report, and are not sent", self.drill),
             ("`verify`, after all faults", self.verify),
         ]
         yield self.timed("the cluster of the run before" if self.built else "a new cluster", self.build, 1)
@@ -120,20 +122,24 @@ class AlertCampaign:
 
     # ------------------------------------------------------------------ when all is well
 
+    def install(self, version: str) -> str:
+        """From blank machines to a cluster with a backup. Returns the problem."""
+        self.site.cluster.recreate()
+        self.site.version = version
+        problem = problem_of(self.play("site", "site.yml"))
+        problem = problem or self.play("backup", "playbooks/backup_etcd.yml").problem()
+        if not problem:
+            self.run({" ".join(self.site.cluster.names): HOST_METRICS})
+        return problem
+
     def build(self) -> AlertRow:
         """Until all targets answer and no alert fires."""
-        problem = ""
-        if not self.built:
-            self.site.cluster.recreate()
-            # The row that upgrades needs an older one.
-            upgraded = not self.only or UPGRADE_ROW in self.only
-            self.site.version = KUBE_VERSION_BEFORE if upgraded else KUBE_VERSION
-            problem = problem_of(self.play("site", "site.yml"))
-            problem = problem or self.play("backup", "playbooks/backup_etcd.yml").problem()
+        # The row that upgrades needs an older one.
+        upgraded = not self.only or UPGRADE_ROW in self.only
+        problem = "" if self.built else self.install(KUBE_VERSION_BEFORE if upgraded else KUBE_VERSION)
         if problem:
             self.stuck = True
             return AlertRow("", problem=problem)
-        self.run({" ".join(MACHINES): HOST_METRICS})
         if not max((float(one["value"][1]) for one in self.wait_query("node_timex_sync_status")), default=0.0):
             self.known.add(CLOCK)
         self.wait_well()
@@ -242,10 +248,29 @@ class AlertCampaign:
         """As in the campaign of lost machines."""
         began = time.monotonic()
         self.site.version = KUBE_VERSION
+        self.monitor.use_rules(rules())
+        before = self.monitor.silences()
         lose(self.site, LOST)
         problem = problem_of(self.play("replacement", "playbooks/replace_node.yml", *GENTLY, "-e", f"node={LOST}"))
         self.wait_well()
-        return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began)])))
+        return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began), self.silenced(before)])))
+
+    def silenced(self, before: Collection[str]) -> str:
+        """The problem unless the work since these silences has silenced its machine alone, and has ended that."""
+        new = {found for key, found in self.monitor.silences().items() if key not in before}
+        return "" if new == {(LOST, "expired")} else f"silences: {sorted(new)}"
+
+    def drill(self) -> AlertRow:
+        """No drill is long enough for an alert, so the rules are those of the faults. Its gaps are not judged here."""
+        self.monitor.use_rules(FASTER)
+        before = self.monitor.silences()
+        options = ("-e", "drill=control_plane", "-e", f"drill_host={LOST}", "-e", "drill_seconds=90")
+        run, report = play_drill(self.site, "watched", *SETTINGS, *options, *ALLOWED)
+        if not report:
+            return AlertRow("", problem=run.problem() or "there is no report")
+        told = {(one["alert"], one["about"]) for one in report["alerts"]}
+        problem = "" if ("ControllerDown", LOST) in told else f"{report['verdict']}, with the alerts {sorted(told)}"
+        return AlertRow("", problem="; ".join(filter(None, [problem, self.silenced(before), *look_at("watched")])))
 
     # ------------------------------------------------------------------ faults
 

@@ -6,29 +6,31 @@
 from __future__ import annotations
 
 import json
-import tempfile
+import shutil
 import time
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.way_back import STATE
 from lab import faults
 from lab.errors import LabError
+from lab.settings import CHECKOUT
 from lab.shell import wait_for
-from tests.e2e.support import Site
+from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import state
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.worker import WorkerCampaign
+from tests.monitoring.browser import pictures
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 CPUS = 1.0
 ROUNDS = 5
 DRILL = "playbooks/drill.yml"
+REPORTS = CHECKOUT / ".build" / "drills"
 ALLOWED = ("-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes")
 # The one that has a pod to evict. Of the others the playbook chooses the machine.
 WORKER = "w2"
@@ -54,6 +56,21 @@ class DrillRun:
     verdict: str = ""
     seconds: float = 0.0
     problem: str = ""
+
+
+def play_drill(site: Site, name: str, *arguments: str) -> tuple[Run, dict[str, Any]]:
+    """The run, and its report if there is one. The files stay under this name: they tell why a drill was slower."""
+    shutil.rmtree(REPORTS / name, ignore_errors=True)
+    run = site.play(DRILL, *arguments, "-e", json.dumps({"drill_directory": str(REPORTS / name)}))
+    save_output(f"drill-{name}", run)
+    path = next((REPORTS / name).glob("*.json"), None)
+    return run, json.loads(path.read_text(encoding="utf-8"))["drill"] if path else {}
+
+
+def look_at(name: str) -> list[str]:
+    """Take pictures of a drill's page. Returns what is wrong with them."""
+    pages = {path.stem: path.read_text(encoding="utf-8") for path in (REPORTS / name).glob("*.html")}
+    return [picture.problem for picture in pictures(pages, REPORTS / name) if picture.problem]
 
 
 class DrillCampaign:
@@ -82,16 +99,11 @@ class DrillCampaign:
         """The result is that of the drill's own report."""
         if name == "worker_drained" and (problem := self.worker.spread()):
             return DrillRun(number, name, problem=problem)
-        with tempfile.TemporaryDirectory() as folder:
-            began = time.monotonic()
-            run = self.site.play(DRILL, *self.arguments(name), "-e", f"drill_directory={folder}")
-            seconds = round(time.monotonic() - began, 1)
-            save_output(f"drill-{number}-{name}", run)
-            reports = [json.loads(path.read_text(encoding="utf-8")) for path in Path(folder).glob("*.json")]
-        if not reports:
+        began = time.monotonic()
+        run, found = play_drill(self.site, f"{number}-{name}", *self.arguments(name))
+        seconds = round(time.monotonic() - began, 1)
+        if not found:
             return DrillRun(number, name, seconds=seconds, problem=run.problem() or "there is no report")
-        (report,) = reports
-        found = report["drill"]
         phases, expected = found["measurement"]["phases"], found["plan"]["expected"]
         return DrillRun(
             number,

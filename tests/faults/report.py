@@ -21,7 +21,7 @@ from tests.faults.report_rows import Run, numbered, steps, verdict
 TARGET = Path(__file__).resolve().parent / "RESULTS.md"
 RESULTS = RESULTS_DIR / "faults"
 # These take hours, and are mostly run in parts. Their raw figures are committed, so that any clone can add a part.
-LONG = ("alerts", "conformance", "drills", "networks")
+LONG = ("alerts", "conformance", "drills", "networks", "queries")
 COMMITTED = TARGET.with_name("results")
 
 
@@ -427,6 +427,7 @@ SECTIONS: dict[str, Section] = {
     "recover-other": report_runs.recover_other,
     "renewal": report_runs.renewal,
     "alerts": report_alerts.alerts,
+    "queries": report_alerts.queries,
     "drills": report_runs.drills,
     "addons": report_runs.addons,
     "networks": report_networks.networks,

@@ -11,6 +11,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts i
 from bench.tables import source_line, table
 from tests.faults.alert_faults import CLOCK, FAULTS
 from tests.faults.alerts import FACTOR, LONGEST, LOOKING_BACK, waiting_times
+from tests.faults.queries import VERSIONS
 from tests.faults.report_rows import Run, numbered, verdict
 from tests.monitoring.monitor import seconds
 
@@ -49,7 +50,7 @@ def alerts(data: Run) -> list[str]:
         "",
         *source_line(data),
         "2 load balancers, which watch the cluster with Debian's Prometheus and Alertmanager, 3 control planes, 2 "
-        "workers. In the first table no alert may fire, and every query of rules and dashboard has samples.",
+        "workers. In the first table no alert may be sent, and every query of rules and dashboard has samples.",
         "",
         *table(["what", "s", "result"], quiet),
         *(["Without samples as long as all is well:", "", *table(["query", "because"], missing)] if missing else []),
@@ -62,6 +63,20 @@ def alerts(data: Run) -> list[str]:
         "",
         *(table(head, caused) if caused else []),
         *([f"Not caused yet: {'; '.join(left)}."] if left else []),
+    ]
+
+
+def queries(data: Run) -> list[str]:
+    """The queries on each release."""
+    found = {run["name"]: verdict(run["problem"], _good(run)) for run in data["runs"]}
+    return [
+        "## Metrics of each release",
+        "",
+        *source_line(data),
+        "2 load balancers, which watch, 1 control plane, 1 worker. Every panel has data, and every series of the rules "
+        "has samples, except those that only a fault brings.",
+        "",
+        *table(["Kubernetes", "result"], [[version, found.get(version, "not run yet")] for version in VERSIONS]),
     ]
 
 

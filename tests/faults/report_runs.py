@@ -108,7 +108,7 @@ def drills(data: Run) -> list[str]:
         "it, with its own prober. Waits of clients in seconds, median and longest. After each drill versions, "
         "manifests, HAProxy's backends, cordons and add-ons are those of before.",
         "",
-        *table(["drill", "times", "wait", "expected", "wait at its end", "expected", "result"], rows),
+        *table(["drill", "times", "wait", "expected", "wait at its end", "expected then", "result"], rows),
         *(table(["drill", "then", "machine", "s until all is well", "result"], alone) if alone else []),
     ]
 

@@ -58,6 +58,11 @@ class Monitor:
         """Names of the alerts that Alertmanager has, those that it does not send on included."""
         return {alert["labels"]["alertname"] for alert in self._get(ALERTMANAGER_PORT, "/api/v2/alerts")}
 
+    def silences(self) -> dict[str, tuple[str, str]]:
+        """Hosts and state of each silence, by its ID."""
+        found = self._get(ALERTMANAGER_PORT, "/api/v2/silences")
+        return {one["id"]: (one["matchers"][0]["value"], one["status"]["state"]) for one in found}
+
     def targets_down(self) -> list[str]:
         """Targets that do not answer, and why."""
         active = self._get(PROMETHEUS_PORT, "/api/v1/targets", state="active")["data"]["activeTargets"]

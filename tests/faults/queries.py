@@ -1,0 +1,32 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Kubernetes and etcd rename metrics. Every query of rules and panels is asked of a small cluster of each release."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from functools import partial
+
+from lab.releases import RELEASES
+from tests.e2e.support import Site
+from tests.faults.alerts import AlertCampaign, AlertRow
+
+# Alertmanager counts its peers only when it has one.
+MACHINES = ("lb1", "lb2", "cp1", "w1")
+CPUS = 0.0
+# Without previews.
+VERSIONS = tuple(version for version in RELEASES if "-" not in version)
+
+
+def rows(site: Site, only: Collection[int] = ()) -> Iterator[AlertRow]:
+    campaign = AlertCampaign(Site(replace(site.settings, monitored=True), MACHINES, site.work))
+    for number, version in enumerate(VERSIONS, 1):
+        if not only or number in only:
+            yield campaign.timed(version, partial(ask, campaign, version), number)
+
+
+def ask(campaign: AlertCampaign, version: str) -> AlertRow:
+    problem = campaign.install(version)
+    return AlertRow("", problem=problem) if problem else campaign.queries()
