@@ -60,14 +60,17 @@ class Run:
 
     def problem(self) -> str:
         """Why it failed, "" when it did not."""
-        if not self.status:
-            return ""
-        failing = [line for line in self.text.splitlines() if line.startswith(("fatal:", "[ERROR]", "FAIL"))]
-        return " ".join(failing[:2])[:300] or f"status {self.status}"
+        return (first_errors(self.text) or f"status {self.status}") if self.status else ""
 
     def end(self) -> str:
         """The last words, for a test's message."""
         return self.text[-6000:]
+
+
+def first_errors(text: str) -> str:
+    """Of a playbook's output, short enough for a table."""
+    failing = [line for line in text.splitlines() if line.startswith(("fatal:", "[ERROR]", "FAIL"))]
+    return " ".join(failing[:2])[:300]
 
 
 def own_lab(name: str = TEST_LAB) -> Settings:

@@ -201,6 +201,13 @@ def alerted(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
     yield from map(asdict, campaign.rows())
 
 
+def drilled(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Run the drills. The cluster that `alerts` has kept will do."""
+    site = Site(replace(settings, cpus=settings.cpus or drills.CPUS), drills.MACHINES, work)
+    built = args.keep and bool(containers(settings))
+    yield from map(asdict, drills.DrillCampaign(site, args.points or (), built=built).rows())
+
+
 CAMPAIGNS: dict[str, Campaign] = {
     "interrupted": interrupted,
     "colocated": together,
@@ -234,7 +241,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "renewal": in_parts(renewal.MACHINES, renewal.CPUS, lambda site, only: renewal.RenewalCampaign(site, only).rows()),
     "alerts": alerted,
     "queries": in_parts(queries.MACHINES, queries.CPUS, queries.rows),
-    "drills": in_parts(drills.MACHINES, drills.CPUS, lambda site, only: drills.DrillCampaign(site, only).rows()),
+    "drills": drilled,
     "addons": on_lab(addons.MACHINES, addons.CPUS, lambda site: addons.AddonCampaign(site).steps()),
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()
@@ -304,7 +311,7 @@ def main() -> int:
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="keep the lab afterwards; alerts, anywhere-* and conformance also start with the one that was kept",
+        help="keep the lab afterwards; alerts, anywhere-*, conformance and drills also start with a kept one",
     )
     parser.add_argument(
         "--focus",

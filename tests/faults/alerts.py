@@ -87,7 +87,7 @@ class AlertCampaign:
         self.stuck = False
 
     def rows(self) -> Iterator[AlertRow]:
-        """The first row builds the cluster, so it is always run. What is kept from an earlier run is used as it is."""
+        """The first row builds the cluster, unless one was kept from an earlier run."""
         parts: list[tuple[str, Callable[[], AlertRow]]] = [
             ("every query of rules and panels", self.queries),
             (f"nothing, for {IDLE_MINUTES} minutes", self.idle),
@@ -99,7 +99,13 @@ class AlertCampaign:
             ("the drill `control_plane`: its alerts are in the report, and are not sent", self.drill),
             ("`verify`, after all faults", self.verify),
         ]
-        yield self.timed("the cluster of the run before" if self.built else "a new cluster", self.build, 1)
+        first = self.timed("a new cluster", self.build, 1)
+        if not self.built:
+            yield first
+        elif first.problem:
+            # No row: it would take the place of one that was measured.
+            raise LabError(f"The cluster that was kept is not well: {first.problem}.", "Run it without --keep")
+        self.stuck = bool(first.problem)
         for number, (name, part) in enumerate(parts, 2):
             if not self.stuck and (not self.only or number in self.only):
                 yield self.timed(name, part, number)
@@ -138,7 +144,6 @@ class AlertCampaign:
         upgraded = not self.only or UPGRADE_ROW in self.only
         problem = "" if self.built else self.install(KUBE_VERSION_BEFORE if upgraded else KUBE_VERSION)
         if problem:
-            self.stuck = True
             return AlertRow("", problem=problem)
         if not max((float(one["value"][1]) for one in self.wait_query("node_timex_sync_status")), default=0.0):
             self.known.add(CLOCK)

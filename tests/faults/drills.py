@@ -19,7 +19,7 @@ from lab import faults
 from lab.errors import LabError
 from lab.settings import CHECKOUT
 from lab.shell import wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Run, Site, first_errors
 from tests.e2e.upgrading import state
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
@@ -74,14 +74,18 @@ def look_at(name: str) -> list[str]:
 
 
 class DrillCampaign:
-    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
+    def __init__(self, site: Site, only: Collection[int] = (), *, built: bool = False) -> None:
         self.site = site
         self.only = only
+        self.built = built
         self.worker = WorkerCampaign(site)
         self.before: dict[str, Any] = {}
 
     def rows(self) -> Iterator[DrillRun]:
-        self.worker.build()
+        if self.built:
+            self.worker.deploy()
+        else:
+            self.worker.build()
         self.before = state(self.site)
         parts: list[Callable[[int], DrillRun]] = []
         # They alternate, so that changes in the machine's load affect all of them.
@@ -135,7 +139,8 @@ class DrillCampaign:
         save_output(f"drill-{number}-{name}-killed", killed)
         began = time.monotonic()
         if not killed.reached:
-            return DrillRun(number, name, what, host, problem="the run ended before it was killed")
+            problem = f"the run ended before it was killed: {first_errors(killed.text)}"
+            return DrillRun(number, name, what, host, problem=problem)
         if power:
             faults.kill(self.site.settings, [host])
             faults.start(self.site.settings, [host])

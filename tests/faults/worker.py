@@ -66,10 +66,14 @@ class WorkerCampaign:
         self.site = site
 
     def build(self) -> None:
-        """Install a cluster with a Deployment of two replicas and a PodDisruptionBudget of one."""
+        """Install a cluster with the workload."""
         self.site.cluster.recreate()
         if problem := problem_of(self.site.play("site.yml", *PODS)):
             raise LabError(f"site: {problem}")
+        self.deploy()
+
+    def deploy(self) -> None:
+        """A Deployment of two replicas, and a PodDisruptionBudget of one."""
         image = release(KUBE_VERSION).test_image
         for manifest in manifests(image):
             text = json.dumps(manifest)

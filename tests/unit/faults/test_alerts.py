@@ -124,6 +124,25 @@ def test_a_cluster_that_stays_unwell_ends_the_campaign(monkeypatch: pytest.Monke
         made.wait_well()
 
 
+def test_no_fault_is_caused_without_a_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    made, done = campaign(monkeypatch, tmp_path)
+    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow("", problem="no samples"))
+    assert [(row.number, row.problem) for row in made.rows()] == [(1, "no samples")]
+    assert done == []
+
+
+def test_a_kept_cluster_replaces_no_row(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    made, _done = campaign(monkeypatch, tmp_path)
+    monkeypatch.setattr(made, "built", True)
+    monkeypatch.setattr(made, "only", {2})
+    monkeypatch.setattr(made, "queries", lambda: alerts.AlertRow(""))
+    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow(""))
+    assert [row.number for row in made.rows()] == [2]
+    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow("", problem="no samples"))
+    with pytest.raises(LabError, match="kept is not well: no samples"):
+        next(made.rows())
+
+
 def test_single_rows_can_be_run(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, _done = campaign(monkeypatch, tmp_path)
     monkeypatch.setattr(made, "only", {2})
