@@ -10,95 +10,14 @@ The rules are the real ones, but that an alert fires at once. A browser has to b
 from __future__ import annotations
 
 import argparse
-import json
-import socket
-import subprocess
 import sys
-import tempfile
-import time
-import urllib.parse
-import urllib.request
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.alerts import rules
-from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.console import console_page
 from lab.settings import CHECKOUT
-from lab.shell import wait_for
 from tests.monitoring.browser import browser, pictures
-from tests.monitoring.world import CASES, World, healthy, open_metrics
-from tests.promtool import promtool
+from tests.monitoring.served import dashboard, worlds
 
-PATIENCE = 300.0
 PICTURES = CHECKOUT / ".build" / "dashboard"
-FAILING = ("ApiRedundancyLost", "MachineDown", "EtcdMemberDown", "DiskFull", "EtcdSpace", "CertificateEndsSoon",
-           "VipTwice", "BackupTooOld")  # fmt: skip
-
-
-def worlds() -> dict[str, World]:
-    """What the pictures show."""
-    failing = healthy()
-    for name in FAILING:
-        failing |= CASES[name]
-    return {"healthy": healthy(), "failing": failing, "starting": {}}
-
-
-def impatient_rules() -> dict[str, object]:
-    """The rules without the times for which something has to last."""
-    found = rules()
-    for group in found["groups"]:
-        for rule in group["rules"]:
-            rule.pop("for", None)
-    return found
-
-
-@contextmanager
-def served(world: World, work: Path) -> Iterator[str]:
-    """A Prometheus with these values. Returns its address."""
-    (work / "consoles").mkdir()
-    (work / "consoles" / "index.html").write_text(console_page(), encoding="utf-8")
-    (work / "rules.yml").write_text(json.dumps(impatient_rules()), encoding="utf-8")
-    config = {"global": {"evaluation_interval": "1s"}, "rule_files": ["rules.yml"]}
-    (work / "prometheus.yml").write_text(json.dumps(config), encoding="utf-8")
-    if world:
-        (work / "samples").write_text(open_metrics(world, time.time()), encoding="utf-8")
-        command = [promtool(), "tsdb", "create-blocks-from", "openmetrics", "samples", "data"]
-        subprocess.run(command, cwd=work, check=True, capture_output=True)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        address = f"127.0.0.1:{free.getsockname()[1]}"
-    command = [
-        str(Path(promtool()).with_name("prometheus")), "--config.file=prometheus.yml", "--storage.tsdb.path=data",
-        f"--web.listen-address={address}", "--web.console.templates=consoles", "--web.console.libraries=consoles",
-        # On a busy machine the pictures may come long after the last value.
-        "--query.lookback-delta=1h",
-    ]  # fmt: skip
-    with (work / "log").open("w", encoding="utf-8") as log:
-        process = subprocess.Popen(command, cwd=work, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    try:
-        wait_for("Prometheus", lambda: evaluated(f"http://{address}"), PATIENCE)
-        yield f"http://{address}"
-    finally:
-        process.terminate()
-        process.wait()
-
-
-def read(address: str) -> str:
-    with urllib.request.urlopen(address, timeout=PATIENCE) as answer:
-        return str(answer.read().decode())
-
-
-# The last rule, for the second time: before, others may have lacked the results of others.
-EVALUATED = 'count_over_time(ALERTS{alertname="Watchdog"}[5m]) > 1'
-
-
-def evaluated(address: str) -> bool:
-    """Whether all rules have been evaluated."""
-    try:
-        answer = json.loads(read(f"{address}/api/v1/query?{urllib.parse.urlencode({'query': EVALUATED})}"))
-    except OSError:
-        return False
-    return bool(answer["data"]["result"])
 
 
 def main() -> int:
@@ -108,11 +27,7 @@ def main() -> int:
     if not browser():
         sys.stderr.write("There is no browser. Next: apt-get install chromium\n")
         return 2
-    pages = {}
-    for name, world in worlds().items():
-        with tempfile.TemporaryDirectory(prefix="dashboard-") as work, served(world, Path(work)) as address:
-            pages[name] = read(f"{address}/consoles/index.html")
-    taken = pictures(pages, args.directory)
+    taken = pictures({name: dashboard(world) for name, world in worlds().items()}, args.directory)
     problems = [picture.problem for picture in taken if picture.problem]
     print("\n".join([*(str(picture.path) for picture in taken), *(problems or ["No page is wider than its window."])]))
     return int(bool(problems))

@@ -44,7 +44,8 @@ VALUES = {
     STATE: "{{ if lt .Value 1.0 }}down{{ end }}",
     COUNT: '{{ printf "%.0f" .Value }}',
     PERCENT: '{{ printf "%.1f" .Value }} %',
-    SECONDS: "{{ humanizeDuration .Value }}",
+    # The two largest units are enough: 364d 23h.
+    SECONDS: r"{{ humanizeDuration .Value | reReplaceAll `^(\S+ \S+) .*` `$1` }}",
 }
 
 

@@ -1,0 +1,35 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a person reads on the dashboard, when a real Prometheus has filled it in."""
+
+from __future__ import annotations
+
+import re
+
+from tests.monitoring.served import FAILING, dashboard, worlds
+
+
+def words(page: str) -> str:
+    return " ".join(re.sub(r"<[^>]*>", " ", page.partition("<main>")[2]).split())
+
+
+def test_a_healthy_cluster_has_no_alert_and_times_that_are_quickly_read() -> None:
+    page = dashboard(worlds()["healthy"])
+    text = words(page)
+    assert text.startswith("No alert")
+    assert not re.search(r'class="(alert )?(warn|fail)"', page)
+    assert re.search(r"First certificate to end \S+ 299d \d+h$", text)
+
+
+def test_what_is_wrong_comes_first_and_pages_before_tickets() -> None:
+    page = dashboard(worlds()["failing"])
+    shown = re.findall(r'<section class="alert (\w+)"><b>(\w+)', page.partition("<h2>")[0])
+    assert {name for _level, name in shown} >= set(FAILING)
+    assert [level for level, _name in shown] == sorted(level for level, _name in shown)
+    assert ("fail", "VipTwice") in shown
+    assert re.search(r"On \w+: du -xh --max-depth=3 /", words(page))
+
+
+def test_a_monitor_that_has_read_nothing_does_not_say_that_all_is_well() -> None:
+    assert words(dashboard(worlds()["starting"])).startswith("Nothing has been read yet")
