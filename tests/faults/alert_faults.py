@@ -96,15 +96,16 @@ webhooks:
     admissionReviewVersions: [v1]
 END
 """
-REQUESTS = f"""
-systemd-run --quiet --unit=alerts-requests curl -sk --rate 20/s -o /dev/null \\
-    --cert {PKI}/apiserver-kubelet-client.crt --key {PKI}/apiserver-kubelet-client.key \\
+REQUESTS = """
+systemd-run --quiet --unit=alerts-proxy kubectl --kubeconfig /etc/kubernetes/admin.conf proxy -u /run/alerts.sock
+systemd-run --quiet --unit=alerts-requests curl -s --rate 10/s -o /dev/null --unix-socket /run/alerts.sock \\
     -H 'Content-Type: application/json' \\
-    -d '{{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {{"name": "alerts"}}}}' \\
-    'https://127.0.0.1:6443/api/v1/namespaces/alerts/configmaps?try=[1-1000000]'
+    -d '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "alerts"}}' \\
+    'http://localhost/api/v1/namespaces/alerts/configmaps?try=[1-10000]'
 """
 NO_WEBHOOK = """
-systemctl stop alerts-requests || true
+systemctl stop alerts-requests alerts-proxy || true
+rm -f /run/alerts.sock
 export KUBECONFIG=/etc/kubernetes/admin.conf
 kubectl delete --wait=false validatingwebhookconfiguration/alerts namespace/alerts
 """

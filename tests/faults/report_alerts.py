@@ -50,7 +50,8 @@ def alerts(data: Run) -> list[str]:
         "",
         *source_line(data),
         "2 load balancers, which watch the cluster with Debian's Prometheus and Alertmanager, 3 control planes, 2 "
-        "workers. In the first table no alert may be sent, and every query of rules and dashboard has samples.",
+        "workers. In the first table no alert may fire, and every query of rules and dashboard has samples. "
+        f"{CLOCK} does not count where nothing keeps the clock of the lab's computer right.",
         "",
         *table(["what", "s", "result"], quiet),
         *(["Without samples as long as all is well:", "", *table(["query", "because"], missing)] if missing else []),
@@ -59,7 +60,8 @@ def alerts(data: Run) -> list[str]:
         f"times less. {', '.join(sorted(LOOKING_BACK))} have rates over several minutes: here they are over one, and "
         "the alert waits for as many times less. Such an alert goes on for a while when all is well. So `well again` "
         "waits for it only if the fault is its own, and the next fault begins meanwhile; at the end every alert has to "
-        "have ended. Hosts write their own metrics every five minutes, and here right after the fault.",
+        "have ended. Hosts write their own metrics every five minutes, and here right after the fault. `other alerts` "
+        "are all that fired in Prometheus, also those that Alertmanager holds back because they follow from another.",
         "",
         *(table(head, caused) if caused else []),
         *([f"Not caused yet: {'; '.join(left)}."] if left else []),

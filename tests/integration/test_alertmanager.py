@@ -73,6 +73,7 @@ def sent(server: Server, *alerts: str) -> set[str]:
     [
         (["MachineDown cp1", "KubeletDown w1"], ["KubeletDown cp1", "ApiServerDown cp1", "EtcdMemberDown cp1"]),
         (["ApiServerDown cp2", "KubeletDown w1"], ["KubeletDown cp2", "ControllerDown cp2"]),
+        (["EtcdMemberDown cp3", "ControllerDown cp1"], ["ApiServerOutOfService cp3", "ControllerDown cp3"]),
         (["ApiUnavailable", "MachineDown lb1"], ["KubeletDown w1", "KubeletDown w2"]),
         (["EtcdQuorumLost", "EtcdMemberDown cp2"], ["ApiUnavailable", "NobodyLeads", "KubeletDown w1"]),
         (["ManyNodesNotReady"], ["NodesNotReady"]),

@@ -26,6 +26,8 @@ INHIBITIONS = (
     # Kubelets and controllers ask the API whether the monitor may read them; on a control plane, its own server.
     ("EtcdQuorumLost|ApiUnavailable", 'alertname=~"KubeletDown|ControllerDown"', SAME_CLUSTER),
     ("ApiServerDown", 'alertname=~"KubeletDown|ControllerDown"', SAME_HOST),
+    # The API server of a control plane has no other etcd than the member beside it.
+    ("EtcdMemberDown", 'alertname=~"ApiServerOutOfService|KubeletDown|ControllerDown"', SAME_HOST),
     ("ManyNodesNotReady", 'alertname="NodesNotReady"', SAME_CLUSTER),
     ("EtcdAlmostFull", 'alertname="EtcdSpace"', SAME_HOST),
     ("CertificateEndsSoon", 'alertname="CertificateEnds"', (*SAME_HOST, "name")),
