@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from tests.monitoring.served import FAILING, dashboard, worlds
+from tests.monitoring.world import healthy, of
 
 
 def words(page: str) -> str:
@@ -29,6 +30,13 @@ def test_what_is_wrong_comes_first_and_pages_before_tickets() -> None:
     assert [level for level, _name in shown] == sorted(level for level, _name in shown)
     assert ("fail", "VipTwice") in shown
     assert re.search(r"On \w+: du -xh --max-depth=3 /", words(page))
+
+
+def test_many_dead_machines_are_one_card() -> None:
+    dead = {of("up", "kube-machines", f"x{number:02}"): "0x90" for number in range(40)}
+    cards = words(dashboard(healthy() | dead).partition("<h2>")[0])
+    assert cards.startswith("MachineDown x00, x01, x02, x03, x04, x05 and others, 40 in all If it is lost:")
+    assert cards.count("MachineDown") == 1
 
 
 def test_a_monitor_that_has_read_nothing_does_not_say_that_all_is_well() -> None:

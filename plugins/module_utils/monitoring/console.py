@@ -12,6 +12,7 @@ from .alerts import ALERTS, NONE, PAGE
 from .panels import COUNT, PANELS, PERCENT, SECONDS, STATE, Panel
 
 FIRING = f'ALERTS{{alertstate="firing",severity!="{NONE}"}}'
+MOST_HOSTS = 6
 STYLE = """
 :root { color-scheme: light dark; --ground: #f4f5f7; --card: #fff; --text: #1b1f24; --soft: #5c6570;
   --ok: #1a7f4b; --warn: #a15c00; --fail: #c62828; }
@@ -78,13 +79,27 @@ def _next_steps() -> str:
     return f"{{{{ {'{{ else '.join(parts)}{{{{ end }}}}".replace("$labels", ".Labels")
 
 
-def _alerts() -> str:
-    """What is wrong: first what wakes a person."""
+def _hosts() -> str:
+    """The first hosts of the alerts in $all, and how many there are."""
     return (
-        f'{{{{ range query `{FIRING}` | sortByLabel "severity" }}}}'
+        f"{{{{ range $number, $one := $all }}}}{{{{ if lt $number {MOST_HOSTS} }}}}{{{{ if $number }}}},{{{{ end }}}}"
+        " {{ or .Labels.instance .Labels.cluster }}{{ with .Labels.name }} {{ . }}{{ end }}{{ end }}{{ end }}"
+        f"{{{{ if gt (len $all) {MOST_HOSTS} }}}} and others, {{{{ len $all }}}} in all{{{{ end }}}}"
+    )
+
+
+def _alerts() -> str:
+    """What is wrong: first what wakes a person. One card for each kind, because a zone has many machines."""
+    kinds = f"count by (alertname, severity) ({FIRING})"
+    of_kind = 'count by (alertname, cluster, instance, name, mountpoint) (ALERTS{alertstate="firing",alertname=%q})'
+    return (
+        f'{{{{ range query `{kinds}` | sortByLabel "alertname" | sortByLabel "severity" }}}}'
+        f'{{{{ $all := printf `{of_kind}` .Labels.alertname | query | sortByLabel "instance" }}}}'
         f'<section class="alert {{{{ if eq .Labels.severity "{PAGE}" }}}}fail{{{{ else }}}}warn{{{{ end }}}}">'
-        "<b>{{ .Labels.alertname }}</b> {{ or .Labels.instance .Labels.cluster }} {{ .Labels.name }}"
-        f"<small>{_next_steps()}</small></section>\n"
+        f"<b>{{{{ .Labels.alertname }}}}</b>{_hosts()}"
+        # An alert can end between the two queries.
+        f"<small>{{{{ if $all }}}}{{{{ with first $all }}}}{_next_steps()}{{{{ end }}}}{{{{ end }}}}</small>"
+        "</section>\n"
         f'{{{{ else }}}}{{{{ if query "up" }}}}<section class="alert ok">{WELL} No alert</section>'
         '{{ else }}<section class="alert warn">Nothing has been read yet</section>{{ end }}{{ end }}\n'
     )
