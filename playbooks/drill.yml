@@ -8,6 +8,7 @@
 #   -e drill_host=HOST             the machine; otherwise a control plane that does not lead etcd, the load balancer with the
 #                                  virtual address, or the first worker
 #   -e drill_seconds=SECONDS       how long the failure lasts, 10 to 300; 0 for as long as the drill needs (0)
+#   -e drill_rate=NUMBER           requests of each kind in a second, 3 to 10; fewer for small machines (10)
 #   -e drill_directory=DIRECTORY   for the reports, on the controller ({{ inventory_dir }}/.drills)
 #   -e kube_drill_allowed=true     drills are allowed on this cluster; set it in its inventory (false)
 
@@ -31,6 +32,7 @@
         drill: "{{ drill | default('') }}"
         host: "{{ drill_host | default('') }}"
         seconds: "{{ drill_seconds | default(0) }}"
+        rate: "{{ drill_rate | default(10) }}"
         cluster: "{{ kube_cluster_name }}"
         control_planes: "{{ __cluster.control_planes }}"
         workers: "{{ __cluster.workers }}"
@@ -146,6 +148,7 @@
         server: "{{ __cluster.vip_url }}"
         servers: "{{ dict(__cluster.control_planes | zip(__cluster.api_urls[-(__cluster.control_planes | length) :])) }}"
         pods: "{{ __drill_plan.drained }}"
+        rate: "{{ __drill_plan.rate }}"
         program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"
       register: __drill_prober
       delegate_to: "{{ __drill_plan.prober }}"

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import 
     DrillRequest,
     confirm_command,
     parse_drill,
+    parse_rate,
     plan_drill,
     plan_text,
 )
@@ -44,10 +45,11 @@ class ActionModule(OldNamesAction):
         roles = {CONTROL_PLANE: "control_planes", WORKER: "workers", LOAD_BALANCER: "balancers"}
         hosts = {role: options[name] for role, name in roles.items()}
         drill = parse_drill(options["drill"], options["host"], options["seconds"], hosts)
+        rate = parse_rate(options["rate"])
         if options["only_options"]:
             return {}
         request = DrillRequest(
-            drill, options["host"], options["seconds"], options["confirm"], options["cluster"], options["allowed"]
+            drill, options["host"], options["seconds"], options["confirm"], options["cluster"], options["allowed"], rate
         )
         facts, settings = collect(options, variables["hostvars"])
         plan = plan_drill(request, hosts, facts, settings, options["via"])

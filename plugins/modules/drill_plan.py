@@ -32,6 +32,10 @@ options:
     description: How long the failure lasts, 10 to 300. 0 for the drill's own time.
     type: int
     default: 0
+  rate:
+    description: How often the prober sends each kind of request, 3 to 10 times a second.
+    type: int
+    default: 10
   confirm:
     description: The cluster's name, repeated by the user. Not needed in check mode.
     type: str
@@ -60,7 +64,7 @@ options:
     elements: str
     default: []
   only_options:
-    description: Only check O(drill), O(host) and O(seconds), before anything is read.
+    description: Only check O(drill), O(host), O(seconds) and O(rate), before anything is read.
     type: bool
     default: false
   etcd_hosts:
@@ -125,6 +129,7 @@ SPEC: dict[str, Any] = {
     "drill": {"type": "str", "required": True},
     "host": {"type": "str", "default": ""},
     "seconds": {"type": "int", "default": 0},
+    "rate": {"type": "int", "default": 10},
     "confirm": {"type": "str", "default": ""},
     "allowed": {"type": "bool", "default": False},
     "cluster": {"type": "str", "required": True},

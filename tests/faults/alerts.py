@@ -24,7 +24,7 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, AlertFault
 from tests.faults.cases import lose, save_output, slug
-from tests.faults.drills import ALLOWED, look_at, play_drill
+from tests.faults.drills import ALLOWED, FEW_REQUESTS, look_at, play_drill
 from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 from tests.monitoring.browser import pictures
@@ -270,7 +270,7 @@ class AlertCampaign:
         self.monitor.use_rules(FASTER)
         before = self.monitor.silences()
         options = ("-e", "drill=control_plane", "-e", f"drill_host={LOST}", "-e", "drill_seconds=90")
-        run, report = play_drill(self.site, "watched", *SETTINGS, *options, *ALLOWED)
+        run, report = play_drill(self.site, "watched", *SETTINGS, *options, *FEW_REQUESTS, *ALLOWED)
         if not report:
             return AlertRow("", problem=run.problem() or "there is no report")
         told = {(one["alert"], one["about"]) for one in report["alerts"]}

@@ -32,6 +32,8 @@ ROUNDS = 5
 DRILL = "playbooks/drill.yml"
 REPORTS = CHECKOUT / ".build" / "drills"
 ALLOWED = ("-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes")
+# Where no gap is judged: slow processors cannot carry seven machines and ten requests of each kind in a second.
+FEW_REQUESTS = ("-e", "drill_rate=3")
 # The one that has a pod to evict. Of the others the playbook chooses the machine.
 WORKER = "w2"
 FAILING = Point("the failure lasts", r"TASK .*Drill \| Measure during the failure", 5)
@@ -135,7 +137,8 @@ class DrillCampaign:
         hosts = {"control_plane": "cp3", "worker_lost": WORKER}
         host = hosts.get(name) or self.site.cluster.vip_holders(["lb1", "lb2"])[0]
         what = REBOOTED if power else KILLED
-        killed = kill_at(self.site, DRILL, FAILING, "-e", f"drill={name}", "-e", f"drill_host={host}", *ALLOWED)
+        options = ("-e", f"drill={name}", "-e", f"drill_host={host}", *FEW_REQUESTS)
+        killed = kill_at(self.site, DRILL, FAILING, *options, *ALLOWED)
         save_output(f"drill-{number}-{name}-killed", killed)
         began = time.monotonic()
         if not killed.reached:

@@ -106,7 +106,8 @@ def drills(data: Run) -> list[str]:
         *source_line(data),
         "2 load balancers, 3 control planes, 2 workers that share two processors. The playbook `drill`, as users run "
         "it, with its own prober. Waits of clients in seconds, median and longest. After each drill versions, "
-        "manifests, HAProxy's backends, cordons and add-ons are those of before.",
+        "manifests, HAProxy's backends, cordons and add-ons are those of before. Drills whose controller is killed "
+        "measure with `drill_rate=3`.",
         "",
         *table(["drill", "times", "wait", "expected", "wait at its end", "expected then", "result"], rows),
         *(table(["drill", "then", "machine", "s until all is well", "result"], alone) if alone else []),

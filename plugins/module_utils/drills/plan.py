@@ -19,6 +19,8 @@ from .expected import ExpectedGap, FailoverSettings, expected_gap
 # The machine waits so much longer for the controller before it ends the drill itself.
 GRACE_SECONDS = 10
 LOCALHOST = "localhost"
+# Requests of each kind in a second. With fewer, the time between two would look like a client that waits.
+RATE, MIN_RATE = 10, 3
 
 
 @dataclass(frozen=True)
@@ -29,6 +31,7 @@ class DrillRequest:
     confirmation: str
     cluster: str
     allowed: bool
+    rate: int = RATE
 
 
 @dataclass(frozen=True)
@@ -40,6 +43,7 @@ class DrillPlan:
     expected: ExpectedGap
     prober: str  # the host that measures
     rows: tuple[Row, ...]
+    rate: int = RATE
 
     @property
     def refusals(self) -> list[Row]:
@@ -59,6 +63,7 @@ class DrillPlan:
             "armed_seconds": self.armed_seconds,
             "expected": self.expected.as_dict(),
             "prober": self.prober,
+            "rate": self.rate,
             "drained": self.drill.drained,
             "failure": self.drill.failure,
             "end": self.drill.end,
@@ -95,6 +100,17 @@ def parse_drill(name: str, host: str, seconds: int, hosts: Mapping[str, Sequence
     return drill
 
 
+def parse_rate(rate: int) -> int:
+    if not MIN_RATE <= rate <= RATE:
+        raise InputError(
+            "The prober cannot measure at this rate",
+            where="drill_rate",
+            found=f"{rate} requests a second",
+            next_step=f"Give {MIN_RATE} to {RATE}, or leave it out for {RATE}",
+        )
+    return rate
+
+
 def choose_host(drill: Drill, hosts: Sequence[str], facts: DrillFacts) -> str:
     """The load balancer with the virtual address, or a control plane that does not lead etcd, or the first worker."""
     if drill.role == LOAD_BALANCER:
@@ -126,6 +142,7 @@ def plan_drill(
         expected_gap(drill, settings, leads_etcd=leads),
         others[0] if via == host and others else via,
         tuple(rows),
+        request.rate,
     )
 
 
@@ -149,7 +166,8 @@ def plan_text(plan: DrillPlan) -> list[str]:
         f"  failure    {plan.drill.failure}",
         f"  expected   clients wait at most {expected.failure:g} s, and {expected.end:g} s when it ends: "
         f"{expected.reason}",
-        f"  measured   by {prober}: reads, writes and readiness ten times a second, after 30 s without a failure",
+        f"  measured   by {prober}: reads, writes and readiness {plan.rate} times a second, "
+        "after 30 s without a failure",
         f"  ends       {plan.drill.end}",
         f"             {plan.host} does so itself after {plan.armed_seconds} s at the latest, also when this run is "
         "killed, and when it boots",
@@ -165,4 +183,6 @@ def confirm_command(request: DrillRequest, plan: DrillPlan, inventory: Sequence[
         options["drill_host"] = request.host
     if request.seconds:
         options["drill_seconds"] = request.seconds
+    if request.rate != RATE:
+        options["drill_rate"] = request.rate
     return playbook_command("drill", inventory=inventory, **options)

@@ -93,6 +93,7 @@ def read_recording(directory: Path) -> Recording:
         marks={phase: marks[phase] for phase in PHASES if phase in marks},
         probes=probe_files.load_lines(directory / probe_files.PROBES),
         health=samples,
+        rate=probe_files.load(directory / CONFIG)["rate"],
     )
 
 

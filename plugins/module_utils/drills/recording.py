@@ -17,8 +17,8 @@ from .probe_report import longest_gap, quantile
 # The parts of a drill. Each begins with its mark and ends with the next one.
 BASELINE, FAILURE, END = "baseline", "failure", "end"
 PHASES = (BASELINE, FAILURE, END)
-# A shorter time without a success is not drawn.
-VISIBLE_GAP = 0.3
+# A time without a success is drawn when so many requests were due in it.
+VISIBLE_REQUESTS = 3
 Probe = Mapping[str, Any]
 
 
@@ -45,13 +45,14 @@ def parse_health(raw: Mapping[str, Any]) -> HealthSample:
 
 @dataclass(frozen=True)
 class Recording:
-    """marks: when each phase began."""
+    """marks: when each phase began. rate: requests of each kind in a second."""
 
     began: float
     now: float
     marks: Mapping[str, float]
     probes: Sequence[Probe]
     health: Sequence[HealthSample]
+    rate: float = 10.0
 
     def bounds(self, phase: str) -> tuple[float, float] | None:
         """Begin and end of a phase; None if it has not begun."""
@@ -124,7 +125,7 @@ def visible_gaps(recording: Recording) -> dict[str, list[list[float]]]:
         found[name] = [
             [round(before - recording.began, 2), round(after - before, 2)]
             for before, after in zip(moments, moments[1:])
-            if after - before >= VISIBLE_GAP
+            if after - before >= VISIBLE_REQUESTS / recording.rate
         ]
     return found
 

@@ -25,7 +25,7 @@ STEPS = {
     AS_EXPECTED: "",
     SLOWER: "See when requests waited, and what API servers and load balancers logged then. Repeat the drill",
     ABORTED: f"Find out what else failed: {playbook_command('verify')}",
-    NOT_MEASURED: "Repeat the drill when the machine that measures has less to do",
+    NOT_MEASURED: "Repeat the drill when the machines have less to do, or with fewer requests: -e drill_rate=3",
     FAILED: f"Repair the cluster: {playbook_command('verify')}",
 }
 Plan = Mapping[str, Any]
@@ -145,15 +145,20 @@ def day(at: float) -> str:
     return datetime.fromtimestamp(at, tz=timezone.utc).strftime("%Y-%m-%d %H:%M UTC")
 
 
+def judged_phases(drill: Mapping[str, Any]) -> dict[str, str]:
+    """Those that were measured, with their names. None if nothing was stopped."""
+    found = drill["measurement"]["phases"]
+    return {phase: name for phase, name in JUDGED.items() if phase in found and FAILURE in found}
+
+
 def figures(drill: Mapping[str, Any]) -> list[tuple[str, str, str]]:
     """What was measured, the value, and what was expected. drill: the inner part of the document."""
     plan, found = drill["plan"], drill["measurement"]
     rows = []
-    for phase, name in JUDGED.items():
-        one = found["phases"].get(phase)
-        if one:
-            waited = f"{one['gap']:.1f} s ({one['gap_of']})"
-            rows.append((f"longest wait {name}", waited, f"{plan['expected'][EXPECTED[phase]]:g} s"))
+    for phase, name in judged_phases(drill).items():
+        one = found["phases"][phase]
+        waited = f"{one['gap']:.1f} s ({one['gap_of']})"
+        rows.append((f"longest wait {name}", waited, f"{plan['expected'][EXPECTED[phase]]:g} s"))
     writes = found["writes"]
     lost = "; ".join(writes["problems"]) or "none lost"
     rows.append(("acknowledged writes", f"{writes['acknowledged']}, {lost}", "none lost"))

@@ -14,7 +14,7 @@ from typing import Any
 
 from ..verify.last_drill import AS_EXPECTED
 from .recording import END, FAILURE
-from .report import EXPECTED, JUDGED, day, figures, summary
+from .report import EXPECTED, day, figures, judged_phases, summary
 
 STYLE = """
 :root { color-scheme: light dark; --ground: #f4f5f7; --card: #fff; --text: #1b1f24; --soft: #5c6570; --line: #d5dae0;
@@ -78,7 +78,7 @@ def _waits(drill: Drill) -> str:
     """What was measured as a bar, what was expected as a line across it."""
     found, plan = drill["measurement"]["phases"], drill["plan"]
     rows = [(name, float(found[phase]["gap"]), float(plan["expected"][EXPECTED[phase]]))
-            for phase, name in JUDGED.items() if phase in found]  # fmt: skip
+            for phase, name in judged_phases(drill).items()]  # fmt: skip
     most = max((value for row in rows for value in row[1:]), default=1.0) * 1.05
     parts = []
     for name, gap, expected in rows:

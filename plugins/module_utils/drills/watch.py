@@ -80,6 +80,9 @@ def _second_failure(recording: Recording, host: str) -> str:
 
 def _end(recording: Recording, request: WatchRequest) -> WatchStatus:
     """Finished when no machine and no client had a problem for some time."""
+    if FAILURE not in recording.marks:
+        # Nothing was stopped, so nothing has to come back. A cluster that is too slow is spared the prober's requests.
+        return WatchStatus(True)
     elapsed = _elapsed(recording, END)
     recent = recording.last(END, STABLE_SECONDS)
     problem = _unwell(recent.health) or ("" if recent.health else "no machine responded")

@@ -80,7 +80,8 @@ def report(plays: Rehearsal) -> dict[str, Any]:
 
 
 def test_the_failure_is_between_two_measurements_and_behind_the_safety_check(plays: Rehearsal) -> None:
-    assert plays.play("drill", "-e", "drill=control_plane", *CONFIRMED) == 0, plays.output
+    assert plays.play("drill", "-e", "drill=control_plane", "-e", "drill_rate=4", *CONFIRMED) == 0, plays.output
+    assert plays.of("drill_probe")[0].arguments["rate"] == 4
     assert steps(plays) == [
         "drill_probe started localhost",
         "drill_probe watched baseline localhost",
@@ -132,6 +133,7 @@ def test_check_says_everything_and_touches_nothing(plays: Rehearsal) -> None:
         (CONFIRMED, "No drill was named"),
         (("-e", "drill=api_server", "-e", "drill_host=w1", *CONFIRMED), "w1 is no control plane"),
         (("-e", "drill=api_server", "-e", "drill_seconds=3000", *CONFIRMED), "Give 10 to 300 seconds"),
+        (("-e", "drill=api_server", "-e", "drill_rate=1", *CONFIRMED), "Give 3 to 10"),
     ],
 )
 def test_without_a_clear_order_nothing_happens(plays: Rehearsal, arguments: tuple[str, ...], reason: str) -> None:

@@ -134,6 +134,16 @@ def test_afterwards_everything_has_to_be_well_for_a_while() -> None:
     assert watch(late, "end", 300) == (True, "cp2 is not Ready, 301 s after the drill's end")
 
 
+def test_a_cluster_that_was_too_slow_for_the_drill_is_left_alone_at_once() -> None:
+    assert watch(recording(91.0, {"baseline": 0.0, "end": 90.0}, (80.0, 99.0)), "end", 300) == (True, "")
+
+
+def test_the_time_between_two_requests_is_not_drawn_as_a_gap() -> None:
+    sent = [tick / 3 for tick in range(30) if tick not in (10, 11, 12)]
+    found = [{"kind": "read", "connection": "new", "outcome": "ok", "start": at, "end": at} for at in sent]
+    assert visible_gaps(Recording(0.0, 10.0, {"baseline": 0.0}, found, (), rate=3)) == {"read/new": [[3.0, 1.33]]}
+
+
 def test_events_name_machine_and_time() -> None:
     record = recording(110.0, MARKS, samples=health(110.0, ("cp2", 42, 95)))
     assert health_events(record) == [[42.0, "cp2", "is not Ready"], [95.0, "cp2", "is well again"]]

@@ -164,9 +164,11 @@ def test_the_page_needs_nothing_and_runs_nothing(change: Any) -> None:
 
 
 def test_a_drill_in_which_nothing_happened_has_a_page() -> None:
-    found = result(marks={"baseline": 0.0}, phases={"baseline": phase(3.0)}, gaps={}, problem="clients wait")
+    phases = {"baseline": phase(3.0), "end": phase(2.0)}
+    found = result(marks={"baseline": 0.0, "end": 90.0}, phases=phases, gaps={}, problem="clients wait")
     page = report_page(document(found, ABOUT, [], [])["drill"])
     assert "not measured" in page
+    assert "when it ended" not in page, "no failure has ended"
 
 
 def test_the_cluster_keeps_the_last_drills() -> None:
