@@ -35,6 +35,9 @@ HEADLINES = {
 }
 README_PART = re.compile(r"(?<=<!-- figures -->\n).*?(?=<!-- end -->)", re.DOTALL)
 
+# These campaigns are run in parts, on several machines.
+ORIGINS = "Date and hardware of each row are in [the results](../tests/faults/RESULTS.md)."
+
 
 def figures() -> Mapping[str, Mapping[str, Mapping[str, Any]]]:
     """Topic to name to figure."""
@@ -61,7 +64,7 @@ def alert_times() -> list[str]:
     rows = [[row[name] for name in columns] for row in section.rows if "alert" in row]
     intro = (
         "Seconds from a fault until Alertmanager has its [alert](alerts.md). `waits`: how long the cause has to last;\n"
-        f"long times were shortened for the run. `{section.command}`, {section.date}, {section.hardware}.\n"
+        f"long times were shortened for the run. `{section.command}`. {ORIGINS}\n"
     )
     return ["## Alerts\n", intro, *table(columns, rows)]
 
@@ -72,7 +75,7 @@ def drill_waits() -> list[str]:
     rows = [row for row in section.rows if "times" in row]
     intro = (
         "Gaps in seconds during each [drill](drills.md) and at its end, median and longest.\n"
-        f"`{section.command}`, {section.date}, {section.hardware}.\n"
+        f"`{section.command}`. {ORIGINS}\n"
     )
     return ["## Drills\n", intro, *table(list(rows[0]), [list(row.values()) for row in rows])]
 
