@@ -69,6 +69,11 @@ MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 Campaign = Callable[[lab_settings.Settings, Path, argparse.Namespace], Iterator[dict[str, Any]]]
 
 
+def kept(settings: lab_settings.Settings, args: argparse.Namespace) -> bool:
+    """Whether the campaign starts with the lab of an earlier run."""
+    return args.keep and bool(containers(settings))
+
+
 def interrupted(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Kill `site` at many points."""
     site = Site(settings, MACHINES, work)
@@ -152,7 +157,7 @@ def killed_anywhere(name: str) -> Campaign:
     def campaign(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
         plan, stored = anywhere.PLANS[name], (load(name, report.RESULTS) or {}).get("runs", [])
         kills = anywhere.KillCampaign(Site(settings, plan.machines, work), plan, args.seed)
-        if args.keep and containers(settings):
+        if kept(settings, args):
             kills.adopt()
         only = args.points or args.point or ()
         kills.known = anywhere.undisturbed(stored, settings.subnet) if only else {}
@@ -196,7 +201,7 @@ def on_lab(machines: Sequence[str], cpus: float, rows: Callable[[Site], Iterator
 def alerted(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Let the load balancers watch the cluster, and cause their alerts."""
     own = replace(settings, cpus=settings.cpus or alerts.CPUS, monitored=True)
-    built = args.keep and bool(containers(settings))
+    built = kept(settings, args)
     campaign = alerts.AlertCampaign(Site(own, alerts.MACHINES, work), args.points or (), built=built)
     yield from map(asdict, campaign.rows())
 
@@ -204,7 +209,7 @@ def alerted(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
 def drilled(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Run the drills. The cluster that `alerts` has kept will do."""
     site = Site(replace(settings, cpus=settings.cpus or drills.CPUS), drills.MACHINES, work)
-    built = args.keep and bool(containers(settings))
+    built = kept(settings, args)
     yield from map(asdict, drills.DrillCampaign(site, args.points or (), built=built).rows())
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from tests.monitoring.served import FAILING, dashboard, worlds
-from tests.monitoring.world import healthy, of
+from tests.monitoring.world import healthy, up
 
 
 def words(page: str) -> str:
@@ -33,7 +33,7 @@ def test_what_is_wrong_comes_first_and_pages_before_tickets() -> None:
 
 
 def test_many_dead_machines_are_one_card() -> None:
-    dead = {of("up", "kube-machines", f"x{number:02}"): "0x90" for number in range(40)}
+    dead = {up("kube-machines", f"x{number:02}"): "0x90" for number in range(40)}
     cards = words(dashboard(healthy() | dead).partition("<h2>")[0])
     assert cards.startswith("MachineDown x00, x01, x02, x03, x04, x05 and others, 40 in all If it is lost:")
     assert cards.count("MachineDown") == 1
