@@ -139,16 +139,6 @@ def all_parts() -> list[Part]:
         Part("consistency", "pytest", pytest("tests/consistency"), minutes=30, env=WIDE),
         Part(
             "e2e",
-            "small",
-            pytest("tests/e2e/test_small.py"),
-            needs=built,
-            waits=True,
-            lab=SMALL_LAB,
-            minutes=40,
-            env=WIDE,
-        ),
-        Part(
-            "e2e",
             "rocky",
             pytest("tests/e2e/test_rocky.py"),
             needs=("setup:artifacts",),
@@ -168,6 +158,18 @@ def all_parts() -> list[Part]:
             minutes=60,
             env=WIDE,
             early=("tests/e2e/test_upgrade.py", "tests/e2e/test_replace.py"),
+        ),
+        # Beside the machines of two scenarios, its upgrade takes longer on two slow processors than a playbook may.
+        # It is the last one, so that the part before it is early more often.
+        Part(
+            "e2e",
+            "small",
+            pytest("tests/e2e/test_small.py"),
+            needs=built,
+            alone=True,
+            lab=SMALL_LAB,
+            minutes=40,
+            env=WIDE,
         ),
     ]
 

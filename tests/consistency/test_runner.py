@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from tests import lanes, leftovers, run
+from tests.e2e.support import run_in_time
 from tests.lanes import ROOT, Part, select
 
 PYTHON = sys.executable
@@ -162,6 +163,18 @@ def test_what_is_run_by_hand_runs_only_by_its_name() -> None:
     assert by_hand
     assert not {part.id for part in select(list(lanes.LANES))} & set(by_hand)
     assert all(part in {chosen.id for chosen in select(list(lanes.LANES), part)} for part in by_hand)
+
+
+def test_no_other_lab_runs_beside_a_whole_cluster_in_the_gate() -> None:
+    clusters = [part for part in select(["e2e"]) if part.lab]
+    assert clusters
+    assert all(part.alone for part in clusters)
+
+
+def test_a_playbook_that_takes_too_long_says_where_it_stood() -> None:
+    code = "import time; print('TASK [First] ***\\nok\\nTASK [role : Second] ***', flush=True); time.sleep(60)"
+    with pytest.raises(TimeoutError, match=r"not ended after 5 s.*last task: role : Second\n"):
+        run_in_time([PYTHON, "-I", "-S", "-c", code], {}, 5)
 
 
 def test_a_signal_ends_the_children_too(tmp_path: Path) -> None:

@@ -30,6 +30,7 @@ from tests.lanes import KUBE_VERSION, TEST_LAB
 
 PLAYBOOK = Path(sys.executable).parent / "ansible-playbook"
 MINUTES = 25
+TASK = re.compile(r"^TASK \[(.*)\]", re.MULTILINE)
 TOKEN = re.compile(r"\b[a-z0-9]{6}\.[a-z0-9]{16}\b")
 KEY = re.compile(r"(?<!sha256:)(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])")
 PRIVATE = re.compile("|".join(["PRIVATE KEY", *(
@@ -71,6 +72,21 @@ def first_errors(text: str) -> str:
     """Of a playbook's output, short enough for a table."""
     failing = [line for line in text.splitlines() if line.startswith(("fatal:", "[ERROR]", "FAIL"))]
     return " ".join(failing[:2])[:300]
+
+
+def run_in_time(argv: list[str], env: dict[str, str], seconds: float) -> subprocess.CompletedProcess[str]:
+    """Run ansible-playbook. If it takes too long, say where it stood: that tells a slow run from one that hangs."""
+    try:
+        return subprocess.run(
+            argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            encoding="utf-8", timeout=seconds, check=False,
+        )  # fmt: skip
+    except subprocess.TimeoutExpired as exc:
+        text = (exc.output or b"").decode("utf-8", "replace")
+        task = (TASK.findall(text) or ["none"])[-1]
+        raise TimeoutError(
+            f"not ended after {seconds:g} s, at a load of {os.getloadavg()[1]:.0f}; last task: {task}\n{text[-6000:]}"
+        ) from None
 
 
 def own_lab(name: str = TEST_LAB) -> Settings:
@@ -130,10 +146,7 @@ class Site:
             ]
             argv += ["-e", json.dumps(self.variables)] if self.variables else []
             argv += arguments
-            ended = subprocess.run(
-                [*argv, "-e", f"verify_output_file={verify}"], cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=60 * MINUTES, check=False,
-            )  # fmt: skip
+            ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * MINUTES)
             return Run(ended.returncode, ended.stdout, _read(budget), _read(verify).get("verify", {}))
 
     def on(self, node: str, *argv: str) -> str:
