@@ -61,19 +61,9 @@ def parser() -> argparse.ArgumentParser:
     )
     _kube_version(add("conformance", _conformance, "build or reuse Kubernetes' conformance suite and its images"))
     _kube_version(add("cilium", _cilium, "build or reuse Cilium and helm, and print the variables for Ansible"))
+    add("chart", _chart, "build or reuse helm, and pack Cilium's chart; without Cilium's programs")
     _suite(add("image", _image, "build or reuse the node image"))
-    create = add("up", _up, "start nodes and wait until they answer")
-    create.add_argument("--topology", help=f"default {DEFAULT_TOPOLOGY}; also etcd=N")
-    create.add_argument("--lb", type=int)
-    create.add_argument("--control-planes", type=int)
-    create.add_argument("--workers", type=int)
-    create.add_argument("--etcd", type=int)
-    create.add_argument("--node", action="append", default=[], metavar="NODE", help="name of an additional node")
-    create.add_argument("--machines", choices=("prepared", KIND), default="prepared", help=DELIVERED_HELP)
-    create.add_argument("--monitors", action="store_true", help=MONITORS_HELP)
-    families = ("ipv4", settings.IPV6, settings.DUAL)
-    create.add_argument("--family", choices=families, default="ipv4", help="addresses of the cluster; dual: both")
-    _suite(create)
+    _machines(add("up", _up, "start nodes and wait until they answer"))
     _suite(_node_names(add("add", _add, "start more nodes")))
     _node_names(add("rm", _rm, "remove nodes with their data"))
     _suite(_node_names(add("recreate", _recreate, "replace nodes with blank ones")))
@@ -103,6 +93,20 @@ def parser() -> argparse.ArgumentParser:
     faultcli.add_parser(commands)
     probecli.add_parsers(commands)
     return top
+
+
+def _machines(create: argparse.ArgumentParser) -> None:
+    create.add_argument("--topology", help=f"default {DEFAULT_TOPOLOGY}; also etcd=N")
+    create.add_argument("--lb", type=int)
+    create.add_argument("--control-planes", type=int)
+    create.add_argument("--workers", type=int)
+    create.add_argument("--etcd", type=int)
+    create.add_argument("--node", action="append", default=[], metavar="NODE", help="name of an additional node")
+    create.add_argument("--machines", choices=("prepared", KIND), default="prepared", help=DELIVERED_HELP)
+    create.add_argument("--monitors", action="store_true", help=MONITORS_HELP)
+    families = ("ipv4", settings.IPV6, settings.DUAL)
+    create.add_argument("--family", choices=families, default="ipv4", help="addresses of the cluster; dual: both")
+    _suite(create)
 
 
 def _kube_version(sub: argparse.ArgumentParser) -> None:
@@ -159,6 +163,12 @@ def _cilium(lab: Settings, args: argparse.Namespace) -> int:
     cilium.make_cilium_bundle(lab.cache, wanted)
     say(f"helm is in {cilium.helm(lab.cache)}, which has to be in PATH when Ansible runs.")
     print(json.dumps(cilium.variables(lab.cache, wanted)))
+    return 0
+
+
+def _chart(lab: Settings, _args: argparse.Namespace) -> int:
+    say(f"helm is in {cilium.helm(lab.cache)}")
+    print(cilium.chart(lab.cache))
     return 0
 
 

@@ -70,6 +70,7 @@ def setup() -> list[Part]:
             needs=("setup:artifacts",),
             minutes=45,
         ),
+        lab("chart", needs=("setup:artifacts",), minutes=30),
         lab("image", needs=("setup:deps",), minutes=15),
     ]
 
@@ -108,7 +109,7 @@ def molecule() -> list[Part]:
             "molecule",
             name,
             (sys.executable, "-m", "tests.scenario", "test", name),
-            needs=("setup:artifacts", "setup:image"),
+            needs=("setup:artifacts", "setup:image", *(["setup:chart"] if name == "kube_cni" else [])),
             waits=True,
             lab=scenario_lab(name),
             env={"NO_COLOR": "1", "MOLECULE_COMMAND_BORDERS": "false", "ANSIBLE_NOCOLOR": "1"},
