@@ -16,12 +16,15 @@ from tests.faults.alerts import AlertCampaign, AlertRow
 # Alertmanager counts its peers only when it has one.
 MACHINES = ("lb1", "lb2", "cp1", "w1")
 CPUS = 0.0
+# The only control plane has no other one for copies of its backups, and only a copy has a metric.
+DESTINATION = {"name": "nas", "type": "directory", "path": "/srv/nas", "mounted": False}
 # Without previews.
 VERSIONS = tuple(version for version in RELEASES if "-" not in version)
 
 
 def rows(site: Site, only: Collection[int] = ()) -> Iterator[AlertRow]:
     campaign = AlertCampaign(Site(replace(site.settings, monitored=True), MACHINES, site.work))
+    campaign.site.variables["etcd_backup_destinations"] = [DESTINATION]
     for number, version in enumerate(VERSIONS, 1):
         if not only or number in only:
             yield campaign.timed(version, partial(ask, campaign, version), number)

@@ -14,7 +14,7 @@ from .catalog import CONTROL_PLANE, LOAD_BALANCER, Drill
 
 SECONDS = {"us": 1e-6, "ms": 1e-3, "": 1e-3, "s": 1.0, "m": 60.0}
 # The longest gaps of containers on one computer (docs/measurements.md), during the failure and at its end. What is
-# calculated does not know how busy machines are.
+# calculated does not know how busy machines are. Not so for workers: no client needs one, so they get a round second.
 MEASURED = {
     "api_server": (1.1, 2.9),
     "control_plane": (2.4, 4.8),
