@@ -9,7 +9,8 @@ import gzip
 import json
 import platform
 import time
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -19,10 +20,12 @@ from lab import cilium
 from lab.releases import release
 from lab.settings import DUAL, IPV6
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY
+from tests.e2e.upgrading import GENTLY, watched
 from tests.e2e.workload import NAME, PORT, Workload
-from tests.faults.cases import case_of, save_output, slug
+from tests.faults.cases import save_output, slug
+from tests.faults.steps import StepAction, StepResult, run_steps
 
+Steps = Sequence[tuple[str, StepAction]]
 TITLES = {FLANNEL: "flannel", CILIUM: "Cilium"}
 FAMILIES = {"": "IPv4", IPV6: "IPv6", DUAL: "both"}
 VERSIONS = {"": [4], IPV6: [6], DUAL: [4, 6]}
@@ -85,6 +88,8 @@ class NetworkCluster:
         self.workload = Workload(site)
         # The longest time in seconds without an answer of the API, while clients were watched.
         self.gap: float | None = None
+        # What they must not have seen.
+        self.suffered = ""
 
     @property
     def title(self) -> str:
@@ -106,10 +111,17 @@ class NetworkCluster:
         return run
 
     def watch(self, name: str, work: Callable[[], str]) -> str:
-        """Work while clients ask the API and the workload. Returns the problem."""
-        case = case_of(self.site, self.workload, f"networks {self.title} {name}", lambda _workload: work())
-        self.gap = case.gap
-        return case.problem
+        """Work while clients ask the API and the workload. Returns the problem of the work itself."""
+        with watched(self.site, self.workload, slug(f"networks {self.title} {name}")) as seen:
+            problem = work()
+        self.gap, self.suffered = seen.api["longest_gap"], "; ".join(seen.problems)
+        return problem
+
+    def run(self, steps: Steps) -> Iterator[tuple[StepResult, float | None]]:
+        """Each step with its gap. One in which only clients suffered has failed, but the next ones can still run."""
+        for step in run_steps(steps):
+            yield replace(step, problem="; ".join(filter(None, [step.problem, self.suffered]))), self.gap
+            self.gap, self.suffered = None, ""
 
     def serve(self, image: str) -> str:
         """Start the workload, with a Service of all families that the cluster has. Returns what cannot reach it."""

@@ -9,7 +9,7 @@ Then a running cluster goes from flannel to Cilium, and another one to Cilium's 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import is_inside, own_address
@@ -19,14 +19,16 @@ from lab.releases import release
 from lab.settings import DUAL, IPV6
 from tests.e2e.support import Site
 from tests.faults.losses import ADD, REPLACE, LossCampaign
-from tests.faults.network_cluster import NetworkCluster, kernel_config, missing_features
+from tests.faults.network_cluster import NetworkCluster, Steps, kernel_config, missing_features
 from tests.faults.reset import CONFIRM, RESET, ResetCampaign
-from tests.faults.steps import StepAction, problem_of, run_steps
+from tests.faults.steps import problem_of
 from tests.faults.upgrades import IMAGE, UPGRADE
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 ADDED, REPLACED = "w2", "cp3"
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
+# When only the pod network changes, no control plane stops. Each node more compiles Cilium's programs as well.
+FEWER = ("lb1", "cp1", "w1", "w2")
 # For each machine, so that a control plane that starts does not slow those that serve.
 CPUS = 1.0
 MIGRATE, UPGRADE_NETWORK = "playbooks/migrate_cni.yml", "playbooks/upgrade_cni.yml"
@@ -35,7 +37,6 @@ POOL = "10.245.0.0/16"
 CILIUM_BEFORE = "1.19.7"
 NEWEST_IMAGE = release(KUBE_VERSION).test_image
 HUBBLE = ("hubble", "observe", "--server", "unix:///var/run/cilium/hubble.sock", "--last", "1")
-Steps = Sequence[tuple[str, StepAction]]
 
 
 @dataclass(frozen=True)
@@ -103,6 +104,7 @@ class Migration(NetworkCluster):
         one = ("-e", "migrate_until=w1")
         return (
             ("`site` with flannel", self.install),
+            ("`migrate_cni --check` prints the plan", self.plan),
             ("`migrate_cni` of one node", lambda: self.migrate("one node", CILIUM, *one)),
             ("the way back", lambda: self.migrate("back", FLANNEL) or self.remaining(FLANNEL)),
             ("`migrate_cni` of all nodes", lambda: self.migrate("all nodes", CILIUM) or self.remaining(CILIUM)),
@@ -117,6 +119,12 @@ class Migration(NetworkCluster):
     def install(self) -> str:
         self.site.variables["kube_cni"] = FLANNEL
         return problem_of(self.play("site", "site.yml")) or self.serve(NEWEST_IMAGE)
+
+    def plan(self) -> str:
+        self.site.variables["kube_cni"] = CILIUM
+        run = self.play("plan", MIGRATE, "--check")
+        missing = [name for name in FEWER[1:] if f"{name}: drain, Cilium serves its pods" not in run.text]
+        return run.problem() or (f"not in the plan: {', '.join(missing)}" if missing else self.remaining(FLANNEL))
 
     def migrate(self, name: str, provider: str, *arguments: str) -> str:
         self.site.variables["kube_cni"] = provider
@@ -207,12 +215,12 @@ class NetworkCampaign:
         for number, (provider, family, course) in enumerate(COURSES, 1):
             if self.only and number not in self.only:
                 continue
-            machines = MACHINES if number <= len(LIVES) else (*MACHINES, ADDED)
+            machines = MACHINES if number <= len(LIVES) else FEWER
             site = Site(replace(self.site.settings, family=family), machines, self.site.work)
+            site.admin = "cp1"
             cluster = course(site, provider)
             # The programs are built before the time is taken.
             cluster.prepare()
             site.cluster.recreate()
-            for step in run_steps(cluster.steps()):
-                gap, cluster.gap = cluster.gap, None
+            for step, gap in cluster.run(cluster.steps()):
                 yield NetworkStep(number, cluster.title, step.name, step.seconds, step.problem, gap, lacks)

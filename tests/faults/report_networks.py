@@ -27,7 +27,7 @@ def networks(data: Run) -> list[str]:
         "step, and the minute that a lost control plane is away; `gap` is the longest time without an answer of the "
         "API in an upgrade under the prober. After every step each node asks a workload by all addresses of its "
         "Service and of its pods. `reset` leaves no interface, rule, mount, process or file. What comes after a "
-        "failure was not run.",
+        "failure was not run, unless only clients have suffered.",
         "",
         *(_lives(lives) if lives else []),
         *(_changes(changes) if changes else []),
@@ -61,4 +61,5 @@ def _changes(runs: Sequence[Run]) -> list[str]:
          verdict(run["problem"], "well")]
         for run in runs
     ]  # fmt: skip
-    return table(["", "step", "s", "gap s", "result"], rows)
+    intro = "Changes of the pod network itself, with 1 load balancer, 1 control plane and 2 workers:"
+    return [intro, "", *table(["", "step", "s", "gap s", "result"], rows)]

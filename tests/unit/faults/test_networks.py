@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -14,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.setting
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from lab import cilium
 from lab.settings import DUAL, IPV6
-from tests.faults.network_cluster import missing_families, missing_features, urls
+from tests.faults.network_cluster import NetworkCluster, missing_families, missing_features, urls
 from tests.faults.networks import CILIUM_BEFORE, COURSES, LIVES
 from tests.faults.report import render
 from tests.unit.faults.test_report import results
@@ -57,6 +58,19 @@ def test_every_network_is_tried_with_every_family_first() -> None:
     assert [(provider, family) for provider, family, _course in COURSES[:6]] == list(LIVES)
     assert len(set(LIVES)) == 6
     assert len(COURSES) == 8
+
+
+def test_a_step_in_which_clients_suffered_has_failed_and_the_next_one_runs() -> None:
+    cluster = NetworkCluster(Mock(), "cilium")
+
+    def slow() -> str:
+        cluster.gap, cluster.suffered = 7.3, "clients waited"
+        return ""
+
+    steps = [("slow", slow), ("well", lambda: ""), ("broken", lambda: "no route"), ("never", lambda: "")]
+    assert [(step.name, step.problem, gap) for step, gap in cluster.run(steps)] == [
+        ("slow", "clients waited", 7.3), ("well", "", None), ("broken", "no route", None),
+    ]  # fmt: skip
 
 
 def test_the_table_has_a_row_for_each_cluster_and_says_what_was_not_run() -> None:
