@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 import json
+import os
 from typing import Any
 
 import pytest
+import testinfra
 from testinfra.host import Host
 
 from tests.consistency.repo import defaults
 
 testinfra_hosts = ["ssh://cp1", "ssh://w1"]
 POD_NETWORK = ".".join(defaults("kube")["kube_pod_cidr"].split(".")[:2]) + "."
+
+
+@pytest.fixture(scope="module")
+def first() -> Host:
+    return testinfra.get_host("ssh://cp1", ssh_config=os.path.join(os.environ["SCENARIO_DIRECTORY"], "ssh_config"))
 
 
 def get(first: Host, words: str) -> Any:

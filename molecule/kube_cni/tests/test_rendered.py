@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networ
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network import published
 from lab import cilium, settings
 from lab.cache import file_sha256
+from lab.releases import release
 from tests.lanes import KUBE_VERSION
 
 Object = dict[str, Any]
@@ -93,17 +94,11 @@ def environment(obj: Object, name: str) -> dict[str, str]:
     return {entry["name"]: entry.get("value", "") for entry in container(obj, name)["env"]}
 
 
-def release_file(provider: str, transport: str, path: Path) -> dict[str, Any]:
-    """The variables of a user who has brought a file other than the published one."""
-    url, _sha256 = RELEASES[provider].files[transport]
-    return {"kube_cni_release_file": str(path), "kube_source_checksums": {url: file_sha256(path)}}
-
-
 @pytest.fixture
 def with_cilium(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     cache = settings.load(os.environ).cache
     monkeypatch.setattr(published, "HELM", str(cilium.helm(cache) / "helm"))
-    return {"kube_cni": "cilium", "kube_proxy": False, **release_file("cilium", "vxlan", cilium.chart(cache))}
+    return {**cilium.variables(cache, release(KUBE_VERSION)), "kube_proxy": False}
 
 
 @pytest.mark.parametrize("case", CILIUM)
@@ -129,9 +124,9 @@ def test_ciliums_operator_goes_by_the_number_of_nodes(with_cilium: dict[str, Any
 
 @pytest.mark.parametrize(("backend", "wrapped"), [("vxlan", "Always"), ("bgp", "Never")])
 def test_calico_is_accepted_and_has_its_settings(backend: str, wrapped: str) -> None:
-    given = release_file("calico", backend, LIKE_CALICO)
+    url, _sha256 = RELEASES["calico"].files[backend]
+    given = {"kube_cni_release_file": str(LIKE_CALICO), "kube_source_checksums": {url: file_sha256(LIKE_CALICO)}}
     if folder := os.environ.get("CALICO_MANIFESTS"):
-        url, _sha256 = RELEASES["calico"].files[backend]
         given = {"kube_cni_release_file": os.path.join(folder, url.rpartition("/")[2])}
     found = accepted({"kube_cni": "calico", "kube_cni_calico_backend": backend, **given})
     node = found["DaemonSet/calico-node"]
