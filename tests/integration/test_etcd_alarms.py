@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import cast
 
 import pytest
 
@@ -37,16 +37,22 @@ def raise_alarm(cluster: EtcdCluster, alarm: str, identity: str = "") -> None:
         with pytest.raises(ApiError, match="database space exceeded"):
             for _number in range(200):
                 cluster.put("e1", "/registry/one", 16384)
-        return
+    else:
+        activate(cluster, alarm, identity)
+
+
+def activate(cluster: EtcdCluster, alarm: str, identity: str = "") -> None:
+    """An alarm without its cause."""
     owner = identity or cluster.info()["etcd"]["members"][0]["id"]
     request = {"action": "ACTIVATE", "memberID": str(int(owner, 16)), "alarm": alarm}
     cluster.api("e1").call("maintenance/alarm", request)
 
 
 def saved(cluster: EtcdCluster, path: Path) -> Path:
-    """A snapshot that the user has taken with etcdctl."""
+    """A snapshot that the user has taken with etcdctl, of the largest database: only that one is sure to be full."""
+    largest = max(cluster.members, key=lambda name: int(cluster.api(name).status()["dbSize"]))
     tools = SnapshotTools(Host(), str(program("etcd", "etcdctl")), str(program("etcd", "etcdutl")), 60)
-    tools.save(cluster.members["e1"].url, cluster.files(), str(path))
+    tools.save(cluster.members[largest].url, cluster.files(), str(path))
     return path
 
 
@@ -98,6 +104,23 @@ def test_a_restored_snapshot_with_an_alarm_accepts_writes_after_what_the_playboo
     assert cluster.info()["etcd"]["findings"] == []
 
 
+def test_a_member_that_is_only_nearly_full_is_freed_too(make: Make) -> None:
+    """It would be left with the warning that asks for this very run."""
+    cluster = make("e1")
+    for _number in range(100):
+        cluster.put("e1", "/registry/one", 16384)
+    cluster.stop()
+    start_all(cluster)
+    size = int(cluster.api("e1").status()["dbSize"])
+    cluster.stop()
+    cluster.flags = ("--quota-backend-bytes", str(int(size / 0.85)))
+    start_all(cluster)
+    assert [finding["level"] for finding in cluster.info()["etcd"]["findings"]] == ["warning"]
+    activate(cluster, "NOSPACE")
+    well(cluster.maintain("auto", allow_downtime=True))
+    assert cluster.info()["etcd"]["findings"] == []
+
+
 def test_an_etcd_without_space_is_healthy_for_the_api_servers_that_wait_for_it(make: Make) -> None:
     url = f"http://{LOOPBACK}:{free_port()}"
     cluster = make("e1", flags=(*SMALL_QUOTA, "--listen-metrics-urls", url))
@@ -124,9 +147,7 @@ def test_corrupt_of_member_0_is_of_the_whole_cluster(make: Make) -> None:
 def test_a_disabled_quota_is_never_full(make: Make) -> None:
     cluster = make("e1", flags=("--quota-backend-bytes", "-1"))
     assert cluster.info()["etcd"]["findings"] == []
-    identity = cluster.info()["etcd"]["members"][0]["id"]
-    request: dict[str, Any] = {"action": "ACTIVATE", "memberID": str(int(identity, 16)), "alarm": "NOSPACE"}
-    cluster.api("e1").call("maintenance/alarm", request)
+    activate(cluster, "NOSPACE")
     assert well(cluster.maintain("auto"))["steps"] == ['disarm NOSPACE of "e1"']
 
 

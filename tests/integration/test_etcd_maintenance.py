@@ -152,7 +152,7 @@ def test_nospace_is_healed_and_writes_go_on(make: Make) -> None:
     assert "NOSPACE" in refused["error"]["found"]
     assert "90% are allowed" in cluster.maintain("disarm")["error"]["found"], "the cause is still there"
 
-    # The members' files differ in size, and only full ones are defragmented. The leader has to be one of them.
+    # The members' files differ in size, and only nearly full ones are defragmented. The leader has to be one of them.
     first = max(NAMES, key=lambda name: int(cluster.api(name).status()["dbSize"]))
     well(cluster.maintain("move_leader", name=first))
     done = the_same_twice(cluster, "auto")

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from .client import to_int
+from .diagnosis import QUOTA_WARNING
 from .health import Sample
 from .quorum import Member
 
@@ -31,6 +32,11 @@ class DatabaseUsage:
         return 0 <= self.quota * MAX_QUOTA_SHARE < self.size
 
     @property
+    def is_nearly_full(self) -> bool:
+        """Whether the user is warned of it."""
+        return 0 <= self.quota * QUOTA_WARNING < self.size
+
+    @property
     def full_even_defragmented(self) -> bool:
         """Whether a defragmentation would not be enough."""
         return 0 <= self.quota * MAX_QUOTA_SHARE < self.used
@@ -52,6 +58,11 @@ def full_members(sample: Sample) -> list[tuple[Member, DatabaseUsage]]:
         for usage in [database_usage(sample, m.id)]
         if usage is not None and usage.is_full
     ]
+
+
+def nearly_full_members(sample: Sample) -> list[Member]:
+    """The full ones are among them."""
+    return [m for m in sample.members for usage in [database_usage(sample, m.id)] if usage and usage.is_nearly_full]
 
 
 def freed_bytes(before: Sample, after: Sample, member: str) -> int:

@@ -15,7 +15,15 @@ from typing import Any
 
 from ..errors import ApiError, InputError, RefusedError, UnreachableError
 from .client import revision
-from .database_usage import DatabaseUsage, database_usage, freed_bytes, freed_lines, full_members, to_mib
+from .database_usage import (
+    DatabaseUsage,
+    database_usage,
+    freed_bytes,
+    freed_lines,
+    full_members,
+    nearly_full_members,
+    to_mib,
+)
 from .diagnosis import FREE_SPACE, alarm_owner
 from .health import Sample
 from .maintenance_steps import (
@@ -195,21 +203,20 @@ def _disarm(sample: Sample, request: MaintenanceRequest, _compacted: IsCompacted
 
 
 def _auto(sample: Sample, request: MaintenanceRequest, is_compacted: IsCompacted) -> list[MaintenanceStep]:
-    """Clear the alarm NOSPACE: compact, defragment the full members, disarm."""
+    """Clear the alarm NOSPACE: compact, defragment the members near their quota, disarm."""
     raised = _disarm_nospace_steps(sample)
     if not raised:
         return []
     full = full_members(sample)
-    steps = _compact(sample, request, is_compacted) if full else []
+    # The members' files differ in size. One that is left nearly full would send the user here again.
+    # If none is full, that is not worth a refusal for the downtime.
+    large = nearly_full_members(sample) if full or request.allow_downtime else []
+    steps = _compact(sample, request, is_compacted) if large else []
     hopeless = _full_beyond_repair(full)
     if hopeless and not steps:
         reason = "nothing is left to compact: delete keys, or raise the quota and restart"
         raise refused_error(sample, [*hopeless, reason], DELETE_OBJECTS)
-    return [
-        *steps,
-        *_defragment_steps(sample, [member for member, _usage in full], request, fixes_nospace=True),
-        *raised,
-    ]
+    return [*steps, *_defragment_steps(sample, large, request, fixes_nospace=True), *raised]
 
 
 def _disarm_nospace_steps(sample: Sample) -> list[Disarm]:
