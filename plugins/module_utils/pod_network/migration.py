@@ -96,14 +96,19 @@ class MigrationPlan:
         }
 
 
-def is_moved(node: NodeNetwork, target: str, *, is_second: bool) -> bool:
-    """Whether nothing is left to do on the node."""
+def is_cilium_first(running: RunningNetworks) -> bool:
+    """Whether Cilium serves the new pods of every node, and not only of those with its label."""
+    return CILIUM in running.versions and not running.is_second
+
+
+def is_moved(node: NodeNetwork, target: str, *, is_first: bool) -> bool:
+    """Whether nothing is left to do on the node. To have no pods is not enough: it gets those of other nodes."""
     if node.cordoned:
         return False
     if target == FLANNEL:
         return not node.switched and not node.inside
     # When Cilium is the only one, it serves every node, also one without the label that has joined since.
-    return not node.outside and (node.switched or not is_second)
+    return not node.outside and (node.switched or is_first)
 
 
 def _order(request: MigrationRequest, running: RunningNetworks, target: str) -> tuple[list[str], list[str]]:
@@ -113,7 +118,7 @@ def _order(request: MigrationRequest, running: RunningNetworks, target: str) -> 
         return not running.nodes[name].cordoned, name in request.control_planes, natural(name)
 
     known = sorted((name for name in request.names if name in running.nodes), key=rank)
-    done = [name for name in known if is_moved(running.nodes[name], target, is_second=running.is_second)]
+    done = [name for name in known if is_moved(running.nodes[name], target, is_first=is_cilium_first(running))]
     return [name for name in known if name not in done], done
 
 
@@ -137,7 +142,7 @@ def plan_migration(request: MigrationRequest, running: RunningNetworks) -> Migra
         tuple(done),
         tuple(todo[last:]),
         # When Cilium is the only one already, that must not be taken back: other nodes rely on it.
-        prepares=target == CILIUM and last > 0 and (running.is_second or CILIUM not in running.versions),
+        prepares=target == CILIUM and last > 0 and not is_cilium_first(running),
         finishes=last == len(todo),
         pool=running.pool or request.network.pool,
     )

@@ -157,6 +157,17 @@ def test_afterwards_there_is_none(killed: int) -> None:
     assert "quorum.kubeadm.migrate_cni -i hosts.yml" in finding.next_step
 
 
+@pytest.mark.parametrize("empty", [("w1",), (*PLANES, *WORKERS)])
+@pytest.mark.parametrize("killed", [0, 1])
+def test_a_node_without_pods_is_moved_too(empty: tuple[str, ...], killed: int) -> None:
+    """It gets the pods of the nodes that are drained, and flannel would give them their addresses."""
+    cluster = MigratingCluster()
+    cluster.nodes |= dict.fromkeys(empty, NodeNetwork())
+    cluster.run(request(), killed)
+    plan = plan_migration(request(), cluster.running())
+    assert (plan.nodes, plan.done, plan.prepares) == ((*WORKERS, *PLANES), (), True)
+
+
 def test_a_node_that_joins_meanwhile_is_moved_too() -> None:
     cluster = MigratingCluster()
     cluster.run(request(), STEPS - 2)
