@@ -103,6 +103,11 @@ def limit_cpus(settings: Settings, names: Sequence[str]) -> None:
     parallel(lambda name: run(["podman", "update", "--cpus", str(settings.cpus), settings.container(name)]), names)
 
 
+def favour(settings: Settings, name: str) -> None:
+    """When the processors are all busy, this node gets as much of them as four others."""
+    run(["podman", "update", "--cpu-shares", str(4 * 1024), settings.container(name)])
+
+
 def _set_cpu_weight(machines: int) -> None:
     """Give the containers together the CPU weight of this many nodes. By default they share that of one program."""
     for path, each in WEIGHTS:

@@ -9,7 +9,7 @@
         kubeconfig: "{{ __api_kubeconfig }}"
         server: "{{ __cluster.vip_url }}"
         workload: "{{ kube_cni_workload_image }}"
-        rate: 4
+        rate: "{{ kube_cni_client_rate }}"
         # A node with slow drains takes long.
         lasts: 21600
         program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"

@@ -31,6 +31,10 @@ FAMILIES = {"": "IPv4", IPV6: "IPv6", DUAL: "both"}
 VERSIONS = {"": [4], IPV6: [6], DUAL: [4, 6]}
 # Until every node knows the way to pods that have just started.
 REACHED_SECONDS = 90.0
+# Ten requests of each kind in a second take one of two slow processors: the prober would measure itself.
+RATE = 3.0
+# The playbooks that change the pod network have a prober of their own.
+FEW_REQUESTS = ("-e", "kube_cni_client_rate=2")
 ASK = """
 import sys, urllib.request
 for url in sys.argv[1:]:
@@ -106,13 +110,13 @@ class NetworkCluster:
         self.site.variables = cilium.variables(cache, wanted, network)
 
     def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *GENTLY, *arguments)
+        run = self.site.play(playbook, *GENTLY, *FEW_REQUESTS, *arguments)
         save_output(slug(f"networks {self.title} {name}"), run)
         return run
 
     def watch(self, name: str, work: Callable[[], str]) -> str:
         """Work while clients ask the API and the workload. Returns the problem of the work itself."""
-        with watched(self.site, self.workload, slug(f"networks {self.title} {name}")) as seen:
+        with watched(self.site, self.workload, slug(f"networks {self.title} {name}"), RATE) as seen:
             problem = work()
         self.gap, self.suffered = seen.api["longest_gap"], "; ".join(seen.problems)
         return problem

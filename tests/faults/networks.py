@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import is_inside, own_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import CILIUM, FLANNEL
 from lab import cilium
+from lab.nodes import favour
 from lab.releases import release
 from lab.settings import DUAL, IPV6
 from tests.e2e.support import Site
@@ -215,12 +216,15 @@ class NetworkCampaign:
         for number, (provider, family, course) in enumerate(COURSES, 1):
             if self.only and number not in self.only:
                 continue
-            machines = MACHINES if number <= len(LIVES) else FEWER
-            site = Site(replace(self.site.settings, family=family), machines, self.site.work)
+            machines, cpus = (MACHINES, self.site.settings.cpus) if number <= len(LIVES) else (FEWER, 0.0)
+            site = Site(replace(self.site.settings, family=family, cpus=cpus), machines, self.site.work)
             site.admin = "cp1"
             cluster = course(site, provider)
             # The programs are built before the time is taken.
             cluster.prepare()
             site.cluster.recreate()
+            if machines == FEWER:
+                # All nodes compile Cilium's programs at once, and nothing stands in for the only API server.
+                favour(site.settings, site.admin)
             for step, gap in cluster.run(cluster.steps()):
                 yield NetworkStep(number, cluster.title, step.name, step.seconds, step.problem, gap, lacks)

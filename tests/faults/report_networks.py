@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bench.tables import source_line, table
+from tests.faults.network_cluster import RATE
 from tests.faults.networks import LIVES
 from tests.faults.report_rows import Run, numbered, verdict
 
@@ -25,9 +26,9 @@ def networks(data: Run) -> list[str]:
         *source_line(data),
         "1 load balancer, 3 control planes, 1 worker and the one that is added. Seconds, with the checks after each "
         "step, and the minute that a lost control plane is away; `gap` is the longest time without an answer of the "
-        "API in an upgrade under the prober. After every step each node asks a workload by all addresses of its "
-        "Service and of its pods. `reset` leaves no interface, rule, mount, process or file. What comes after a "
-        "failure was not run, unless only clients have suffered.",
+        f"API under the prober, which asks {RATE:g} times in a second. After every step each node asks a workload by "
+        "all addresses of its Service and of its pods. `reset` leaves no interface, rule, mount, process or file. "
+        "What comes after a failure was not run, unless only clients have suffered.",
         "",
         *(_lives(lives) if lives else []),
         *(_changes(changes) if changes else []),
@@ -61,5 +62,8 @@ def _changes(runs: Sequence[Run]) -> list[str]:
          verdict(run["problem"], "well")]
         for run in runs
     ]  # fmt: skip
-    intro = "Changes of the pod network itself, with 1 load balancer, 1 control plane and 2 workers:"
+    intro = (
+        "Changes of the pod network itself, with 1 load balancer, 1 control plane and 2 workers. The control plane "
+        "gets most of the processors when they are all busy, and the playbooks run with `kube_cni_client_rate=2`:"
+    )
     return [intro, "", *table(["", "step", "s", "gap s", "result"], rows)]

@@ -87,6 +87,10 @@ argument_specs:
         changed if they do not answer.
     options:
       <<: *options
+      kube_cni_client_rate:
+        description: Requests of each kind in a second while the pod network of a running cluster changes; 2 for small machines.
+        type: int
+        default: 4
       kube_cni_client_seconds:
         description: How many seconds a client may wait while the pod network of a running cluster changes.
         type: int

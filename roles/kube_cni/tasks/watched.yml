@@ -7,7 +7,7 @@
         kubeconfig: "{{ kube_cni_kubeconfig }}"
         server: "{{ kube_cni_api_urls | quorum.kubeadm.as_list | first }}"
         workload: "{{ kube_cni_workload_image }}"
-        rate: 4
+        rate: "{{ kube_cni_client_rate }}"
         # A large cluster takes hours.
         lasts: 21600
         program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"
@@ -26,7 +26,9 @@
     - name: watched | Stop if clients wait already
       ansible.builtin.assert:
         that: __kube_cni_before.problem | default('') == ''
-        fail_msg: "{{ __kube_cni_before.problem | default('') }}"
+        fail_msg: >-
+          The pod network was not changed: {{ __kube_cni_before.problem | default('') }}. Next: Run verify, and try again when the
+          machines have less to do. On small machines, ask less often: -e kube_cni_client_rate=2
         quiet: true
 
     - name: watched | Apply the manifest

@@ -113,3 +113,13 @@ def test_cilium_is_upgraded_while_clients_are_asked(plays: Rehearsal) -> None:
     assert steps(plays) == ["apply DaemonSet", "wait"]
     states = [call.arguments["state"] for call in plays.of("drill_probe")]
     assert states == ["started", "watched", "stopped"]
+
+
+def test_clients_that_wait_already_leave_the_pod_network_as_it_is(plays: Rehearsal) -> None:
+    plays.answers["drill_probe"]["*"]["problem"] = "a client has waited 6.3 s"
+    assert plays.play("migrate_cni", "-e", "kube_cni_client_rate=3") != 0
+    assert steps(plays) == []
+    assert [float(call.arguments["rate"]) for call in plays.of("drill_probe") if "rate" in call.arguments] == [3]
+    told = " ".join(plays.output.split())
+    assert "was not changed: a client has waited 6.3 s" in told
+    assert "-e kube_cni_client_rate=2" in told
