@@ -35,6 +35,8 @@ REACHED_SECONDS = 90.0
 RATE = 3.0
 # The playbooks that change the pod network have a prober of their own.
 FEW_REQUESTS = ("-e", "kube_cni_client_rate=2")
+# Four nodes that compile Cilium's programs on two slow processors need more than the usual ten minutes.
+SETTLE_SECONDS = 1000
 ASK = """
 import sys, urllib.request
 for url in sys.argv[1:]:
@@ -107,7 +109,7 @@ class NetworkCluster:
         cache, wanted = self.site.settings.cache, release(version)
         cilium.make_cilium_bundle(cache, wanted, network)
         self.site.programs = str(cilium.helm(cache))
-        self.site.variables = cilium.variables(cache, wanted, network)
+        self.site.variables = cilium.variables(cache, wanted, network) | {"verify_timeout": SETTLE_SECONDS}
 
     def play(self, name: str, playbook: str, *arguments: str) -> Run:
         run = self.site.play(playbook, *GENTLY, *FEW_REQUESTS, *arguments)

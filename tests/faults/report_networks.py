@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bench.tables import source_line, table
-from tests.faults.network_cluster import RATE
+from tests.faults.network_cluster import RATE, SETTLE_SECONDS
 from tests.faults.networks import LIVES
 from tests.faults.report_rows import Run, numbered, verdict
 
@@ -28,7 +28,8 @@ def networks(data: Run) -> list[str]:
         "step, and the minute that a lost control plane is away; `gap` is the longest time without an answer of the "
         f"API under the prober, which asks {RATE:g} times in a second. After every step each node asks a workload by "
         "all addresses of its Service and of its pods. `reset` leaves no interface, rule, mount, process or file. "
-        "What comes after a failure was not run, unless only clients have suffered.",
+        "What comes after a failure was not run, unless only clients have suffered. With Cilium, "
+        f"`verify_timeout` is {SETTLE_SECONDS}: all nodes compile its programs on the same processors.",
         "",
         *(_lives(lives) if lives else []),
         *(_changes(changes) if changes else []),

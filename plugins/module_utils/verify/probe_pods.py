@@ -30,6 +30,12 @@ CONFLICT = 409
 # How long to wait until some pods are gone before the next ones are deleted.
 DELETE_SECONDS, POLL_SECONDS = 10.0, 0.2
 NAMESPACES = "/api/v1/namespaces"
+CREATING = "ContainerCreating"
+# The pod is deleted with its events. The kubelet's log has the reason as well.
+NO_NETWORK = (
+    "The pod network may not have given it an address: see journalctl -u kubelet on this node. "
+    "If the machines are only slow, wait longer: -e verify_timeout=1200"
+)
 
 
 class ProbeApi(Protocol):
@@ -83,7 +89,7 @@ class ProbePod:
         pulls = "image" in self.waiting.lower() or "pull" in self.waiting.lower()
         step = f"Make {image} available on {self.node}, or set another image with kube_verify_image" if pulls else ""
         found = "the node is not Ready" if self.address else self.waiting
-        step = step or f"Check containerd and the kubelet on {self.node}"
+        step = step or (NO_NETWORK if found == CREATING else f"Check containerd and the kubelet on {self.node}")
         return Row("probe pods", self.node, "fail", found, step, SHORT_PATIENCE_SECONDS if pulls else PATIENCE_SECONDS)
 
 

@@ -251,6 +251,7 @@ def test_the_reason_why_a_pod_does_not_start_is_reported(api: FakeApi) -> None:
     api.stuck["w1"] = "ContainerCreating"
     (row,) = start(api).rows(["cp1", "w1"], READY, late=False)
     assert (row.check, row.subject, row.status, row.found) == ("probe pods", "w1", "fail", "ContainerCreating")
+    assert "pod network" in row.next_step
     assert row.patience > 600
     assert not api.dialled
 
