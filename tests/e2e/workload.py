@@ -56,6 +56,8 @@ def manifests(image: str, budget: int = 1) -> list[dict[str, Any]]:
         "image": image,
         "args": ["netexec", f"--http-port={PORT}", f"--delay-shutdown={LEAVES_SECONDS}"],
         "readinessProbe": {"httpGet": {"path": "/healthz", "port": PORT}, "periodSeconds": 1},
+        # Without it, the pod gets next to no processor time on a busy node, and that looks like a broken network.
+        "resources": {"requests": {"cpu": "50m"}},
     }
     spread = {
         "maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "ScheduleAnyway",
