@@ -266,7 +266,9 @@ def test_an_interrupted_run_is_completed() -> None:
     ("first", "allow_downtime", "defragmented"),
     [(990, False, ["e1", "e3"]), (850, True, ["e1", "e3"]), (850, False, []), (790, True, ["e3"])],
 )
-def test_no_member_is_left_with_the_warning_that_asks_for_this_run(first, allow_downtime, defragmented) -> None:
+def test_no_member_is_left_with_the_warning_that_asks_for_this_run(
+    first: int, allow_downtime: bool, defragmented: list[str]
+) -> None:
     etcd = Etcd(leader=2, alarms=((1, "NOSPACE"),), size=790, used=90, quota=1000)
     etcd.sizes |= {1: [first, 90], 3: [810, 90]}
     etcd.run("auto", allow_downtime=allow_downtime)
