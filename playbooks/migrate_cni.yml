@@ -7,8 +7,8 @@
 #   --check                        print every finding and the plan
 #   -e migrate_until=NODE          the last node of this run; the others stay as they are (all)
 #   -e migrate_batch=NODES         how many nodes change at the same time (1)
-#   -e kube_cni_client_seconds=N   how many seconds a client may wait (10)
-#   -e kube_cni_client_rate=N      requests of each kind in a second; 2 for small machines (4)
+#   -e kube_cni_client_seconds=N   how many seconds a client may wait, 2 to 3600 (10)
+#   -e kube_cni_client_rate=N      requests of each kind in a second, 1 to 10; 2 for small machines (4)
 
 - name: Plan | Check every node
   hosts: "{{ ['kube_control_plane', 'kube_node'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"

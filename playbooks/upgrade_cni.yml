@@ -4,8 +4,8 @@
 # small workload are asked: if they do not answer, no more nodes are changed.
 # Changes: the pod network.
 #   --check                        print the plan, and check the manifest
-#   -e kube_cni_client_seconds=N   how many seconds a client may wait (10)
-#   -e kube_cni_client_rate=N      requests of each kind in a second; 2 for small machines (4)
+#   -e kube_cni_client_seconds=N   how many seconds a client may wait, 2 to 3600 (10)
+#   -e kube_cni_client_rate=N      requests of each kind in a second, 1 to 10; 2 for small machines (4)
 
 - name: Plan | Check every node
   hosts: "{{ ['kube_control_plane', 'kube_node'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"

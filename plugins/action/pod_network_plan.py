@@ -22,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.migrati
     plan_migration,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import parse_networks
-from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import parse_pod_network
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import check_watch, parse_pod_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from ansible_collections.quorum.kubeadm.plugins.modules.pod_network_plan import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -41,6 +41,7 @@ class ActionModule(ActionBase):
         _validated, validated = self.validate_argument_spec(SPEC)
         options, inventory = plain(validated), (task_vars or {}).get("ansible_inventory_sources") or []
         try:
+            check_watch(options["variables"])
             if options["operation"] == "upgrade":
                 return result | {"changed": False, "plan": self._upgrade(options)}
             return result | {"changed": False, **self._migrate(options, tuple(map(str, inventory)))}

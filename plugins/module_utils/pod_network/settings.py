@@ -11,6 +11,7 @@ from typing import Any
 
 from ..common import validators as read
 from ..common.input_types import as_dict
+from ..errors import InputError
 from ..releases.pod_networks import RELEASES
 
 FLANNEL, CILIUM, CALICO, MANIFEST, NONE = "flannel", "cilium", "calico", "manifest", "none"
@@ -46,6 +47,11 @@ SHARED: dict[str, tuple[read.Reader, Any]] = {
     "kube_api_port": (read.port, 6443),
     "kube_pod_cidr": (str, ""),
     "kube_source": (str, ""),
+}
+# How clients are watched while the pod network changes. A wait includes the time between two requests.
+WATCH: dict[str, read.Reader] = {
+    "kube_cni_client_rate": read.whole(1, 10),
+    "kube_cni_client_seconds": read.whole(2, 3600),
 }
 
 
@@ -112,3 +118,17 @@ def parse_pod_network(values: Mapping[str, Any]) -> PodNetwork:
         is_second=value("kube_cni_is_second"),
         backend=value("kube_cni_calico_backend"),
     )
+
+
+def check_watch(values: Mapping[str, Any]) -> None:
+    """Refuses what the prober cannot measure with. values: the variables by name."""
+    for name in (name for name in WATCH if name in values):
+        try:
+            WATCH[name](values[name])
+        except read.NotAllowedError as exc:
+            raise InputError(
+                "Clients cannot be watched with this value",
+                where=name,
+                found=read.show(values[name]),
+                next_step=f"Give {exc}, or leave it out",
+            ) from exc

@@ -115,6 +115,21 @@ def test_cilium_is_upgraded_while_clients_are_asked(plays: Rehearsal) -> None:
     assert states == ["started", "watched", "stopped"]
 
 
+@pytest.mark.parametrize(
+    ("playbook", "given", "allowed"),
+    [("migrate_cni", "kube_cni_client_rate=0", "1 to 10"), ("upgrade_cni", "kube_cni_client_seconds=10s", "2 to 3600")],
+)
+def test_a_watch_that_cannot_measure_is_refused_in_the_plan(
+    plays: Rehearsal, playbook: str, given: str, allowed: str
+) -> None:
+    assert plays.play(playbook, "-e", given) != 0
+    assert steps(plays) == []
+    assert not plays.of("drill_probe")
+    told = " ".join(plays.output.split())
+    assert given.partition("=")[0] in told
+    assert f"Give a whole number from {allowed}" in told
+
+
 def test_clients_that_wait_already_leave_the_pod_network_as_it_is(plays: Rehearsal) -> None:
     plays.answers["drill_probe"]["*"]["problem"] = "a client has waited 6.3 s"
     assert plays.play("migrate_cni", "-e", "kube_cni_client_rate=3") != 0
