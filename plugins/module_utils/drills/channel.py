@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import http.client
+import select
 import ssl
 import time
 from collections.abc import Mapping
@@ -60,7 +61,7 @@ class ProbeResponse:
 
 
 class Channel:
-    """Connects to the server. With `kept`, a connection is used until it fails."""
+    """Connects to the server. With `kept`, a connection is used until it fails or the server closes it."""
 
     def __init__(self, server: str, credentials: Credentials, timeout: float, kept: bool) -> None:
         parts = urlsplit(server)
@@ -75,7 +76,7 @@ class Channel:
         start = time.monotonic()
         deadline = start + self._timeout
         sent = False
-        connection = self._connection if self._kept else None
+        connection = self._idle()
         try:
             if connection is None:
                 connection = self._open(deadline)
@@ -104,6 +105,12 @@ class Channel:
         """Close a kept connection."""
         self._drop(self._connection)
 
+    def _idle(self) -> http.client.HTTPSConnection | None:
+        """The kept connection, unless it has ended since the last response. Real clients then open another one, too."""
+        if self._connection is not None and _has_ended(self._connection):
+            self._drop(self._connection)
+        return self._connection
+
     def _open(self, deadline: float) -> http.client.HTTPSConnection:
         connection = http.client.HTTPSConnection(
             self._host, self._port, timeout=_remaining(deadline), context=self._credentials.context
@@ -115,6 +122,13 @@ class Channel:
         if connection is not None:
             connection.close()
         self._connection = None
+
+
+def _has_ended(connection: http.client.HTTPSConnection) -> bool:
+    """Between two requests a server has nothing to say but that."""
+    poll = select.poll()
+    poll.register(connection.sock, select.POLLIN)
+    return bool(poll.poll(0))
 
 
 def _remaining(deadline: float) -> float:
