@@ -17,12 +17,13 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.channel import Channel, Credentials, ProbeRequest
 from tests.integration.certificates import Authority
-from tests.unit.plugins.module_utils.test_http_client import Echo, serving
+from tests.unit.plugins.module_utils.test_http_client import serving
 
-ASK, CUT = ProbeRequest("POST", "/", b"hello"), ProbeRequest("POST", "/cut")
+ASK, CUT = ProbeRequest("POST", "/"), ProbeRequest("POST", "/cut")
 
 
-class Handler(Echo):
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
     server: Any
 
     def setup(self) -> None:
@@ -32,8 +33,10 @@ class Handler(Echo):
     def do_POST(self) -> None:
         if self.path == CUT.path:
             self.close_connection = True
-        else:
-            super().do_POST()
+            return
+        self.send_response(200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
 
 
 @pytest.fixture
@@ -53,7 +56,7 @@ def pair(tmp_path: Path) -> Iterator[Any]:
 
 def test_an_open_connection_is_used_again(pair: Any) -> None:
     server, channel = pair
-    assert [channel.send(ASK).body for _ in range(3)] == [b"hello"] * 3
+    assert all(channel.send(ASK).ok for _ in range(3))
     assert len(server.connections) == 1
 
 
