@@ -16,8 +16,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import PROBES, SUMMARY
 from bench.faults import probing, report
+from lab.settings import IPV6
 from tests.e2e.support import Site
 from tests.e2e.workload import RATE, Workload
 
@@ -136,8 +138,10 @@ def state(site: Site) -> dict[str, Any]:
 
 def members(site: Site, node: str = "") -> dict[str, str]:
     """The members of etcd by name, with their IDs, as etcdctl tells them on this machine."""
-    pki = "/etc/kubernetes/pki/etcd"
-    words = ["etcdctl", "--endpoints=https://127.0.0.1:2379", f"--cacert={pki}/ca.crt", "-w", "json", "member", "list"]
+    pki, node = "/etc/kubernetes/pki/etcd", node or site.admin
+    # On loopback, kubeadm's etcd listens only in the cluster's first family.
+    url = https_url("::1" if site.settings.family == IPV6 and node.startswith("cp") else "127.0.0.1", 2379)
+    words = ["etcdctl", f"--endpoints={url}", f"--cacert={pki}/ca.crt", "-w", "json", "member", "list"]
     words += [f"--cert={pki}/healthcheck-client.crt", f"--key={pki}/healthcheck-client.key", "--hex"]
-    listed = json.loads(site.on(node or site.admin, *words))["members"]
+    listed = json.loads(site.on(node, *words))["members"]
     return {row.get("name", ""): str(row["ID"]) for row in listed}
