@@ -78,6 +78,17 @@ def small_disk(tmp_path: Path) -> Iterator[Path]:
 
 
 @pytest.mark.parametrize("through", ["etcdctl", "gateway"])
+def test_a_member_on_the_other_loopback_address_gives_a_snapshot(make: Make, tmp_path: Path, through: str) -> None:
+    """In a cluster with IPv6, kubeadm's etcd listens on [::1], and is asked at 127.0.0.1."""
+    cluster = make("cp1", address="::1")
+    cluster.put("cp1", "/registry/one", 100)
+    asked = {"endpoints": [cluster.members["cp1"].url.replace("[::1]", "127.0.0.1")], "wait_seconds": 30}
+    tools = {} if through == "etcdctl" else {"etcdctl": MISSING}
+    done = well(ask(cluster, directory=str(tmp_path / "backups"), verify="restore", **asked, **tools))
+    assert (done["revision"], done["same_as_member"]) == (now(cluster), True)
+
+
+@pytest.mark.parametrize("through", ["etcdctl", "gateway"])
 def test_a_snapshot_while_the_data_change_is_restored_and_is_the_members(
     one: EtcdCluster, tmp_path: Path, through: str
 ) -> None:

@@ -89,6 +89,18 @@ def _connect_tcp(address: tuple[str, int], seconds: float) -> socket.socket:
         raise
 
 
+def served_url(url: str, seconds: float) -> str:
+    """For other programs, which try one address only: a URL on loopback gets the family in which it is served."""
+    parts = urlsplit(url)
+    if parts.hostname not in LOOPBACKS or not parts.port:
+        return url
+    try:
+        with _connect_tcp((parts.hostname, parts.port), seconds) as stream:
+            return parts._replace(netloc=host_port(stream.getpeername()[0], parts.port)).geturl()
+    except OSError:
+        return url
+
+
 class Connection(http.client.HTTPConnection):
     """HTTP over such a connection. silence: the timeout for reads, if it differs from the one for connecting."""
 

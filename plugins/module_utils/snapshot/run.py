@@ -12,6 +12,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.http_client import served_url
 from ..errors import KubeadmError, RefusedError
 from ..etcd.client import EtcdApi
 from . import drill as restored_data
@@ -277,6 +278,6 @@ def verify_file(io: SnapshotIo, params: Mapping[str, Any], *, effects: bool) -> 
 def choose_saver(tools: SnapshotTools, store: SnapshotStore, params: Mapping[str, Any]) -> Callable[[str, str], None]:
     """Prefer etcdctl: the gateway takes many times longer and needs more of etcd's processor time."""
     if tools.can_save:
-        return lambda url, path: tools.save(url, params, path)
+        return lambda url, path: tools.save(served_url(url, STALL), params, path)
     files = (params["ca"], params["cert"], params["key"])
     return lambda url, path: store.write(path, etcd_stream.snapshot(url, files, STALL, params["wait_seconds"]))
