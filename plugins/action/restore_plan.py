@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreHost, RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan, plan_restore
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import dated_token
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import (
     data_result,
     etcd_host,
@@ -91,8 +92,8 @@ class ActionModule(PlanAction):
         request = RestoreRequest(
             options["snapshot"], options["snapshot_host"], lost, options["acknowledge"], options["cluster"]
         )
-        new_token = f"quorum-{secrets.token_hex(8)}"
-        plan = plan_restore(restore_hosts(options, hostvars), request, time.time(), new_token)
+        now = time.time()
+        plan = plan_restore(restore_hosts(options, hostvars), request, now, dated_token(now, secrets.token_hex(8)))
         result = {
             **plan.as_dict(),
             "files": {name: options["copy_path"] if name in plan.copies else plan.path for name in plan.prepare},

@@ -51,6 +51,7 @@ options:
   token:
     description:
       - Token of the new cluster, the same on every host and never used before. Needed for several members.
+        Only with the form C(quorum-<Unix time>-<random>) are revisions also above those of earlier restores.
       - With V(state=activated), data with this token that is already in place is kept, even if etcd has been started on
         it. This lets an interrupted run continue.
     type: str
@@ -117,7 +118,7 @@ EXAMPLES = r"""
     state: prepared
     name: cp1
     snapshot: /var/backups/etcd/before.db
-    token: restored-20261128
+    token: quorum-1795824000-5f3a
     initial_members:
       cp1: https://192.0.2.11:2380
       cp2: https://192.0.2.12:2380

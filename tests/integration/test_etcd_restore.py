@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import dated_token
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.wal import read_wal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot import isolated_etcd as etcd_alone
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.etcdutl import SnapshotTools
@@ -268,6 +269,24 @@ def test_snapshot_is_restored_on_a_host_without_data(make: Make, tmp_path: Path)
     assert not api.empty("/registry/")
 
 
+def test_a_second_restore_of_a_snapshot_ends_above_all_revisions_of_the_first(make: Make, tmp_path: Path) -> None:
+    """Also on a blank machine, where nothing tells of the first one."""
+    cluster, path = make("e1"), tmp_path / "one.db"
+    snapshot_of(cluster, path, "e1")
+    data, seen = cluster.directory / "e1", 0
+    for _restore in range(2):
+        cluster.stop()
+        shutil.rmtree(data)
+        data.mkdir()
+        well(ask("prepared", data, snapshot=str(path), **member(cluster)))
+        well(ask("activated", data))
+        assert revive(cluster).api("e1").read() > seen
+        cluster.put("e1", "/registry/later", 10)
+        seen = cluster.api("e1").read()
+        # The clock counts whole seconds.
+        time.sleep(1)
+
+
 @pytest.mark.parametrize("damage", ["truncated", "raw copy"])
 def test_invalid_snapshot_is_refused(lost: tuple[EtcdCluster, EtcdWriter], tmp_path: Path, damage: str) -> None:
     cluster, _writer = lost
@@ -370,7 +389,7 @@ def test_members_interrupted_at_different_steps_become_one_cluster(make: Make, t
     cluster, path = make("e1", "e2", "e3"), tmp_path / "one.db"
     cluster.put("e1", "/registry/one", 1000)
     snapshot_of(cluster, path)
-    asked = restored(cluster, path)
+    asked = restored(cluster, path, dated_token(time.time(), "ab"))
     for name in ("e1", "e2"):
         well(ask("prepared", cluster.directory / name, **asked[name]))
     cluster.stop()

@@ -24,8 +24,6 @@ MEMBER_DIR = "member"
 # etcd ignores other names in its data directory.
 WORK_DIR = "member-restoring"
 RECORD_FILE = "quorum-restore.json"
-# Added to the revision, so that it is larger than any that a client can have seen: watches never go backwards.
-REVISION_BUMP = 1_000_000_000
 MEMBER_NAME = re.compile(r"[A-Za-z0-9](?:[-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?", re.ASCII)
 NONE, PREPARED, ACTIVATED = "none", "prepared", "activated"
 
@@ -191,7 +189,7 @@ def prepare_steps(status: DataDirStatus, origin: str, member: RestoredMember, *,
         steps.append(f"verify the snapshot {origin}")
     others = member.members.keys() - {member.name}
     cluster = f"a cluster of {', '.join(sorted(member.members))}" if others else "a cluster of one member"
-    return [*steps, f"restore it as {member.name} of {cluster}, with new IDs and revisions {REVISION_BUMP} higher"]
+    return [*steps, f"restore it as {member.name} of {cluster}, with new IDs and higher revisions"]
 
 
 def activate_steps(status: DataDirStatus, archive: str) -> list[str]:

@@ -21,7 +21,6 @@ from .data_dir import DataDir
 from .data_dir_plan import (
     ACTIVATED,
     PREPARED,
-    REVISION_BUMP,
     DataDirStatus,
     RestoredMember,
     RestoreRecord,
@@ -35,6 +34,7 @@ from .data_dir_plan import (
     require_stopped,
     snapshot_identity,
 )
+from .revisions import revision_bump
 from .wal import USE_OTHER_SOURCE
 
 TIME_IN_NAME = re.compile(r"-r\d+-(\d{8}T\d{6}Z)\.db$", re.ASCII)
@@ -134,7 +134,7 @@ def _snapshot_own_data(io: RestoreIo, status: DataDirStatus) -> SnapshotStatus:
 
 
 def _restore_snapshot(io: RestoreIo, source: SnapshotStatus, path: str, member: RestoredMember, token: str) -> None:
-    data, tools = io.data, io.snapshots.tools
+    data, tools, bump = io.data, io.snapshots.tools, revision_bump(source.revision, token)
     restored = tools.restore(
         path,
         data.restored_dir,
@@ -142,15 +142,15 @@ def _restore_snapshot(io: RestoreIo, source: SnapshotStatus, path: str, member: 
         f"--initial-cluster={member.initial_cluster}",
         f"--initial-advertise-peer-urls={member.peer_url}",
         f"--initial-cluster-token={token}",
-        f"--bump-revision={REVISION_BUMP}",
+        f"--bump-revision={bump}",
         "--mark-compacted",
     )
     result = tools.status(restored)
-    if result.revision < source.revision + REVISION_BUMP:
+    if result.revision < source.revision + bump:
         raise RefusedError(
             "The restored data does not match its source",
             where=path,
-            found=f"revision {result.revision}, expected at least {source.revision} + {REVISION_BUMP}",
+            found=f"revision {result.revision}, expected at least {source.revision} + {bump}",
             next_step="Check this host's memory and disk, and the version of etcdutl, then run the same playbook again",
         )
 

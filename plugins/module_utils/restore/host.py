@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import mmap
 import os
+import time
 from typing import Any
 
 from ..etcd.client import EtcdApi
@@ -19,6 +20,7 @@ from ..snapshot.etcdutl import SnapshotTools
 from ..snapshot.run import SnapshotIo
 from .data_dir import DataDir
 from .data_dir_run import RestoreIo
+from .revisions import dated_token
 
 CLUSTER_CA, ETCD_UNIT = "/etc/kubernetes/pki/ca.crt", "/etc/systemd/system/etcd.service"
 
@@ -49,7 +51,7 @@ def restore_io(params: dict[str, Any]) -> RestoreIo:
         program=lambda folder: isolated_etcd.etcd_program(host, params["etcd"], params["ctr"], folder),
         apply_log=lambda program, folder: isolated_etcd.apply_log(host, program, folder, seconds),
         read_snapshot=isolated_etcd.snapshot_of,
-        new_token=lambda: f"quorum-{os.urandom(8).hex()}",
+        new_token=lambda: dated_token(time.time(), os.urandom(8).hex()),
         snapshot_cas=snapshot_cas,
     )
 

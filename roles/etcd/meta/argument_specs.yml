@@ -238,7 +238,7 @@ argument_specs:
         type: dict
         required: true
       etcd_restore_token: &restore_token
-        description: Token of the new cluster. Every restore needs a token of its own.
+        description: Token of the new cluster. Every restore needs its own, best as quorum-UNIXTIME-RANDOM.
         type: str
         required: true
       etcd_restore_snapshot:
