@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """flannel and Cilium with every family of addresses, from blank machines to blank machines.
 
-Then a running cluster goes from flannel to Cilium, and another one to Cilium's next release.
+Then a running cluster goes from flannel to Cilium, another one to Cilium's next release, and a third is restored.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from lab.settings import DUAL, IPV6
 from tests.e2e.support import Site
 from tests.faults.losses import ADD, REPLACE, LossCampaign
 from tests.faults.network_cluster import NetworkCluster, Steps, kernel_config, missing_features
+from tests.faults.network_recovery import Recovery
 from tests.faults.reset import CONFIRM, RESET, ResetCampaign
 from tests.faults.steps import problem_of
 from tests.faults.upgrades import IMAGE, UPGRADE
@@ -197,10 +198,11 @@ class NextRelease(NetworkCluster):
 
 # The rows of the table, and the clusters that have tables of their own.
 LIVES = tuple((provider, family) for provider in (FLANNEL, CILIUM) for family in ("", IPV6, DUAL))
-COURSES: tuple[tuple[str, str, Callable[[Site, str], WholeLife | Migration | NextRelease]], ...] = (
+CHANGES = (Migration, NextRelease)
+COURSES: tuple[tuple[str, str, Callable[[Site, str], WholeLife | Migration | NextRelease | Recovery]], ...] = (
     *((provider, family, WholeLife) for provider, family in LIVES),
-    (CILIUM, "", Migration),
-    (CILIUM, "", NextRelease),
+    *((CILIUM, "", change) for change in CHANGES),
+    (CILIUM, IPV6, Recovery),
 )
 
 
@@ -216,7 +218,7 @@ class NetworkCampaign:
         for number, (provider, family, course) in enumerate(COURSES, 1):
             if self.only and number not in self.only:
                 continue
-            machines, cpus = (MACHINES, self.site.settings.cpus) if number <= len(LIVES) else (FEWER, 0.0)
+            machines, cpus = (FEWER, 0.0) if course in CHANGES else (MACHINES, self.site.settings.cpus)
             site = Site(replace(self.site.settings, family=family, cpus=cpus), machines, self.site.work)
             site.admin = "cp1"
             cluster = course(site, provider)

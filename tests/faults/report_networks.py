@@ -9,15 +9,16 @@ from collections.abc import Sequence
 
 from bench.tables import source_line, table
 from tests.faults.network_cluster import RATE, SETTLE_SECONDS
-from tests.faults.networks import LIVES
+from tests.faults.networks import CHANGES, LIVES
 from tests.faults.report_rows import Run, numbered, verdict
 
 
 def networks(data: Run) -> list[str]:
-    """Each pod network with each family of addresses, then changes of the network."""
+    """Each pod network with each family of addresses, then changes of the network, then a recovery."""
     runs = numbered(data)
     lives = [run for run in runs if run["number"] <= len(LIVES)]
-    changes = [run for run in runs if run["number"] > len(LIVES)]
+    changes = [run for run in runs if 0 < run["number"] - len(LIVES) <= len(CHANGES)]
+    recovery = [run for run in runs if run["number"] > len(LIVES) + len(CHANGES)]
     # Those of the last measurement, in which the kernel may have been another one.
     lacks = data["runs"][-1]["lacks"]
     return [
@@ -31,8 +32,9 @@ def networks(data: Run) -> list[str]:
         "What comes after a failure was not run, unless only clients have suffered. With Cilium, "
         f"`verify_timeout` is {SETTLE_SECONDS}: all nodes compile its programs on the same processors.",
         "",
-        *(_lives(lives) if lives else []),
-        *(_changes(changes) if changes else []),
+        *_lives(lives),
+        *_changes(changes),
+        *_recovery(recovery),
         f"The kernel of this lab lacks {', '.join(lacks)}, so none of this was run."
         if lacks
         else "The kernel of this lab has everything that Cilium can use.",
@@ -48,6 +50,8 @@ def _figure(run: Run) -> str:
 
 def _lives(runs: Sequence[Run]) -> list[str]:
     """One row for each cluster, and what has failed in a table of its own."""
+    if not runs:
+        return []
     names = list(dict.fromkeys(run["name"] for run in runs))
     found = {(run["cluster"], run["name"]): _figure(run) for run in runs}
     rows = [[cluster, *(found.get((cluster, name)) for name in names)] for cluster in dict.fromkeys(
@@ -67,4 +71,13 @@ def _changes(runs: Sequence[Run]) -> list[str]:
         "Changes of the pod network itself, with 1 load balancer, 1 control plane and 2 workers. The control plane "
         "gets most of the processors when they are all busy, and the playbooks run with `kube_cni_client_rate=2`:"
     )
-    return [intro, "", *table(["", "step", "s", "gap s", "result"], rows)]
+    return [intro, "", *table(["", "step", "s", "gap s", "result"], rows)] if runs else []
+
+
+def _recovery(runs: Sequence[Run]) -> list[str]:
+    rows = [[run["cluster"], run["name"], f"{run['seconds']:.0f}", verdict(run["problem"], "well")] for run in runs]
+    intro = (
+        "Backups, restores and rotations without kube-proxy, with 1 load balancer, 3 control planes and 1 worker. "
+        "Only the drill has a prober:"
+    )
+    return [intro, "", *table(["", "step", "s", "result"], rows)] if runs else []
