@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -80,6 +81,7 @@ def test_all_is_prepared_before_anything_stops_and_all_has_stopped_before_anythi
     shared = [{key: value for key, value in call.arguments.items() if key != "name"} for call in prepared]
     assert shared[0] == shared[1] == shared[2], "one list of members, one token, one file"
     assert [call.arguments["name"] for call in sorted(prepared, key=lambda call: call.host)] == list(PLANES)
+    assert re.fullmatch("quorum-[0-9]{10}-[0-9a-f]{16}", shared[0]["token"])
     assert revision_bump(0, shared[0]["token"]) > LEAST_BUMP, "the token has the time"
     assert shared[0]["sha256"] == FILE["sha256"]
     claims = [call.host for call in plays.of("run_lock") if call.arguments.get("state") == "host_locked"]
