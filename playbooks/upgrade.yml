@@ -3,7 +3,7 @@
 # worse, and the same command goes on from there.
 # Changes: the version of Kubernetes, stacked etcd, CoreDNS and kube-proxy.
 #   --check                               print every finding and the plan
-#   -e kube_version=VERSION               the version to go to (the inventory's)
+#   -e kube_version=VERSION               the target version; required unless the inventory sets it (the inventory's)
 #   -e upgrade_until=HOST                 stop after this node
 #   -e upgrade_batch=N                    workers at a time, a number or a percentage (1)
 #   -e upgrade_stage_batch=N              workers that get the software at the same time (10)
@@ -16,6 +16,16 @@
 #   -e upgrade_allow_deprecated_apis=true go on although clients use APIs that the version removes (false)
 #   -e upgrade_record_directory=DIR       where the record is written (.upgrades beside the inventory)
 #   -e upgrade_availability_file=FILE     a prober's JSON to take into the record
+
+# This play loads no role, so kube_version has no default here.
+- name: Plan | Require a target version
+  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  gather_facts: false
+  vars:
+    version_required_by: upgrade
+  tasks:
+    - name: Plan | Stop if kube_version is not set
+      ansible.builtin.import_tasks: tasks/cluster_layout.yml
 
 - name: Plan | Check every host
   hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"

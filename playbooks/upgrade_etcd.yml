@@ -2,6 +2,20 @@
 # Takes the members of an external etcd to the version that belongs to kube_version, one after another, the leader last. Run
 # it before upgrade: a newer etcd serves an older Kubernetes. Stacked members are upgraded by upgrade.
 # Changes: members that have another version.
+#   -e kube_version=VERSION   the target version of Kubernetes; required unless the inventory sets it (the inventory's)
+
+# This play loads no role, so kube_version has no default here.
+- name: Etcd | Require a target version
+  hosts: >-
+    {{ groups['etcd'] | default([]) | difference(groups['kube_control_plane'] | default([]))
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all,
+                                      'no machine has only etcd. On control planes, the playbook upgrade upgrades it') }}
+  gather_facts: false
+  vars:
+    version_required_by: upgrade_etcd
+  tasks:
+    - name: Etcd | Stop if kube_version is not set
+      ansible.builtin.import_tasks: tasks/cluster_layout.yml
 
 - name: Etcd | Check every member
   hosts: >-

@@ -8,6 +8,8 @@
     bind_port: "{{ kube_api_bind_port | default(omit) }}"
     leaving: "{{ removal_nodes | default(omit) }}"
     etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
+    version: "{{ kube_version | default(omit) }}"
+    version_is_explicit: "{{ version_required_by is defined }}"
   register: __layout
   run_once: true
 
@@ -20,4 +22,9 @@
   loop_control:
     loop_var: __member
   changed_when: false # in this run's memory only
+  run_once: true
+
+- name: cluster_layout | Keep the cluster's version if kube_version is not set
+  ansible.builtin.include_tasks: cluster_version.yml
+  when: __layout.hosts_without_version | length > 0
   run_once: true

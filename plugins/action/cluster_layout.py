@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, PLANES
 from ansible_collections.quorum.kubeadm.plugins.modules.cluster_layout import SPEC
 
@@ -38,8 +38,11 @@ class ActionModule(ActionBase):
         variables = task_vars or {}
         groups, hostvars = variables["groups"], variables["hostvars"]
         layout = make_layout(groups, hostvars.__getitem__, options)
+        version, without_version = given_version(groups, hostvars.__getitem__, options)
         return result | {
             "changed": False,
             "layout": layout.as_dict(),
             "templated_hosts": templated_hosts(groups, hostvars),
+            "version": version,
+            "hosts_without_version": without_version,
         }

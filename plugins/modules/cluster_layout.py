@@ -40,6 +40,14 @@ options:
     description: Machines that leave an external etcd, separated by commas.
     type: str
     default: ""
+  version:
+    description: The value of C(kube_version) in the play, which may be the default of a role.
+    type: str
+    default: ""
+  version_is_explicit:
+    description: The play has no roles, so O(version) was set by the user even if it equals the default.
+    type: bool
+    default: false
 attributes:
   check_mode:
     description: Does the same in check mode.
@@ -125,6 +133,15 @@ templated_hosts:
   returned: success
   type: dict
   sample: {node1: 192.0.2.21}
+version:
+  description: The C(kube_version) that the user has set, for the play or for some hosts. Empty if it is not set.
+  returned: success
+  type: str
+hosts_without_version:
+  description: Hosts of the cluster that have no C(kube_version) in the inventory or in extra variables.
+  returned: success
+  type: list
+  elements: str
 """
 
 from typing import Any
@@ -138,6 +155,8 @@ SPEC: dict[str, Any] = {
     "bind_port": {"type": "int", "default": 6443},
     "leaving": {"type": "str", "default": ""},
     "etcd_leaving": {"type": "str", "default": ""},
+    "version": {"type": "str", "default": ""},
+    "version_is_explicit": {"type": "bool", "default": False},
 }
 
 

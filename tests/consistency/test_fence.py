@@ -14,7 +14,7 @@ from tests.consistency.repo import MODULES, ROOT, load, tasks
 # They change nothing on any host, or are what the lock itself is made of.
 LOOKS = {
     "api_route", "bundle_make", "certificate_info", "certificate_report", "cluster_info", "cluster_layout",
-    "cluster_verify",
+    "cluster_verify", "cluster_version",
     "control_plane_info", "drill_plan", "drill_report",
     "encryption_plan", "encryption_stored", "etcd_gate", "etcd_info", "kubeconfig", "node_info",
     "pod_network_info", "pod_network_plan",
@@ -53,7 +53,10 @@ def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
     if imported:
         assert ROOT / "playbooks" / imported in PLAYBOOKS, "the first play is another's, which takes it"
         return
-    (first, *_others) = tasks(path)
+    (first, *others) = tasks(path)
+    if "version_required_by" in play.get("vars", {}):
+        assert first["ansible.builtin.import_tasks"] == "tasks/cluster_layout.yml", "which changes nothing"
+        first = others[0]
     named = first["ansible.builtin.import_tasks"]
     (inner, *_others) = tasks(ROOT / "playbooks" / named)
     assert TAKES in (named, f"tasks/{inner.get('ansible.builtin.import_tasks')}")

@@ -83,6 +83,7 @@ class KubernetesFacts:
     """What a cluster has left on the host."""
 
     kubelet_version: str = ""
+    kubeadm_version: str = ""
     containerd_version: str = ""
     ca_pem: str = ""
     etcd_ca_pem: str = ""
@@ -227,6 +228,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
     kubelet_conf, marker = raw.get("kubelet_conf"), raw.get("marker")
     return KubernetesFacts(
         kubelet_version=read.text(raw.get("kubelet_version")),
+        kubeadm_version=read.text(raw.get("kubeadm_version")),
         containerd_version=read.text(raw.get("containerd_version")),
         ca_pem=read.text(raw.get("ca_pem")),
         etcd_ca_pem=read.text(raw.get("etcd_ca_pem")),

@@ -12,7 +12,8 @@ from typing import Any
 from ..common.addresses import first
 from ..common.urls import https_url, with_port
 from ..etcd.cluster_status import client_url
-from .scope import BALANCERS, ETCD, PLANES, WORKERS, split_names
+from ..releases.versions import DEFAULT_VERSION
+from .scope import BALANCERS, ETCD, MONITORS, PLANES, WORKERS, every_machine, split_names
 
 # The default of kube_api_port and of kube_api_bind_port.
 API_PORT = 6443
@@ -122,3 +123,24 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
         leaving=leaving,
         etcd_leaving=etcd_leaving,
     )
+
+
+def given_version(
+    groups: Mapping[str, Sequence[str]], variables: Variables, given: Mapping[str, Any]
+) -> tuple[str, list[str]]:
+    """The kube_version that the user has set, "" if there is none, and the hosts whose own variables lack it.
+
+    A host's variables contain neither role defaults nor play variables. given: `version` as the play sees it, and
+    `version_is_explicit` if the play has no role whose default it could be.
+    """
+    hosts = list(dict.fromkeys([*every_machine(groups), *(groups.get(MONITORS) or [])]))
+    # Reading the variables of thousands of workers takes seconds, so one stands for all as long as none lacks it.
+    other_workers = set(_members(groups, WORKERS, groups.get(PLANES) or [])[1:])
+    if all("kube_version" in variables(name) for name in hosts if name not in other_workers):
+        return str(given.get("version") or ""), []
+    without = [str(name) for name in hosts if "kube_version" not in variables(name)]
+    of_play = str(given.get("version") or "")
+    if of_play and (of_play != DEFAULT_VERSION or given.get("version_is_explicit")):
+        return of_play, without
+    lacking = set(without)
+    return next((str(variables(name)["kube_version"]) for name in hosts if name not in lacking), ""), without

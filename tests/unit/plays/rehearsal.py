@@ -30,6 +30,7 @@ SECONDS = 1800
 # These decide or print; the others would touch something.
 REAL = (
     "cluster_layout",
+    "cluster_version",
     "drill_plan",
     "drill_report",
     "encryption_plan",

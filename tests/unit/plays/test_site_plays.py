@@ -356,11 +356,10 @@ def test_a_version_that_does_not_run_is_refused_with_the_way_to_upgrade(again: R
 def test_a_newer_default_of_the_collection_upgrades_nothing(again: Rehearsal) -> None:
     """The inventory has never named a version, and the cluster runs what was the default then."""
     again.variables["kube_version"] = None
-    assert again.play("site") != 0
-    words = " ".join(again.output.split())
-    assert f"kube_version is {DEFAULT_VERSION}, but the cluster runs 1.36.3, and site never upgrades" in words
-    assert "To stay with 1.36.3, set kube_version: 1.36.3 in the inventory. To upgrade: ansible-playbook" in words
-    assert again.order() == []
+    assert again.play("site") == 0, again.output[-3000:]
+    assert "kube_version is not set: using 1.36.3, the version of the API server on cp1, cp2, cp3." in again.output
+    assert {call.arguments["kube_version"] for call in again.of("bundle_files")} == {"1.36.3"}
+    assert DEFAULT_VERSION not in str(again.calls)
 
 
 def test_a_changed_flag_is_named_with_the_playbook_that_applies_it(again: Rehearsal) -> None:

@@ -1,0 +1,40 @@
+---
+# Set kube_version for the hosts that lack it, so that an existing cluster keeps its version. A new one gets the role's default.
+#   version_snapshot      use the version of this snapshot on the controller instead
+#   version_required_by   fail instead, because this playbook needs an explicit version
+- name: cluster_version | Find the version of the existing cluster
+  when: __layout.version | length == 0
+  run_once: true
+  block:
+    # Delegated, because the play may be limited to a new worker.
+    - name: cluster_version | Read the facts of the control planes and etcd machines
+      quorum.kubeadm.node_info:
+      delegate_to: "{{ __member }}"
+      loop: "{{ __layout.layout.control_planes + __layout.layout.etcd_machines }}"
+      loop_control:
+        loop_var: __member
+      register: __version_facts
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - one host is enough, and the playbook's plan reports the others
+
+    - name: cluster_version | Choose the version
+      quorum.kubeadm.cluster_version:
+        control_planes: "{{ dict(__layout.layout.control_planes | zip(__version_facts.results)) }}"
+        etcd_machines: "{{ dict(__layout.layout.etcd_machines | zip(__version_facts.results[__layout.layout.control_planes | length :])) }}"
+        kubeconfig: "{{ kube_kubeconfig | default(omit) }}"
+        endpoints: "{{ __layout.layout.api_urls }}"
+        snapshot: "{{ version_snapshot | default(omit) }}"
+        required_by: "{{ version_required_by | default(omit) }}"
+      register: __cluster_version
+
+- name: cluster_version | Set kube_version for this run
+  ansible.builtin.add_host:
+    name: "{{ __member }}"
+    kube_version: "{{ __version }}"
+  loop: "{{ __layout.hosts_without_version if __version else [] }}"
+  loop_control:
+    loop_var: __member
+  vars:
+    __version: "{{ __layout.version or __cluster_version.version }}"
+  changed_when: false # in this run's memory only
+  run_once: true
