@@ -1,0 +1,116 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""kube_timeout_factor: one variable that extends every timeout that a slow machine can hit.
+
+The controller multiplies the module options in WAITS and kubeadm's own timeouts. Limits that are applied on the host,
+such as the time a command may run, use `scaled`, which gets the factor from the module's environment.
+
+Times that measure something or decide safety stay as they are: leases, health probes, drills and stability periods.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from ..errors import InputError
+
+VARIABLE = "kube_timeout_factor"
+ENVIRONMENT = "QUORUM_KUBEADM_TIMEOUT_FACTOR"
+MAX_FACTOR = 100
+# For each module, the options that limit a wait, with their defaults. Options that only limit a command which `Host`
+# runs are missing here, because `Host` applies the factor itself.
+WAITS: dict[str, dict[str, int]] = {
+    "certificate_renewal": {"timeout": 120},
+    "cluster_verify": {"timeout": 120},
+    "encryption_stored": {"timeout": 30},
+    "etcd_bootstrap": {"wait_seconds": 120},
+    "etcd_gate": {"wait_seconds": 0},
+    "etcd_maintenance": {"wait_seconds": 120},
+    "etcd_member": {"wait_seconds": 120},
+    "etcd_restore": {"wait_seconds": 600},
+    "etcd_snapshot": {"wait_seconds": 600},
+    "kube_node": {"wait_seconds": 0},
+    "kube_spread": {"wait": 30},
+    "kubeadm": {"timeout": 300},
+    "kubelet_serving_csr": {"wait_seconds": 60},
+    "node_info": {"settle_seconds": 0},
+    "node_settled": {"timeout": 180},
+    "pki_restore": {"wait_seconds": 60},
+    "pod_network_node": {"seconds": 900},
+    "static_pods": {"timeout": 120},
+    "static_pods_hold": {"timeout": 120},
+}
+# kubeadm's defaults (kubeadm.k8s.io/v1beta4), in seconds.
+KUBEADM_TIMEOUTS = {
+    "controlPlaneComponentHealthCheck": 240,
+    "discovery": 300,
+    "etcdAPICall": 120,
+    "kubeletHealthCheck": 240,
+    "kubernetesAPICall": 60,
+    "tlsBootstrap": 300,
+    "upgradeManifests": 300,
+}
+# The documents that have timeouts. kubeadm stores none of them in the cluster.
+KUBEADM_KINDS = ("InitConfiguration", "JoinConfiguration", "UpgradeConfiguration")
+DURATION = re.compile(r"(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?")
+
+
+def parse_factor(value: object) -> int:
+    """The factor from the inventory, where it may be a string."""
+    text = str(value).strip()
+    if not re.fullmatch(r"[0-9]{1,3}", text) or not 1 <= int(text) <= MAX_FACTOR:
+        raise InputError(
+            f"{VARIABLE} must be an integer from 1 to {MAX_FACTOR}",
+            where="the inventory or -e",
+            found=repr(text),
+            next_step=f"Set {VARIABLE} to 1 for the default timeouts, or to 3 to wait three times as long",
+        )
+    return int(text)
+
+
+def scaled(seconds: float, environment: Mapping[str, str] = os.environ) -> float:
+    """A timeout that is applied on the host. Timers run without Ansible, and so without the factor."""
+    return seconds * int(environment.get(ENVIRONMENT) or 1)
+
+
+def scaled_arguments(module: str, arguments: Mapping[str, Any], factor: int) -> dict[str, Any]:
+    """A copy of a module's arguments with longer timeouts. With the factor 1 it is identical."""
+    result = dict(arguments)
+    if factor == 1:
+        return result
+    for option, default in WAITS.get(module, {}).items():
+        given = result.get(option)
+        result[option] = _multiplied(default if given is None else given, factor)
+    if module == "kubeadm" and isinstance(result.get("config"), list):
+        result["config"] = [_with_timeouts(document, factor) for document in result["config"]]
+    return result
+
+
+def _multiplied(value: Any, factor: int) -> Any:
+    try:
+        product = float(value) * factor
+    except (TypeError, ValueError):
+        # The module reports the invalid value.
+        return value
+    return int(product) if product.is_integer() else product
+
+
+def _with_timeouts(document: Any, factor: int) -> Any:
+    if not isinstance(document, Mapping) or document.get("kind") not in KUBEADM_KINDS:
+        return document
+    defaults = {name: f"{seconds}s" for name, seconds in KUBEADM_TIMEOUTS.items()}
+    timeouts = {**defaults, **(document.get("timeouts") or {})}
+    return {**document, "timeouts": {name: _longer(duration, factor) for name, duration in timeouts.items()}}
+
+
+def _longer(duration: Any, factor: int) -> Any:
+    match = DURATION.fullmatch(str(duration))
+    if not match or not any(match.groups()):
+        # kubeadm interprets it, or reports it.
+        return duration
+    hours, minutes, seconds = (int(part or 0) for part in match.groups())
+    return f"{(hours * 3600 + minutes * 60 + seconds) * factor}s"
