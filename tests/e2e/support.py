@@ -136,14 +136,8 @@ class Site:
             }
             if self.programs:
                 env["PATH"] = f"{self.programs}:{env['PATH']}"
-            argv = [
-                str(PLAYBOOK),
-                playbook,
-                "-i",
-                str(inventory or self.inventory),
-                "-e",
-                f"kube_version={self.version}",
-            ]
+            argv = [str(PLAYBOOK), playbook, "-i", str(inventory or self.inventory)]
+            argv += ["-e", f"kube_version={self.version}"] if self.version else []
             argv += ["-e", json.dumps(self.variables)] if self.variables else []
             argv += arguments
             ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * MINUTES)

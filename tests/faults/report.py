@@ -414,6 +414,7 @@ SECTIONS: dict[str, Section] = {
     "upgrades-killed": killed,
     "upgrades-stopped": stopped,
     "lifecycle": report_runs.lifecycle,
+    "released": report_runs.released,
     "previews": report_runs.previews,
     "losses": losses,
     "losses-external": losses_external,

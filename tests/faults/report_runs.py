@@ -166,6 +166,19 @@ def lifecycle(data: Run) -> list[str]:
     ]
 
 
+def released(data: Run) -> list[str]:
+    """A cluster of the last release, without kube_version."""
+    return [
+        "## A cluster built by the last release",
+        "",
+        *source_line(data),
+        "1 load balancer, 3 control planes, 1 worker. The inventory has no `kube_version`, and the cluster is older "
+        "than the default. After each run, every kubelet and API server must still have the original version.",
+        "",
+        *steps(data),
+    ]
+
+
 def previews(data: Run) -> list[str]:
     """To a preview and back."""
     return [
