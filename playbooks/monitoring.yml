@@ -25,7 +25,7 @@
 
     - name: Monitoring | Read the host's facts
       quorum.kubeadm.node_info:
-        packages: [prometheus, prometheus-alertmanager, prometheus-node-exporter]
+        packages: [nftables, prometheus, prometheus-alertmanager, prometheus-node-exporter]
       register: __kube_monitor_node
 
     - name: Monitoring | Check that the distribution has the packages

@@ -16,8 +16,10 @@ from ..host.kernel import READY, Kernel
 from ..host.systemd import Unit, read_units
 
 UNITS = ("firewalld", "nftables")
-# Tables of firewalld, Kubernetes and flannel, and those of iptables that do not filter.
-_IGNORED = re.compile(r"(inet|ip6?) (firewalld|kube-proxy|flannel-ipv[46]|nat|mangle|raw|security)")
+# Tables of firewalld, Kubernetes, flannel and our Alertmanager, and those of iptables that do not filter.
+_IGNORED = re.compile(
+    r"(inet|ip6?) (firewalld|kube-proxy|flannel-ipv[46]|quorum-kubeadm-alertmanager|nat|mangle|raw|security)"
+)
 # Something in iptables that is neither of Kubernetes nor of its pod network.
 _FILTERS = re.compile(r"^(:INPUT DROP|-A (INPUT|FORWARD) (?!.*-j (KUBE|FLANNEL|CNI)-))", re.MULTILINE)
 

@@ -16,7 +16,7 @@ argument_specs:
         type: str
         required: true
       kube_monitor_peers:
-        description: Addresses of the other monitors. Their Alertmanagers tell each other what was sent.
+        description: Addresses of the other monitors. Their Alertmanagers form a cluster on port 9094, which is closed to all other addresses.
         type: list
         elements: str
         default: []

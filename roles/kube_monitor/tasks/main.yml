@@ -10,7 +10,7 @@
 
 - name: Monitor | Install Prometheus and Alertmanager
   quorum.kubeadm.host_packages:
-    names: [prometheus, prometheus-alertmanager]
+    names: "{{ ['prometheus', 'prometheus-alertmanager'] + (['nftables'] if __kube_monitor_peers else []) }}"
     installed: "{{ kube_monitor_installed_packages }}"
     manager: apt
     recommended: false
