@@ -17,10 +17,11 @@ from urllib.parse import urlencode
 
 from ..common.commands import playbook_command
 from ..errors import UnreachableError
+from ..kube import agnhost
 from .channel import ApiAccess, Channel, ProbeRequest, ProbeResponse
 
 WORKLOAD = "workload"
-NAMESPACE, NAME, PORT = "quorum-kubeadm-workload", "web", 8080
+NAMESPACE, NAME, PORT = "quorum-kubeadm-workload", "web", agnhost.PORT
 # Two are left when a node is drained.
 REPLICAS = 3
 # Until all of it answers: nodes may have to pull the image, and an earlier namespace may still be ending.
@@ -36,19 +37,10 @@ PATH = f"{_NAMESPACES}/{NAMESPACE}/services/http:{NAME}:80/proxy/dial?{_QUERY}"
 def _pod(image: str) -> dict[str, Any]:
     labels = {"app": NAME}
     container = {
-        "name": NAME,
-        "image": image,
-        "args": ["netexec", f"--http-port={PORT}"],
-        "ports": [{"containerPort": PORT}],
+        **agnhost.container(NAME, image),
         "readinessProbe": {"httpGet": {"path": "/hostname", "port": PORT}, "periodSeconds": 2},
         # Until nobody sends it requests any more.
         "lifecycle": {"preStop": {"sleep": {"seconds": 5}}},
-        "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"memory": "64Mi"}},
-        "securityContext": {
-            "allowPrivilegeEscalation": False,
-            "readOnlyRootFilesystem": True,
-            "capabilities": {"drop": ["ALL"]},
-        },
     }
     spread = {
         "maxSkew": 1,
@@ -57,13 +49,10 @@ def _pod(image: str) -> dict[str, Any]:
         "labelSelector": {"matchLabels": labels},
     }
     spec = {
-        "automountServiceAccountToken": False,
-        "enableServiceLinks": False,
+        **agnhost.pod_spec(container),
         "terminationGracePeriodSeconds": 10,
         "tolerations": [{"key": CONTROL_PLANE_TAINT, "operator": "Exists", "effect": "NoSchedule"}],
         "topologySpreadConstraints": [spread],
-        "securityContext": {"runAsNonRoot": True, "runAsUser": 65534, "seccompProfile": {"type": "RuntimeDefault"}},
-        "containers": [container],
     }
     return {"metadata": {"labels": labels}, "spec": spec}
 
@@ -78,6 +67,7 @@ def workload_objects(image: str) -> list[tuple[str, dict[str, Any]]]:
     service = {"selector": selector["matchLabels"], "ports": [{"port": 80, "targetPort": PORT}]}
     return [
         (_NAMESPACES, {"kind": "Namespace", "apiVersion": "v1", "metadata": {"name": NAMESPACE, "labels": labels}}),
+        agnhost.network_policy(NAMESPACE),
         (f"/api/v1/{space}/services", {"kind": "Service", "apiVersion": "v1", "metadata": meta, "spec": service}),
         (
             f"/apis/policy/v1/{space}/poddisruptionbudgets",

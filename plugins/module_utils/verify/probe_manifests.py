@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..kube import agnhost
 from ..kube.drain_plan import PROBE_LABEL as LABEL
 
 Object = dict[str, Any]
 
-PORT = 8080
+PORT = agnhost.PORT
 SERVICE = "probe"
 
 
@@ -32,32 +33,11 @@ def service_object() -> Object:
 
 def pod_object(name: str, node: str, image: str) -> Object:
     """A web server that can also connect to other pods on request."""
-    container = {
-        "name": "probe",
-        "image": image,
-        "imagePullPolicy": "IfNotPresent",
-        "args": ["netexec", f"--http-port={PORT}"],
-        "ports": [{"containerPort": PORT}],
-        "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"memory": "64Mi"}},
-        "securityContext": {
-            "allowPrivilegeEscalation": False,
-            "readOnlyRootFilesystem": True,
-            "capabilities": {"drop": ["ALL"]},
-        },
-    }
     spec = {
+        **agnhost.pod_spec(agnhost.container("probe", image)),
         "nodeName": node,
         "tolerations": [{"operator": "Exists"}],
-        "automountServiceAccountToken": False,
-        "enableServiceLinks": False,
         "terminationGracePeriodSeconds": 1,
         "restartPolicy": "Always",
-        "securityContext": {
-            "runAsNonRoot": True,
-            "runAsUser": 65534,
-            "runAsGroup": 65534,
-            "seccompProfile": {"type": "RuntimeDefault"},
-        },
-        "containers": [container],
     }
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {LABEL: "probe"}}, "spec": spec}

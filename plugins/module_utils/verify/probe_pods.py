@@ -19,6 +19,7 @@ from urllib.parse import urlencode
 
 from ..common.report_rows import Row, names
 from ..errors import ApiError, KubeadmError, UnreachableError
+from ..kube.agnhost import network_policy
 from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .probe_manifests import PORT, SERVICE, Object, namespace_object, pod_object, service_object
@@ -242,6 +243,7 @@ class ProbePods:
     def _create(self, api: ProbeApi, late: bool) -> None:
         """Create what is missing. `late`: create all remaining pods without waiting for the others."""
         objects = [("namespace", NAMESPACES, namespace_object(self.spec.namespace))]
+        objects += [("policy", *network_policy(self.spec.namespace))]
         objects += [("service", self._path("services"), service_object())]
         missing = [(name, node) for name, node in self._pods() if name not in self._created]
         starting = len(self.nodes) - len(missing) - len(self._serving)
