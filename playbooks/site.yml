@@ -171,6 +171,16 @@
         name: quorum.kubeadm.kube_lb
         rolespec_validate: false
 
+- name: Endpoint | Check that every node of a new cluster reaches the VIP
+  hosts: >-
+    {{ ['kube_site_init', 'kube_site_join_control_plane', 'kube_site_join_worker'] | select('in', groups) | list
+       if groups['kube_site_init'] | default([]) and groups['kube_lb'] | default([]) else [] }}
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Endpoint | Check it
+      ansible.builtin.import_tasks: tasks/check_endpoint.yml
+
 # Only for restore_cluster, after the loss of all control planes.
 - name: First control plane | Restore etcd's data
   hosts: "{{ (groups['kube_site_init'] | default([])) if site_restores | default('') else [] }}"
@@ -236,6 +246,17 @@
         name: quorum.kubeadm.kube_cni
         rolespec_validate: false
       run_once: true
+
+# It may refuse connections until it has a backend, so it cannot be checked before kubeadm init.
+- name: Endpoint | Check that every node of a new cluster reaches your own load balancer
+  hosts: >-
+    {{ ['kube_site_init', 'kube_site_join_control_plane', 'kube_site_join_worker'] | select('in', groups) | list
+       if groups['kube_site_init'] | default([]) and not groups['kube_lb'] | default([]) else [] }}
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Endpoint | Check it
+      ansible.builtin.import_tasks: tasks/check_endpoint.yml
 
 # Control planes, and workers that were made blank too.
 - name: Cluster | Delete the Nodes of the lost machines

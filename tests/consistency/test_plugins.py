@@ -48,6 +48,7 @@ EDGE = {
     "kubeadm/kubelet",
     "kubeadm/static_pod_host",
     "load_balancer/haproxy_socket",
+    "load_balancer/reachability",
     "monitoring/client_certificate",
     "reset/run",
     "restore/data_dir",

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_cach
 
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 # Only read the state of their host.
-READS = {"control_plane_info", "encryption_stored", "etcd_gate", "etcd_info"}
+READS = {"control_plane_info", "encryption_stored", "endpoint_check", "etcd_gate", "etcd_info"}
 # Change their host. Refused in a run that has lost the cluster lock.
 CHANGES = {
     "certificate_renewal", "encryption_config", "encryption_key", "etcd_backup", "etcd_bootstrap", "etcd_maintenance",

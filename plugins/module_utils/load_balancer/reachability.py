@@ -1,0 +1,41 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that the network delivers connections to the API endpoint."""
+
+from __future__ import annotations
+
+import socket
+import time
+
+from ..errors import UnreachableError
+
+CONNECT_SECONDS, PAUSE_SECONDS = 3.0, 0.5
+VIP_ADVICE = (
+    "Check that keepalived and HAProxy run on the load balancers, and that no firewall blocks the port. Public clouds, "
+    "OpenStack port security and hypervisors with an IP filter drop traffic to an address that a machine assigns "
+    "itself: allow the VIP there, or leave kube_lb empty and set kube_vip to a load balancer of your provider. "
+    "No cluster was started, so you can still change kube_vip"
+)
+OWN_ADVICE = (
+    "Check that your load balancer forwards this port to the first control plane, and that it accepts connections "
+    "from this machine. Then run site again"
+)
+
+
+def wait_for_endpoint(address: str, port: int, timeout: float, *, keepalived: bool) -> None:
+    """Connect, retrying while keepalived elects the VIP's holder or a load balancer discovers its backend."""
+    deadline = time.monotonic() + timeout
+    while True:
+        try:
+            with socket.create_connection((address, port), timeout=CONNECT_SECONDS):
+                return
+        except OSError as exc:
+            if time.monotonic() >= deadline:
+                raise UnreachableError(
+                    "This machine cannot connect to the API endpoint",
+                    where=f"kube_vip {address}, port {port}",
+                    found=f"no connection within {timeout:g} s: {exc}",
+                    next_step=VIP_ADVICE if keepalived else OWN_ADVICE,
+                ) from exc
+        time.sleep(PAUSE_SECONDS)
