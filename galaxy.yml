@@ -18,6 +18,8 @@ dependencies: {}
 repository: https://github.com/quorum-kubeadm/quorum.kubeadm
 build_ignore:
   - .*
+  # An inventory in the checkout has its administrator's kubeconfig there.
+  - "*/.kube"
   - "*.retry"
   - "*.tar.gz"
   - Makefile

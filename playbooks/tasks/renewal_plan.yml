@@ -73,6 +73,17 @@
   register: __renewal
   run_once: true
 
+- name: renewal_plan | Check that the kubeconfig on the controller may be updated
+  quorum.kubeadm.kubeconfig:
+    dest: "{{ kube_kubeconfig }}"
+  delegate_to: "{{ __cluster.control_planes | select('in', ansible_play_hosts) | first }}"
+  check_mode: true
+  changed_when: false # nothing is written here
+  ignore_unreachable: true
+  run_once: true
+  no_log: true
+  when: __cluster.control_planes | intersect(ansible_play_hosts) | length > 0
+
 # In the order of the plan: a play runs on its hosts in the order in which they were added.
 - name: renewal_plan | Group the hosts by the plan
   ansible.builtin.add_host:

@@ -6,9 +6,11 @@
 from __future__ import annotations
 
 import base64
+import hashlib
 import os
 import tempfile
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 from typing import Any
 
 from ansible.plugins.action import ActionBase
@@ -18,6 +20,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
+    DIRECTORY,
+    parse_admin,
+    read_replaceable,
+    refreshed,
+)
 
 # A certificate that ends sooner is looked for again: it may have been renewed on the control plane.
 RENEWED_SOON = timedelta(days=60)
@@ -26,7 +34,8 @@ ADMINISTRATORS_ONLY = "/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-a
 
 def write_private(path: str, content: bytes) -> None:
     """Replace a file atomically. It is never readable by others, not even for a moment."""
-    directory = os.path.dirname(os.path.abspath(path))
+    path = os.path.realpath(path)  # a symbolic link stays one
+    directory = os.path.dirname(path)
     os.makedirs(directory, mode=0o700, exist_ok=True)
     descriptor, temporary = tempfile.mkstemp(dir=directory, prefix=".kubeconfig-")  # mkstemp makes it 0600
     try:
@@ -70,6 +79,44 @@ def is_proven(path: str, ca_pem: str, endpoints: list[str]) -> bool:
         return False
 
 
+def ignore_in_git(dest: str, *, effects: bool) -> bool:
+    """Make the default directory ignore itself, wherever the inventory is. Returns whether that was missing."""
+    directory = Path(dest).parent
+    marker = directory / ".gitignore"
+    if directory.name != DIRECTORY or directory.parent == Path.home() or marker.exists():
+        return False
+    if directory.exists() and not os.access(directory, os.W_OK):
+        return False
+    if effects:
+        write_private(str(marker), b"# Credentials. Created by quorum.kubeadm.\n*\n")
+    return True
+
+
+def store(dest: str, admin: bytes, *, effects: bool) -> dict[str, Any]:
+    """Write the control plane's kubeconfig to dest, without losing anything that is there."""
+    source = parse_admin(admin)
+    stored = read_replaceable(dest, source.ca_pem, [source.server])
+    content = admin
+    files: dict[str, bytes] = {}
+    result: dict[str, Any] = {}
+    if stored and stored.holds(source.ca_pem):
+        if not stored.is_user_of(source):
+            return {"changed": False, "warnings": [f"{dest} was not updated: its current context has another user"]}
+        content = refreshed(dest, stored, admin)
+    elif stored:
+        old = Path(dest).read_bytes()
+        result["archived"] = f"{dest}.{hashlib.sha256(old).hexdigest()[:8]}.old"
+        result["warnings"] = [
+            f"{dest} was for an earlier cluster at this endpoint. It is saved as {result['archived']}"
+        ]
+        files[result["archived"]] = old
+    if current(dest) != content:
+        files[dest] = content
+    for path in files if effects else ():
+        write_private(path, files[path])
+    return {"changed": bool(files), **result}
+
+
 class ActionModule(ActionBase):
     """Copies one file from the host, unless the local one is good. The content is not in the result."""
 
@@ -79,20 +126,30 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
         arguments = plain(self._task.args)
-        dest = os.path.expanduser(arguments["dest"])
-        if is_proven(dest, arguments.get("ca_pem") or "", arguments.get("endpoints") or []):
-            return result | {"changed": False, "path": dest}
-        read = self._execute_module(
-            module_name="ansible.legacy.slurp",
-            module_args={"src": arguments.get("src", "/etc/kubernetes/admin.conf")},
-            task_vars=task_vars,
-        )
+        dest, effects = os.path.expanduser(arguments["dest"]), not self._task.check_mode
+        try:
+            outcome: dict[str, Any] = {"changed": False}
+            ignored = ignore_in_git(dest, effects=effects)
+            if not is_proven(dest, arguments.get("ca_pem") or "", arguments.get("endpoints") or []):
+                admin = self._read(arguments.get("src", "/etc/kubernetes/admin.conf"), task_vars)
+                outcome = store(dest, admin, effects=effects)
+        except OSError as exc:
+            step = "Set kube_kubeconfig to a path that you can write"
+            error = KubeadmError("The kubeconfig cannot be written", where=dest, found=str(exc), next_step=step)
+            return result | self._failure(error)
+        except KubeadmError as exc:
+            return result | self._failure(exc)
+        for text in outcome.pop("warnings", []):
+            self._display.warning(text)
+        return result | outcome | {"changed": outcome["changed"] or ignored, "path": dest}
+
+    def _read(self, src: str, task_vars: dict[str, Any] | None) -> bytes:
+        read = self._execute_module(module_name="ansible.legacy.slurp", module_args={"src": src}, task_vars=task_vars)
         if read.get("failed"):
-            result.update(failed=True, msg=f"The kubeconfig could not be read: {read.get('msg', 'no reason given')}")
-            return result
-        content = base64.b64decode(read["content"])
-        changed = current(dest) != content
-        if changed and not self._task.check_mode:
-            write_private(dest, content)
-        result.update(changed=changed, path=dest)
-        return result
+            raise KubeadmError("The kubeconfig could not be read", where=src, found=str(read.get("msg", "")))
+        return base64.b64decode(read["content"])
+
+    def _failure(self, error: KubeadmError) -> dict[str, Any]:
+        # The task has no_log, which would hide the reason.
+        self._display.error(str(error))
+        return {"failed": True, **error.result()}

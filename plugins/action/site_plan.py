@@ -5,26 +5,25 @@
 
 from __future__ import annotations
 
-import base64
 import os
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-import yaml
 from ansible import constants
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
@@ -32,6 +31,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_value
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import published as addons
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.published import read_for_plan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings, inputs_digest, role_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 FACTS = "__kube_preflight_node"
@@ -63,11 +63,8 @@ IPV4 = re.compile(r"\d{1,3}(?:\.\d{1,3}){3}")
 def kubeconfig_ca(path: str) -> str:
     """The CA certificate in the controller's kubeconfig, "" if there is none."""
     try:
-        with open(os.path.expanduser(path), "rb") as handle:
-            config = yaml.safe_load(clean(handle.read()))
-        data = config["clusters"][0]["cluster"]["certificate-authority-data"]
-        return base64.b64decode(data, validate=True).decode("ascii")
-    except (OSError, ValueError, TypeError, KeyError, IndexError, KubeadmError, yaml.YAMLError):
+        return load(os.path.expanduser(path)).ca_pem
+    except KubeadmError:
         return ""
 
 
@@ -181,6 +178,17 @@ def monitor_addresses(task_vars: Mapping[str, Any]) -> list[str]:
     return [address for address in found if IPV4.fullmatch(address)]
 
 
+def with_kubeconfig_findings(
+    preflight: PreflightResult, cluster: Mapping[str, Any], own: Mapping[str, Any], *, restores: bool
+) -> PreflightResult:
+    """Check the file that site will write, unless the cluster has a CA that is not known yet."""
+    ca_pem, path = preflight.plan.ca_pem, os.path.expanduser(str(cluster.get("kube_kubeconfig") or ""))
+    if not path or (not ca_pem and (restores or preflight.plan.state != NEW)):
+        return preflight
+    endpoints = [str(cluster.get("kube_vip") or ""), str(own.get("kube_control_plane_endpoint") or "")]
+    return preflight.with_findings(check_destination(path, ca_pem, endpoints))
+
+
 class ActionModule(ActionBase):
     """Prints the findings and the plan; fails when any finding is fatal."""
 
@@ -220,6 +228,7 @@ class ActionModule(ActionBase):
             },
             nodes,
         )
+        preflight = with_kubeconfig_findings(preflight, cluster, own, restores=bool(options["rules"].get("restores")))
         self._show(preflight, summary(known["pod_network"]))
         result.update(changed=False, findings=[finding.as_dict() for finding in preflight.findings])
         if preflight.fatal:

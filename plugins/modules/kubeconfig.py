@@ -13,6 +13,10 @@ version_added: 0.1.0
 description:
   - Reads a kubeconfig on a control plane and writes it to the controller. The new file never has a wider mode than
     0600.
+  - If O(dest) exists and its current context is for this cluster, only that context's credentials are updated, and
+    only if it has the same user. A file whose only context is an earlier cluster at the same endpoint is archived
+    first. Any other file is refused.
+  - Outside your home directory, a directory named C(.kube) gets a C(.gitignore) that ignores all of it.
   - Set C(no_log=true) on the task, because Ansible prints what modules return with C(-vvv).
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -58,6 +62,10 @@ RETURN = r"""
 path:
   description: The file on the controller.
   returned: success
+  type: str
+archived:
+  description: Where the kubeconfig of an earlier cluster at the same endpoint was saved.
+  returned: when O(dest) held such a cluster
   type: str
 """
 

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import re
 import subprocess
 from pathlib import Path
 
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
-from tests.consistency.repo import ROOT, defaults
-
-PLACE = defaults("kube")["kube_kubeconfig"]
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
+from tests.consistency.repo import ROOT
 
 
 def place(inventory: Path) -> Path:
-    return Path(re.sub(r"{{ *inventory_dir *}}", str(inventory), PLACE))
+    return Path(default_path(str(inventory / "hosts.yml"), [str(inventory)], []))
 
 
 def test_ansible_passes_over_it(tmp_path: Path) -> None:

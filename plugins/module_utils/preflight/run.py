@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common.findings import FATAL, Finding
@@ -56,6 +56,9 @@ class PreflightResult:
     @property
     def fatal(self) -> tuple[Finding, ...]:
         return tuple(finding for finding in self.findings if finding.level == FATAL)
+
+    def with_findings(self, more: Iterable[Finding]) -> PreflightResult:
+        return replace(self, findings=tuple(sorted({*self.findings, *more}, key=_order)))
 
 
 def _order(finding: Finding) -> tuple[bool, bool, str, str, str]:

@@ -28,8 +28,7 @@ kube_source_logins: {}
 kube_source_proxy: ""
 kube_source_no_proxy: []
 kube_bundle_dir: /srv/bundles/{{ kube_version }}
-# A hidden directory, because Ansible would read a visible file beside the inventory as part of it.
-kube_kubeconfig: "{{ inventory_dir }}/.kube/config"
+kube_kubeconfig: "{{ lookup('quorum.kubeadm.kubeconfig_path', kube_vip | default(''), kube_api_endpoint) }}"
 kube_api_endpoint: ""
 kube_api_reached_from: localhost
 kube_api_via: "{{ kube_api_reached_from }}"

@@ -180,10 +180,11 @@ argument_specs:
         default: /srv/bundles/{{ kube_version }}
       kube_kubeconfig:
         description:
-          - Where the administrator's kubeconfig is kept on the controller, with mode 0600.
-          - Ansible passes over hidden names in the directory of an inventory. It would read a visible file as an inventory.
+          - Where the administrator's kubeconfig is stored on the controller, with mode 0600. A file of another cluster is never overwritten.
+          - By default C(.kube/config) next to the inventory, or C(.kube/prod.config) for an inventory given as C(-i prod.yml).
+          - Inside an inventory directory, use a hidden name. Ansible would read a visible file as an inventory.
         type: str
-        default: "{{ inventory_dir }}/.kube/config"
+        default: "{{ lookup('quorum.kubeadm.kubeconfig_path', kube_vip | default(''), kube_api_endpoint) }}"
       kube_api_via:
         description:
           - Host that asks the API. If it is not set, playbooks choose V(localhost), or a control plane when the controller reaches

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import chosen
+from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plugins.module_utils.certificates import self_signed
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World, external
@@ -210,8 +210,7 @@ def test_fault_11_add_nodes_finds_another_control_plane_than_the_first(make: Mak
     """The first one would be looked at besides w3; the CA is told by the controller's kubeconfig then."""
     plays = make(change=both(new(("w3", "worker", "10.0.0.43")), lost("cp1")))
     plays.variables["kube_api_via"] = "cp2"
-    authority = {"certificate-authority-data": base64.b64encode(ca_pem.encode()).decode()}
-    (plays.folder / "kubeconfig").write_text(yaml.safe_dump({"clusters": [{"cluster": authority}]}))
+    (plays.folder / "kubeconfig").write_bytes(admin_conf(ca_pem))
     plays.play("add_nodes", "-e", "nodes=w3")
     assert "The cluster exists. Its API answers on cp2" in plays.output, plays.output[-3000:]
     assert actions(plays) == ["join w3"]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import json
 import os
 import re
@@ -19,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.action.site_plan import (
     read_host,
     read_kubeconfig,
 )
+from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.preflight_world import CA, CLUSTER, World, blank, existing
 
 ROOT = Path(__file__).parents[4]
@@ -164,8 +164,7 @@ def test_no_authority_in_a_broken_kubeconfig(tmp_path: Path, content: str) -> No
 
 def kubeconfig(tmp_path: Path) -> str:
     path = tmp_path / "admin.conf"
-    data = base64.b64encode(CA.encode()).decode()
-    path.write_text(json.dumps({"clusters": [{"cluster": {"certificate-authority-data": data}}]}))
+    path.write_bytes(admin_conf(CA))
     return str(path)
 
 

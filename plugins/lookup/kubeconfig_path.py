@@ -1,0 +1,59 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The default of kube_kubeconfig."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: kubeconfig_path
+author:
+  - quorum.kubeadm contributors (@quorum-kubeadm)
+version_added: 0.1.0
+short_description: Find where the administrator's kubeconfig is stored by default
+description:
+  - Provides the default of C(kube_kubeconfig), a file in C(.kube/) next to the inventory.
+  - Its name is C(config) for an inventory directory, and for a file named C(hosts) or C(inventory) with any extension.
+  - Other files can share a directory, so C(-i prod.yml) gets C(prod.config). If C(config) already points to this
+    cluster, it stays in use.
+options:
+  _terms:
+    description: The addresses and names of the cluster's API endpoint.
+    type: list
+    elements: str
+"""
+
+EXAMPLES = r"""
+- name: Show the path
+  ansible.builtin.debug:
+    msg: "{{ lookup('quorum.kubeadm.kubeconfig_path', kube_vip) }}"
+"""
+
+RETURN = r"""
+_list:
+  description: The path on the controller.
+  type: list
+  elements: str
+"""
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.errors import AnsibleUndefinedVariable
+from ansible.plugins.lookup import LookupBase
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
+
+
+class LookupModule(LookupBase):
+    def run(self, terms: list[str], variables: Mapping[str, Any] | None = None, **_options: Any) -> list[str]:
+        host = variables = variables or {}
+        sources = [str(source) for source in variables.get("ansible_inventory_sources") or []]
+        control_planes = variables.get("groups", {}).get(PLANES)
+        # Hosts can come from different sources, but all of them have to agree on the file.
+        if control_planes and (len(sources) > 1 or not host.get("inventory_file")):
+            host = variables["hostvars"][control_planes[0]]
+        if not host.get("inventory_file"):
+            raise AnsibleUndefinedVariable("Set kube_kubeconfig: this host does not come from an inventory file")
+        return [default_path(str(host["inventory_file"]), sources, [str(term) for term in terms])]

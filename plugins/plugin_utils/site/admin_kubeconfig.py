@@ -1,0 +1,158 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The administrator's kubeconfig on the controller: where it is stored, and when it may be written."""
+
+from __future__ import annotations
+
+import base64
+import copy
+import os
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+import yaml
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, load_yaml, parse
+
+# Hidden, because Ansible would read a visible file next to the inventory as part of it.
+DIRECTORY = ".kube"
+# An inventory file with one of these names is the only inventory in its directory.
+GENERIC_NAMES = ("hosts", "inventory")
+ADMINISTRATOR = "kubernetes-admin"
+SECTIONS = ("clusters", "contexts", "users")
+CREDENTIALS = ("client-certificate", "client-key")
+
+
+@dataclass(frozen=True)
+class StoredKubeconfig:
+    """A kubeconfig that exists on the controller."""
+
+    current: KubeConfig
+    tree: dict[str, Any]
+
+    @property
+    def has_other_entries(self) -> bool:
+        return any(len(self.tree[section]) > 1 for section in SECTIONS)
+
+    def is_user_of(self, source: KubeConfig) -> bool:
+        return _user_name(self.current) == _user_name(source)
+
+    def holds(self, ca_pem: str) -> bool:
+        return bool(ca_pem) and x509.same_ca(self.current.ca_pem, ca_pem)
+
+
+def host_of(endpoint: str) -> str:
+    """The host in a URL, in HOST:PORT or in a bare address."""
+    if endpoint.count(":") > 1 and "[" not in endpoint and "//" not in endpoint:
+        return endpoint.lower()
+    try:
+        return urlsplit(endpoint if "//" in endpoint else f"//{endpoint}").hostname or ""
+    except ValueError:
+        return ""
+
+
+def default_path(inventory_file: str, sources: Sequence[str], endpoints: Collection[str]) -> str:
+    """.kube/config, or .kube/prod.config for `-i prod.yml`, which may share its directory with other inventories."""
+    inventory = Path(inventory_file)
+    shared, named = (inventory.parent / DIRECTORY / name for name in ("config", f"{inventory.stem}.config"))
+    if inventory.stem in GENERIC_NAMES or inventory_file not in map(os.path.abspath, sources):
+        return str(shared)
+    if named.exists():
+        return str(named)
+    # Earlier releases always wrote .kube/config, and users have exported that path.
+    try:
+        return str(shared if _points_to(load(str(shared)), endpoints) else named)
+    except KubeadmError:
+        return str(named)
+
+
+def _points_to(config: KubeConfig, endpoints: Collection[str]) -> bool:
+    return host_of(config.server) in {host_of(endpoint) for endpoint in endpoints if endpoint}
+
+
+def _refusal(path: str, found: str) -> RefusedError:
+    return RefusedError(
+        "The kubeconfig on the controller will not be overwritten",
+        where=path,
+        found=found,
+        next_step="Set kube_kubeconfig to a dedicated file for this cluster, or move this file away",
+    )
+
+
+def read_replaceable(path: str, ca_pem: str, endpoints: Collection[str]) -> StoredKubeconfig | None:
+    """The file, None if it is missing or empty. Refuses one that belongs to something else.
+
+    A file for this endpoint with another CA is accepted if it holds nothing else: the cluster has been rebuilt.
+    """
+    try:
+        text = clean(Path(path).read_bytes(), path) if os.path.exists(path) else ""
+        if not text.strip():
+            return None
+        stored = StoredKubeconfig(load(path), load_yaml(text))
+    except (KubeadmError, OSError) as exc:
+        reason = exc.what if isinstance(exc, KubeadmError) else exc.strerror
+        raise _refusal(path, f"it is not a kubeconfig that this collection can use ({reason})") from None
+    if stored.holds(ca_pem):
+        return stored
+    if stored.has_other_entries:
+        raise _refusal(path, "it has several contexts, and the current one is not for this cluster")
+    if not _points_to(stored.current, endpoints):
+        raise _refusal(path, f"it is for another cluster, at {stored.current.server}")
+    return stored
+
+
+def refreshed(path: str, stored: StoredKubeconfig, admin: bytes) -> bytes:
+    """This cluster's file with the credentials from the control plane. Whatever the user has added is kept."""
+    source = parse_admin(admin)
+    tree, wanted = copy.deepcopy(stored.tree), load_yaml(admin.decode())
+    _update(_current(tree, "cluster"), "certificate-authority", source.ca_pem)
+    _current(tree, "cluster")["server"] = source.server
+    for key, pem in zip(CREDENTIALS, (source.client_cert_pem, source.client_key_pem)):
+        _update(_current(tree, "user"), key, pem)
+    if tree == wanted:
+        return admin
+    return Path(path).read_bytes() if tree == stored.tree else str(yaml.safe_dump(tree, allow_unicode=True)).encode()
+
+
+def parse_admin(content: bytes) -> KubeConfig:
+    """kubeadm embeds all certificates, so no other file is read."""
+    return parse(clean(content), "the control plane's kubeconfig", lambda _name: "")
+
+
+def _user_name(config: KubeConfig) -> str:
+    return next((x509.common_name(der) for der in x509.certificates(config.client_cert_pem)), "")
+
+
+def _current(tree: dict[str, Any], kind: str) -> dict[str, Any]:
+    name = tree["current-context"] if kind == "context" else _current(tree, "context")[kind]
+    entry: dict[str, Any] = next(one[kind] for one in tree[f"{kind}s"] if one.get("name") == name)
+    return entry
+
+
+def _update(entry: dict[str, Any], key: str, pem: str) -> None:
+    entry.pop(key, None)
+    entry[f"{key}-data"] = base64.b64encode(pem.encode()).decode()
+
+
+def check_destination(path: str, ca_pem: str, endpoints: Collection[str]) -> list[Finding]:
+    """For preflight: the kubeconfig is written after `kubeadm init`, which is too late to refuse it."""
+    try:
+        stored = read_replaceable(path, ca_pem, endpoints)
+    except RefusedError as exc:
+        return [fatal("", "kubeconfig", f"{path} will not be overwritten: {exc.found}", exc.next_step)]
+    if stored and stored.holds(ca_pem) and _user_name(stored.current) != ADMINISTRATOR:
+        found = f"the current context of {path} is not {ADMINISTRATOR}. Playbooks use it as it is, and never renew it"
+        return [warning("", "kubeconfig", found, "Unless that user is a cluster administrator, move the file away")]
+    parent = next(one for one in Path(os.path.realpath(path)).parents if one.exists())
+    if (stored and stored.holds(ca_pem)) or (parent.is_dir() and os.access(parent, os.W_OK | os.X_OK)):
+        return []
+    found = f"{path} cannot be written, because {parent} is not a writable directory"
+    return [fatal("", "kubeconfig", found, "Set kube_kubeconfig to a path that you can write")]
