@@ -15,6 +15,7 @@ author:
 description:
   - Verifies the SHA-256 sums of all files and image archives for the host's roles before it installs the first file.
   - Files are replaced atomically. Running programs are not restarted.
+  - A node that has joined a cluster keeps its version of containerd, and its runc, unless O(only) names them.
   - Caches checksums and versions in C(/var/lib/quorum-kubeadm/bundle.json), so a second run does not have to read
     unchanged files.
 options:

@@ -22,6 +22,9 @@ from .bundle import Bundle, BundleFile, check_bundle, parse_bundle
 TEMPORARY = ".{}.quorum-new"
 ETCD = "/usr/bin/etcd"
 ETCD_MEMBER = "/var/lib/etcd/member"
+CONTAINERD = "/usr/bin/containerd"
+RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
+KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 
 
 @dataclass(frozen=True)
@@ -49,6 +52,12 @@ def has_newer_etcd(host: Host, cache: FileCache, offered: str | None) -> bool:
     if not installed or not offered or not host.exists(ETCD_MEMBER):
         return False
     return parse_version(installed) > parse_version(offered)
+
+
+def runs_other_containerd(host: Host, cache: FileCache, offered: str | None) -> bool:
+    """Whether this is a joined node with another containerd. Only upgrade_containerd replaces it, after a drain."""
+    installed = cache.get(CONTAINERD, "version")
+    return bool(installed and offered and installed != offered and host.exists(KUBELET_CONF))
 
 
 def plan_install(host: Host, cache: FileCache, files: list[BundleFile]) -> InstallPlan:
@@ -174,6 +183,8 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     if has_newer_etcd(host, cache, bundle.version_of(ETCD)):
         # upgrade_etcd has installed all programs of etcd's machines, kubeadm too.
         files = [file for file in files if "etcd" not in file.roles]
+    if params["only"] is None and runs_other_containerd(host, cache, bundle.version_of(CONTAINERD)):
+        files = [file for file in files if os.path.basename(file.install) not in RUNTIME]
     plan = plan_install(host, cache, files)
     archives = bundle.images_for(params["roles"]) if params["only"] is None else []
     expected = {archive.path: archive.sha256 for archive in archives}

@@ -7,7 +7,10 @@ argument_specs:
       - This role runs nothing. The defaults are in the role C(kube), on which every role depends.
     options:
       kube_version:
-        description: Kubernetes version without C(v). C(site) never upgrades a running cluster to it.
+        description:
+          - Kubernetes version without C(v). C(site) never upgrades a running cluster to it.
+          - The playbooks use the default only for a new cluster. An existing cluster keeps its version, C(restore_cluster) uses
+            the backup's, and C(upgrade) and C(upgrade_etcd) require this variable.
         type: str
         default: 1.37.3
       kube_cluster_name:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import stat
 from pathlib import Path
 from typing import Any
@@ -12,7 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
-from tests.unit.plugins.module_utils.bundle_fixture import SOURCE, write_bundle
+from tests.unit.plugins.module_utils.bundle_fixture import SOURCE, sha, write_bundle
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree
 from tests.unit.plugins.modules.support import run_module
 
@@ -74,6 +75,34 @@ def test_a_newer_etcd_stays_where_it_has_data(tmp_path: Path, data: bool, versio
         done = install_bundle(host, {**PARAMS, "roles": ["etcd"]}, effects=effects)
         assert set(done["installed"]) == (set() if stays else {"/usr/bin/etcdctl", "/usr/bin/kubeadm"})
     assert [program.read_text() == "of another release" for program in programs] == [True, stays, stays]
+
+
+def offer_runtime(host: FakeHost, version: str) -> None:
+    """The bundle of a release of the collection that has this containerd."""
+    manifest = write_bundle(host)
+    manifest["versions"]["containerd"] = version
+    for name in ("containerd", "runc"):
+        content = f"{name} {version}".encode()
+        host.write(f"{SOURCE}/bin/{name}", content)
+        row = {"path": f"bin/{name}", "sha256": sha(content), "size": len(content), "mode": "0755"}
+        manifest["files"].append({**row, "install": f"/usr/bin/{name}", "roles": ["control_plane"]})
+    host.write(f"{SOURCE}/manifest.json", json.dumps(manifest))
+
+
+@pytest.mark.parametrize(
+    ("joined", "only", "replaced"), [(True, None, False), (False, None, True), (True, ["containerd", "runc"], True)]
+)
+def test_a_joined_node_keeps_its_runtime_unless_it_is_named(
+    tmp_path: Path, joined: bool, only: list[str] | None, replaced: bool
+) -> None:
+    host = FakeHost(tmp_path)
+    offer_runtime(host, "2.4.2")
+    install_bundle(host, PARAMS, effects=True)
+    if joined:
+        host.write("/etc/kubernetes/kubelet.conf", "")
+    offer_runtime(host, "2.5.0")
+    installed = install_bundle(host, {**PARAMS, "only": only}, effects=True)["installed"]
+    assert installed == (["/usr/bin/containerd", "/usr/bin/runc"] if replaced else [])
 
 
 @pytest.mark.parametrize("path", ["bin/kubelet", "images/control-plane.tar"])
