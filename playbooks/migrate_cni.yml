@@ -156,7 +156,7 @@
       register: __migration_config
       # Cilium's operator defines this kind when it starts.
       until: __migration_config is succeeded
-      retries: 12
+      retries: "{{ 12 * kube_timeout_factor | default(1) | int }}"
       delay: 5
       when: __migration.plan.prepares
       delegate_to: "{{ kube_api_via }}"

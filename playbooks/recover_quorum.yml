@@ -140,7 +140,7 @@
       quorum.kubeadm.etcd_info:
       register: __recover_etcd
       until: __recover_etcd.etcd.voters | default(0) == 1 and __recover_etcd.etcd.healthy_voters == 1
-      retries: 120
+      retries: "{{ 120 * kube_timeout_factor | default(1) | int }}"
       delay: 1
 
     # No API server uses etcd yet.
@@ -166,7 +166,7 @@
         endpoints: "{{ __cluster.api_urls }}"
       register: __recover_cluster
       until: __recover_cluster is success
-      retries: 30
+      retries: "{{ 30 * kube_timeout_factor | default(1) | int }}"
       delay: 2
       delegate_to: "{{ kube_api_via }}"
       run_once: true

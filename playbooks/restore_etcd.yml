@@ -171,7 +171,7 @@
       until: >-
         __recover_etcd is success and __recover_etcd.etcd.voters == __restore.plan.members | length
         and __recover_etcd.etcd.healthy_voters == __recover_etcd.etcd.voters
-      retries: 90
+      retries: "{{ 90 * kube_timeout_factor | default(1) | int }}"
       delay: 1
 
     # No API server uses etcd yet.
@@ -201,7 +201,7 @@
       until: >-
         __restore_cluster is success
         and __restore_cluster.cluster.silent_nodes | difference(__restore.plan.lost) | length == 0
-      retries: 20
+      retries: "{{ 20 * kube_timeout_factor | default(1) | int }}"
       delay: 2
       ignore_errors: true # noqa: ignore-errors - nodes that do not come back are reported at the end
       delegate_to: "{{ kube_api_via }}"

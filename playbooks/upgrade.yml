@@ -113,7 +113,7 @@
         __upgrade_addons.cluster.addons.values() | select | rejectattr('complete') | length == 0
         and __upgrade_addons.cluster.addons.values() | select | map(attribute='image') | map('split', ':') | map('last') | sort
             is subset(['v' ~ (kube_version | quorum.kubeadm.release_component('coredns')), 'v' ~ kube_version])
-      retries: 60
+      retries: "{{ 60 * kube_timeout_factor | default(1) | int }}"
       delay: 2
 
 - name: Verify

@@ -29,7 +29,7 @@
   until: >-
     __renewal_nodes is success
     and __renewal_nodes.cluster.nodes | selectattr('name', 'in', ansible_play_hosts) | selectattr('ready') | length == 0
-  retries: 90
+  retries: "{{ 90 * kube_timeout_factor | default(1) | int }}"
   delay: 2
   delegate_to: "{{ kube_api_via }}"
   run_once: true

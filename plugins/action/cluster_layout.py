@@ -8,11 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, PLANES
 from ansible_collections.quorum.kubeadm.plugins.modules.cluster_layout import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 
 
 def templated_hosts(groups: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any]) -> dict[str, str]:
@@ -26,8 +25,8 @@ def templated_hosts(groups: Mapping[str, Sequence[str]], hostvars: Mapping[str, 
     return found
 
 
-class ActionModule(ActionBase):
-    """Runs on the controller and connects to nothing."""
+class ActionModule(TimeoutsAction):
+    """Runs on the controller and connects to nothing. As the first task, it also refuses an invalid timeout factor."""
 
     TRANSFERS_FILES = False
     _requires_connection = False

@@ -92,6 +92,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
@@ -116,7 +117,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_ima
 
 CTR = "/usr/bin/ctr"
 CTR_SECONDS = 60.0
-KUBEADM_SECONDS = 60.0
+KUBEADM_SECONDS = scaled(60.0)
 CA_KEY = "/etc/kubernetes/pki/ca.key"
 # Recorded in the host's marker file while the pods are replaced.
 ACTION = "upgrade"

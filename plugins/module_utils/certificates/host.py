@@ -18,6 +18,7 @@ from typing import Any
 
 from ..common import x509 as pki
 from ..common.commands import playbook_command
+from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file
 from ..kube.kubeconfig import load
@@ -47,7 +48,7 @@ from .read import CLIENT_CERTIFICATES, NoCertificateError, handshake
 # Replaced files, until the new certificates are proven to be served. Only root can read them.
 BACKUP_DIR = "/var/lib/quorum-kubeadm/certificates"
 KUBELET_CERTIFICATE = f"{KUBELET_PKI}/kubelet-client-current.pem"
-KUBEADM_SECONDS = 60.0
+KUBEADM_SECONDS = scaled(60.0)
 HANDSHAKE_SECONDS = 2.0
 UNREADABLE_EXPIRY = datetime(1970, 1, 1, tzinfo=timezone.utc)
 

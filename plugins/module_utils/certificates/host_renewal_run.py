@@ -12,6 +12,7 @@ from datetime import datetime
 from functools import partial
 from typing import Protocol
 
+from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
     FILES,
@@ -26,7 +27,7 @@ from .host_renewal_plan import (
 )
 from .inventory import KUBEADM, CertificateLocation, key_path
 
-SERVED_SECONDS = 30.0
+SERVED_SECONDS = scaled(30.0)
 POLL_SECONDS = 0.5
 KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 KUBELET_PEMS = "/var/lib/kubelet/pki/kubelet-client-*.pem"

@@ -10,6 +10,8 @@ import subprocess
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
 
+from ..common.timeouts import scaled
+
 SBIN = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin"
 
 # Sets the SELinux context of the file at the first path to the one that belongs to the second path.
@@ -106,6 +108,7 @@ class Host:
     def finish(self, process: subprocess.Popen[str] | None, timeout: float = 60.0) -> Result:
         if process is None:
             return Result(127, "", "program not found")
+        timeout = scaled(timeout)
         try:
             out, err = process.communicate(timeout=timeout)
         except subprocess.TimeoutExpired:

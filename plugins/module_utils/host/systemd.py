@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any
 
+from ..common.timeouts import scaled
 from ..errors import CommandError, InputError
 from .host import Host
 
@@ -224,7 +225,7 @@ def _verbs(desired: DesiredUnit, unit: Unit) -> list[str]:
 
 def apply_units(host: Host, plan: UnitPlan, timeout: float) -> None:
     """Run the systemctl calls, then wait until all started units are active and stay so."""
-    deadline = time.monotonic() + timeout
+    deadline = time.monotonic() + scaled(timeout)
     for verb, names in plan.verbs:
         answer = host.run(["systemctl", verb, *(["--", *names] if names else [])], timeout=timeout)
         if answer.code:

@@ -53,7 +53,7 @@ class ApiAction(FencedAction):
     def call(self) -> dict[str, Any]:
         """Call the module's function. An error becomes a failed result."""
         validator = ArgumentSpecValidator(self.MODULE.SPEC, **getattr(self.MODULE, "RULES", {}))
-        validated = validator.validate(plain(self._task.args))
+        validated = validator.validate(self.with_timeouts(self.MODULE.__name__, plain(self._task.args)))
         if validated.error_messages:
             return {"failed": True, "msg": "; ".join(validated.error_messages)}
         try:

@@ -22,7 +22,8 @@ from ansible import constants, release
 from ansible.plugins.action.normal import ActionModule as ModuleAction
 from ansible.plugins.loader import connection_loader, module_utils_loader, test_loader
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import OldNamesAction, add_old_results
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 
 COLLECTION = "ansible_collections.quorum.kubeadm"
 PLUGINS = Path(__file__).resolve().parents[2]
@@ -98,7 +99,7 @@ def with_importer(program: bytes) -> bytes:
     return program.replace(START, importer + b"\n\nsys.path_hooks.insert(0, ModuleImporter)\n" + START, 1)
 
 
-class CachedModuleAction(OldNamesAction):
+class CachedModuleAction(TimeoutsAction):
     """Runs modules of this collection from the cache."""
 
     TRANSFERS_FILES = False
@@ -109,6 +110,9 @@ class CachedModuleAction(OldNamesAction):
 
     def _execute_module(self, *args: Any, **given: Any) -> dict[str, Any]:
         module = str(given.get("module_name") or self._task.action).rpartition(".")[2]
+        if self.timeout_factor > 1:
+            arguments = given.get("module_args")
+            given["module_args"] = self.with_timeouts(module, self._task.args if arguments is None else arguments)
         run = Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache")
         with packed(module, run, Path(constants.ANSIBLE_HOME, "quorum.kubeadm", "packed")):
             executed: dict[str, Any] = super()._execute_module(*args, **given)

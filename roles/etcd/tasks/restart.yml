@@ -38,5 +38,5 @@
         endpoints: "{{ etcd_member_urls }}"
       register: __etcd_seen
       until: __etcd_seen.etcd.members | selectattr('name', 'equalto', inventory_hostname) | selectattr('healthy') | length == 1
-      retries: "{{ etcd_wait_seconds | int }}"
+      retries: "{{ etcd_wait_seconds | int * kube_timeout_factor | default(1) | int }}"
       delay: 1

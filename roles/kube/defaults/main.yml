@@ -33,4 +33,5 @@ kube_api_endpoint: ""
 kube_api_reached_from: localhost
 kube_api_via: "{{ kube_api_reached_from }}"
 kube_ignore_preflight_errors: []
+kube_timeout_factor: 1
 kube_receipts: {}

@@ -207,6 +207,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_timeout_factor:
+        description:
+          - Multiplies the timeouts that a slow machine can hit, including kubeadm's own and those that you set with other variables.
+            An integer from 1 to 100. Set it for all hosts, because some tasks wait for the whole cluster. It changes nothing on the machines.
+        type: int
+        default: 1
       kube_receipts:
         description: Set by the plays; C(proven), what M(quorum.kubeadm.node_info) has proven to be in place, and C(inputs), see M(quorum.kubeadm.site_plan).
         type: dict
