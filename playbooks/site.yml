@@ -419,6 +419,8 @@
         nodes: >-
           {{ ansible_play_hosts | union(__plan.idle) | intersect(__cluster.control_planes + __cluster.workers)
              | quorum.kubeadm.node_settings(hostvars, groups, __plan.joined) }}
+        # On a slow machine, kubeadm join returns before the kubelet has registered its Node.
+        wait_seconds: "{{ 120 if __plan.joined | length > 0 and not ansible_check_mode else 0 }}"
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 

@@ -411,6 +411,7 @@ def test_three_machines_that_are_everything_take_workloads(make: Make, nodes: tu
     (kept,) = plays.of("kube_node")
     told = {name: (one["workloads"], one["joined"]) for name, one in kept.arguments["nodes"].items()}
     assert told == dict.fromkeys(PLANES, (True, not nodes))
+    assert kept.arguments["wait_seconds"] == (0 if nodes else 120), "a slow kubelet registers after its join"
 
 
 MANIFEST = """\
