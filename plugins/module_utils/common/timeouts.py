@@ -27,6 +27,7 @@ WAITS: dict[str, dict[str, int]] = {
     "certificate_renewal": {"timeout": 120},
     "cluster_verify": {"timeout": 120},
     "encryption_stored": {"timeout": 30},
+    "endpoint_check": {"timeout": 30},
     "etcd_bootstrap": {"wait_seconds": 120},
     "etcd_gate": {"wait_seconds": 0},
     "etcd_maintenance": {"wait_seconds": 120},
