@@ -17,6 +17,7 @@ from tests.unit.plugins.action.test_cluster_version import snapshot_of
 from tests.unit.preflight_world import CLUSTER, PLANES, World
 
 RUNNING = CLUSTER["kube_version"]
+DOWN = {"failed": True, "unreachable": True, "msg": "no route to host"}
 
 
 def unpinned(plays: Rehearsal) -> Rehearsal:
@@ -31,7 +32,7 @@ def words(plays: Rehearsal) -> str:
 
 def test_verify_expects_the_running_version_although_a_control_plane_is_down(tmp_path: Path) -> None:
     plays = unpinned(serving(tmp_path))
-    plays.answers["node_info"]["cp1"] = {"failed": True, "unreachable": True, "msg": "no route to host"}
+    plays.answers["node_info"]["cp1"] = DOWN
     plays.play("verify")
     assert [call.arguments["version"] for call in plays.of("cluster_verify")] == [RUNNING], plays.output
 
@@ -40,6 +41,13 @@ def test_a_run_that_is_limited_to_a_worker_asks_the_control_planes(tmp_path: Pat
     plays = unpinned(serving(tmp_path))
     plays.play("verify", "--limit", "w1")
     assert [call.arguments["version"] for call in plays.of("cluster_verify")] == [RUNNING], plays.output
+
+
+def test_a_working_node_is_replaced_with_the_running_version(tmp_path: Path) -> None:
+    plays = unpinned(serving(tmp_path))
+    plays.play("replace_node", "-e", "node=w1 replace_anew=true")
+    assert plays.of("node_reset", "w1"), plays.output
+    assert {call.arguments["kube_version"] for call in plays.of("bundle_files", "w1")} == {RUNNING}, plays.output
 
 
 @pytest.mark.parametrize("playbook", ["rolling_restart", "upgrade_containerd"])
@@ -94,6 +102,8 @@ def test_restore_cluster_stops_before_any_change_if_the_backup_has_no_version(tm
 
 def test_restore_cluster_uses_the_version_of_the_backup(tmp_path: Path) -> None:
     plays = blank(tmp_path)
+    plays.answers["node_info"]["cp3"] = DOWN
     # Without the confirmation, the run stops before it copies files to the machine that runs the tests.
     assert plays.play("restore_cluster", "-e", f"snapshot={snapshot_of(tmp_path, '1.35.4')}") != 0
     assert "kube_version is not set: using 1.35.4, the version of the snapshot" in words(plays), plays.output
+    assert "To do it, add -e restore_acknowledge=" in words(plays)
