@@ -23,6 +23,16 @@
         packages: [openssh-client, openssh-clients, openssl, rclone]
       register: __kube_preflight_node
 
+    - name: Check | Refuse new destinations that would receive the PKI unencrypted
+      ansible.builtin.assert:
+        that: __findings.refusal == ''
+        fail_msg: "{{ __findings.refusal }}"
+        success_msg: "{{ __findings.warnings or 'passed' }}"
+        quiet: "{{ __findings.warnings | length == 0 }}"
+      vars:
+        __findings: "{{ ansible_play_hosts | quorum.kubeadm.backup_findings(hostvars) }}"
+      run_once: true
+
     - name: Check | Find etcd's leader
       quorum.kubeadm.etcd_info:
         hashes: false

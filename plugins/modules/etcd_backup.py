@@ -23,11 +23,29 @@ options:
   state:
     description:
       - V(created) makes a backup now, even if there is a fresh one. Waits for a host that is making one.
-      - V(registered) exchanges keys with the other hosts, so that they can keep copies of each other's backups.
+      - V(registered) creates the host's SSH key, announces the host in etcd, and returns RV(identity).
+      - V(paired) lets the host exchange copies with O(peers), and returns RV(identity).
+      - V(unpaired) stops the exchange of copies with O(hosts).
+      - V(purged) deletes the PKI archives of control planes from an etcd machine if they are among O(archives).
       - V(queried) reports the result of the last run on this host. Changes nothing.
     type: str
-    choices: [created, registered, queried]
+    choices: [created, registered, paired, unpaired, purged, queried]
     required: true
+  peers:
+    description: With V(paired), the RV(identity) of other hosts. A host with another kind of backup is ignored.
+    type: list
+    elements: dict
+    default: []
+  hosts:
+    description: With V(unpaired), the hosts to unpair. With V(paired), if not empty, the only hosts that stay paired.
+    type: list
+    elements: str
+    default: []
+  archives:
+    description: With V(purged), RV(archives) of the control planes.
+    type: list
+    elements: str
+    default: []
   config:
     description: Path of the host's configuration.
     type: path
@@ -72,6 +90,25 @@ hosts:
   returned: with O(state=registered)
   type: list
   elements: str
+identity:
+  description: The host's address and public keys. Null in check mode, and if the host accepts no copies.
+  returned: with O(state=registered) or O(state=paired)
+  type: dict
+archives:
+  description: The SHA-256 of each PKI archive on a control plane with an external etcd.
+  returned: with O(state=registered)
+  type: list
+  elements: str
+misplaced:
+  description: Paths of PKI archives of control planes on this etcd machine.
+  returned: with O(state=registered), O(state=purged) or O(state=queried)
+  type: list
+  elements: str
+unencrypted:
+  description: Destinations outside the cluster that receive the PKI unencrypted, unless the configuration allows it.
+  returned: with O(state=queried)
+  type: list
+  elements: str
 """
 
 from typing import Any
@@ -79,6 +116,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import run as backup_run
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import states
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.run import BackupIo, read_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
@@ -109,27 +147,28 @@ def make_backup(io: BackupIo, path: str, effects: bool) -> dict[str, Any]:
 
 
 def main() -> None:
+    strings: dict[str, Any] = {"type": "list", "elements": "str", "default": []}
+    choices = ["created", "registered", "paired", "unpaired", "purged", "queried"]
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": ["created", "registered", "queried"], "required": True},
+            "state": {"type": "str", "choices": choices, "required": True},
+            "peers": {"type": "list", "elements": "dict", "default": []},
+            "hosts": strings,
+            "archives": strings,
             "config": {"type": "path", "default": "/etc/quorum-kubeadm/etcd-backup.json"},
         },
         supports_check_mode=True,
     )
-    state, path, io = module.params["state"], module.params["config"], BackupIo(Host())
-    result: dict[str, Any]
+    params, io, effects = module.params, BackupIo(Host()), not module.check_mode
     try:
-        if state == "queried":
-            status = io.host.read_text(backup_run.status_path(read_config(io.host, path)))
-            result = {"changed": False, "status": json_object(status) or None}
-        elif state == "created":
-            result = make_backup(io, path, effects=not module.check_mode)
+        if params["state"] == "created":
+            result = make_backup(io, params["config"], effects)
         else:
-            # It only updates the time of the registration in etcd, so this is not reported as a change.
-            hosts = [] if module.check_mode else backup_run.register_host(io, read_config(io.host, path))
-            result = {"changed": False, "hosts": hosts}
+            result = states.STATES[params["state"]](io, params, effects)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
+    if params["state"] == "purged" and result["misplaced"]:
+        module.warn(states.only_copies_warning(result["misplaced"]))
     module.exit_json(**result)
 
 

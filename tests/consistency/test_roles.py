@@ -35,6 +35,7 @@ MAGIC = {
     "inventory_hostname",
     "inventory_dir",
     "hostvars",
+    "ansible_play_hosts",
     "lookup",
     "query",
     "undef",

@@ -15,10 +15,11 @@ from ..common import user_text
 from ..common.commands import playbook_command
 from ..errors import InputError
 from ..host.file_specs import check_path
+from ..site import backup_encryption
 from ..snapshot.file import check_cluster
 from .manifest import ETCD, PKI
 
-CONFIG_PATH = "/etc/quorum-kubeadm/etcd-backup.json"
+CONFIG_PATH = backup_encryption.CONFIG_PATH
 VERIFY = ("none", "status", "restore", "drill")
 NAME = re.compile(r"[A-Za-z0-9](?:[-A-Za-z0-9_. ]{0,61}[A-Za-z0-9])?", re.ASCII)
 # Values that end up in the configuration or the arguments of other programs: no line breaks, and no leading dash.
@@ -70,6 +71,7 @@ class BackupConfig:
     verify: str = "drill"
     pki: tuple[str, ...] = ()
     recipient: str = ""
+    allow_unencrypted_pki: bool = False
     keep: int = 28  # backups at each destination
     max_age_days: int = 30  # 0: keep them for ever
     interval_hours: int = 6

@@ -5,13 +5,13 @@
 
 quorum.kubeadm/backup/turn/<cluster>    the host that is making a backup now, bound to a lease
 quorum.kubeadm/backup/last/<cluster>    the newest backup
-quorum.kubeadm/backup/hosts/<name>      where a host accepts copies, and its public keys
+quorum.kubeadm/backup/hosts/<name>      when a host that accepts copies last ran; see peers.py
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
@@ -125,8 +125,11 @@ class BackupCoordinator:
             lambda: changes.put(self._api, HOSTS + own_host.name, json.dumps(asdict(own_host), sort_keys=True))
         )
 
+    def unregister(self, names: Iterable[str]) -> None:
+        self._ignore_errors(lambda: changes.delete_keys(self._api, [HOSTS + name for name in names]))
+
     def peers(self, now: float) -> list[BackupPeer]:
-        """The other hosts that are still part of the cluster, by name."""
+        """The other hosts that etcd lists as active. Any etcd client can write this list, so it grants nothing."""
         found = [parse_peer(value.text) for value in changes.read_prefix(self._api, HOSTS).values()]
         members = {str(member.get("name")) for member in self._api.members().get("members") or []}
         return sorted(

@@ -135,10 +135,10 @@ def quoted(path: str) -> str:
 class SftpDestination(Destination):
     """A host with SFTP. The account may be restricted to SFTP."""
 
-    def __init__(self, settings: DestinationConfig, host: Host, work: str, seconds: float) -> None:
+    def __init__(self, settings: DestinationConfig, host: Host, work: str, seconds: float, memory: str) -> None:
         super().__init__(settings)
         self._host, self._work, self._seconds = host, work, seconds
-        key = private_file(os.path.join(work, "key"), (settings.key.strip() + "\n").encode())
+        key = private_file(os.path.join(memory, "key"), (settings.key.strip() + "\n").encode())
         known = "".join(f"{SSH_OPTIONS['HostKeyAlias']} {line}\n" for line in settings.host_keys)
         options = {**SSH_OPTIONS, "UserKnownHostsFile": private_file(os.path.join(work, "known_hosts"), known.encode())}
         self._argv = [SFTP, "-F", "none", "-P", str(settings.port), "-i", key]
@@ -248,12 +248,19 @@ class S3Destination(Destination):
             self._run("deletefile", self._remote_path(name))
 
 
-def open_destination(settings: DestinationConfig, host: Host, work: str, config: BackupConfig) -> Destination:
-    """`work` is a directory for root only. It holds keys and passwords while they are needed."""
+def _private_directory(parent: str) -> str:
+    folder = os.path.join(parent, f"copy-{os.urandom(4).hex()}")
+    os.mkdir(folder, 0o700)
+    return folder
+
+
+def open_destination(
+    settings: DestinationConfig, host: Host, work: str, config: BackupConfig, memory: str
+) -> Destination:
+    """Both directories are for root only. `work` has room for a snapshot; `memory` holds keys and passwords."""
     if settings.type == "directory":
         return DirectoryDestination(settings)
-    folder = os.path.join(work, f"copy-{os.urandom(4).hex()}")
-    os.mkdir(folder, 0o700)
+    secrets = _private_directory(memory)
     if settings.type == "ssh":
-        return SftpDestination(settings, host, folder, float(config.wait_seconds))
-    return S3Destination(settings, host, folder, config)
+        return SftpDestination(settings, host, _private_directory(work), float(config.wait_seconds), secrets)
+    return S3Destination(settings, host, secrets, config)

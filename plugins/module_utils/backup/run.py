@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -22,9 +22,17 @@ from ..snapshot.directory import SnapshotStore
 from . import status as backup_status
 from .config import CONFIG_PATH, BackupConfig, DestinationConfig, parse_config
 from .coordination import BackupCoordinator, BackupPeer
-from .create import BackupSet, connect_any_member, copy_backup, create_backup, delete_old_backups, take_snapshot
+from .create import (
+    BackupSet,
+    connect_any_member,
+    copy_backup,
+    create_backup,
+    delete_old_backups,
+    memory_directory,
+    take_snapshot,
+)
 from .destinations import open_destination
-from .peers import KEY, exchange_keys, unlock
+from .peers import KEY, check_in, recipients, unlock
 from .plan import FRESH, TAKE, BackupSchedule, LatestBackup, next_action
 from .status import AHEAD, FAILED, SKIPPED, TAKEN, BackupResult, BackupStatus, next_status, parse_status
 
@@ -61,7 +69,7 @@ def run(io: BackupIo, config: BackupConfig, *, forced: bool = False) -> BackupSt
 
 def _run(io: BackupIo, config: BackupConfig, blank: BackupStatus, forced: bool) -> BackupStatus:
     coordinator = BackupCoordinator(connect_etcd(config), config)
-    peers = exchange_keys(io.host, coordinator, config, io.clock())
+    peers = check_in(io.host, coordinator, config, io.clock())
     if not wait_for_turn(io, config, coordinator, forced):
         return replace(blank, result=SKIPPED, newest=coordinator.last())
     try:
@@ -126,10 +134,10 @@ def copy_to_all(
     """A destination that fails does not stop the others."""
     key = io.host.read_text(KEY) or ""
     copies = []
-    with SnapshotStore(config.directory).work_directory() as work:
+    with SnapshotStore(config.directory).work_directory() as work, memory_directory(work) as memory:
         for settings in destinations(config, peers, key):
             try:
-                destination = open_destination(settings, io.host, work, config)
+                destination = open_destination(settings, io.host, work, config, memory)
             except KubeadmError as exc:
                 copies.append(backup_status.CopyResult(settings.name, str(exc)))
             else:
@@ -138,7 +146,7 @@ def copy_to_all(
 
 
 def register_host(io: BackupIo, config: BackupConfig) -> list[str]:
-    """Exchange keys with the other hosts and return their names. From now on, a first backup is expected."""
+    """Announce this host in etcd and return the names of its peers. From now on, a first backup is expected."""
     if parse_status(io.host.read_text(status_path(config))) is None:
         now = io.clock()
         status = BackupStatus(config.host, config.cluster, config.kind, now, AHEAD, old_after=config.old_after)
@@ -147,13 +155,20 @@ def register_host(io: BackupIo, config: BackupConfig) -> list[str]:
         return []
     unlock(io.host)
     coordinator = BackupCoordinator(connect_etcd(config), config)
-    return [peer.name for peer in exchange_keys(io.host, coordinator, config, io.clock())]
+    return [peer.name for peer in check_in(io.host, coordinator, config, io.clock())]
+
+
+def unregister_hosts(config: BackupConfig, names: Sequence[str]) -> None:
+    """Delete the records of removed hosts from etcd, which stops copies from peers that still have them paired."""
+    # The records expire, so an etcd that does not answer must not stop the removal of a node.
+    with suppress(KubeadmError):
+        BackupCoordinator(connect_etcd(config), config).unregister(names)
 
 
 def plan_backup(io: BackupIo, config: BackupConfig) -> dict[str, Any]:
     """What a forced run would do. Changes nothing."""
     coordinator = BackupCoordinator(connect_etcd(config), config)
-    peers = coordinator.peers(io.clock()) if config.address else []
+    peers = recipients(io.host, coordinator, config, io.clock())
     snapshot: dict[str, Any]
     snapshot = take_snapshot(config, io.host, effects=False) if config.snapshot else {"steps": [], "needed_bytes": 0}
     archive = [f"archive {', '.join(config.pki)}{' and encrypt it' if config.recipient else ''}"] if config.pki else []

@@ -13,6 +13,7 @@ from typing import Any
 from ..common.commands import playbook_command
 from ..common.prometheus import Sample, gauge
 from ..common.report_rows import Row
+from ..site.backup_encryption import ENCRYPT_STEP, EXPOSED
 from .plan import LatestBackup
 
 # In the directory BackupConfig.state_dir.
@@ -22,6 +23,9 @@ TAKEN, SKIPPED, FAILED, AHEAD = "taken", "fresh", "failed", "ahead"
 PREFIX = "quorum_kubeadm_etcd_backup"
 METRICS = "quorum_kubeadm_etcd_backup.prom"
 BACK_UP_NOW = playbook_command("backup_etcd")
+MISPLACED_STEP = (
+    f"run {BACK_UP_NOW}, which deletes the archives that a control plane also has. Move the others to a safe place"
+)
 
 
 @dataclass(frozen=True)
@@ -114,9 +118,26 @@ def check_backups(results: Mapping[str, Mapping[str, Any]], now: float) -> list[
         else:
             statuses[host] = status
             rows += _host_rows(host, status, now)
+    rows += _exposure_rows(results)
     for kind in sorted({status.kind for status in statuses.values()}):
         rows += _newest_rows([status for status in statuses.values() if status.kind == kind], now)
     return rows
+
+
+def _exposure_rows(results: Mapping[str, Mapping[str, Any]]) -> list[Row]:
+    """Warnings about the cluster's keys in places that should not have them."""
+    rows = [
+        Row("backups", host, "warn", misplaced_text(result["misplaced"]), MISPLACED_STEP)
+        for host, result in results.items()
+        if result.get("misplaced")
+    ]
+    names = sorted({name for result in results.values() for name in result.get("unencrypted") or ()})
+    return rows + [Row("backups", name, "warn", f"it receives {EXPOSED}", ENCRYPT_STEP) for name in names]
+
+
+def misplaced_text(paths: Sequence[str]) -> str:
+    more = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
+    return f"this etcd machine has a control plane's keys in {paths[0]}{more}"
 
 
 def _host_rows(host: str, status: BackupStatus, now: float) -> list[Row]:

@@ -13,11 +13,13 @@ etcd_backup_directory: /var/backups/kubernetes
 etcd_backup_verify: drill
 etcd_backup_pki_paths: [/etc/kubernetes/pki, /etc/kubernetes/encryption]
 etcd_backup_recipient: ""
+etcd_backup_allow_unencrypted_pki: false
 etcd_backup_keep: 28
 etcd_backup_max_age_days: 30
 etcd_backup_old_after_hours: 13
 etcd_backup_minimum_free_mib: 256
 etcd_backup_peers: true
+etcd_backup_peer_hosts: []
 etcd_backup_ssh_port: 22
 etcd_backup_destinations: []
 etcd_backup_metrics_dir: ""

@@ -79,6 +79,13 @@ argument_specs:
             by its mode 0600.
         type: str
         default: ""
+      etcd_backup_allow_unencrypted_pki:
+        description:
+          - Allow destinations outside the cluster without O(etcd_backup_recipient). Anyone who can read such a
+            destination can administer the cluster and decrypt the Secrets in the snapshots.
+          - If false, the playbooks refuse a new destination of this kind and warn about an existing one.
+        type: bool
+        default: false
       etcd_backup_keep:
         description: Number of backups to keep at each destination.
         type: int
@@ -98,10 +105,17 @@ argument_specs:
       etcd_backup_peers:
         description:
           - Whether the hosts keep copies of each other's backups, in C(/var/lib/etcd-backup/sets). Each host creates
-            its own SSH key, which allows only SFTP in that directory. The hosts exchange their public keys through
-            etcd.
+            its own SSH key, which allows only SFTP in that directory. With an external etcd, control planes copy
+            only to control planes, and etcd machines only to etcd machines.
         type: bool
         default: true
+      etcd_backup_peer_hosts:
+        description:
+          - Set by the playbooks. The inventory hosts that may exchange copies with this host. All others are unpaired.
+          - If it is empty, the host is paired with the other hosts of the play, and keeps its existing peers.
+        type: list
+        elements: str
+        default: []
       etcd_backup_ssh_port:
         description: SSH port of the host.
         type: int

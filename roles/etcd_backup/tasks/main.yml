@@ -27,11 +27,25 @@
 - name: Backup | Reload sshd now, before another host connects
   ansible.builtin.meta: flush_handlers
 
-# Twice: when the first host runs this, the others have not published their keys yet.
-- name: Backup | Publish this host's SSH key
+- name: Backup | Create this host's SSH key and announce the host
   quorum.kubeadm.etcd_backup:
     state: registered
+  register: __etcd_backup_registered
 
-- name: Backup | Allow the other hosts to send copies
+# Delegated, because the peers of a host that joins are not in the play. One that is down is paired by a later run.
+- name: Backup | Give this host's public keys to its peers
   quorum.kubeadm.etcd_backup:
-    state: registered
+    state: paired
+    peers: ["{{ __etcd_backup_registered.identity }}"]
+  delegate_to: "{{ __etcd_backup_peer }}"
+  loop: "{{ __etcd_backup_other_hosts if __etcd_backup_registered.identity | default(none) else [] }}"
+  loop_control:
+    loop_var: __etcd_backup_peer
+  register: __etcd_backup_paired
+  ignore_unreachable: true
+
+- name: Backup | Store the public keys of its peers
+  quorum.kubeadm.etcd_backup:
+    state: paired
+    peers: "{{ __etcd_backup_paired.results | default([]) | map(attribute='identity', default={}) | select }}"
+    hosts: "{{ etcd_backup_peer_hosts | quorum.kubeadm.as_list }}"

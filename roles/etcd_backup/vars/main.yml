@@ -4,6 +4,8 @@ __etcd_backup_packages: >-
   {{ __etcd_backup_os.etcd_backup_packages
      + (['rclone'] if etcd_backup_destinations | quorum.kubeadm.as_list | selectattr('type', 'equalto', 's3') | length > 0 else []) }}
 __etcd_backup_program: /usr/local/lib/quorum-kubeadm/etcd-backup.pyz
+__etcd_backup_other_hosts: >-
+  {{ (etcd_backup_peer_hosts | quorum.kubeadm.as_list or ansible_play_hosts) | reject('equalto', inventory_hostname) | list }}
 __etcd_backup_files:
   - path: "{{ __etcd_backup_program }}"
     mode: "0755"
@@ -41,6 +43,7 @@ __etcd_backup_config:
   verify: "{{ etcd_backup_verify }}"
   pki: "{{ etcd_backup_pki_paths | quorum.kubeadm.as_list }}"
   recipient: "{{ etcd_backup_recipient }}"
+  allow_unencrypted_pki: "{{ etcd_backup_allow_unencrypted_pki | bool }}"
   keep: "{{ etcd_backup_keep | int }}"
   max_age_days: "{{ etcd_backup_max_age_days | int }}"
   interval_hours: "{{ etcd_backup_interval_hours | int }}"

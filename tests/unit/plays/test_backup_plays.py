@@ -64,7 +64,7 @@ def test_one_that_does_not_lead_takes_it_and_all_can_receive(make: Make) -> None
     taken = [call.host for call in plays.of("etcd_backup") if call.arguments["state"] == "created"]
     assert taken == ["cp2"]
     met = [call.host for call in plays.of("etcd_backup") if call.arguments["state"] == "registered"]
-    assert sorted(met) == sorted([*PLANES, *PLANES])
+    assert sorted(met) == sorted(PLANES)
     config = told(plays, "cp2")
     assert (config.host, config.snapshot, config.endpoints) == ("cp2", True, ("https://127.0.0.1:2379",))
     assert config.address == plays.world.hosts["cp2"]["ansible_host"]
@@ -106,3 +106,27 @@ def test_verify_looks_only_where_a_timer_is_wanted(make: Make, enabled: bool) ->
     seen = [call.host for call in plays.of("etcd_backup") if call.arguments["state"] == "queried"]
     assert sorted(seen) == (sorted(PLANES) if enabled else [])
     assert (f"{TAKEN['name']}, verified by drill, 1 copies elsewhere" in " ".join(plays.output.split())) is enabled
+
+
+def test_peers_come_from_the_inventory_and_etcd_machines_are_purged(make: Make) -> None:
+    plays = make("e1", "e2", "e3")
+    for name in (*PLANES, "e1", "e2", "e3"):
+        own = {"archives": [f"sum-{name}"], "misplaced": ["/x"] if name == "e2" else []}
+        plays.answers["etcd_backup"][name] = {"status": STATUS, "identity": {"name": name}, **own}
+    assert plays.play("backup_etcd") == 0, plays.output
+    calls = plays.of("etcd_backup")
+    allowed = {call.host: call.arguments["hosts"] for call in calls if "hosts" in call.arguments}
+    assert (allowed["cp1"], allowed["e1"]) == (list(PLANES), ["e1", "e2", "e3"])
+    purged = [(call.host, call.arguments["archives"]) for call in calls if call.arguments["state"] == "purged"]
+    assert purged == [("e2", [f"sum-{name}" for name in PLANES])]
+
+
+@pytest.mark.parametrize("playbook", ["backup_etcd", "site"])
+def test_a_new_unencrypted_destination_is_refused_before_any_change(make: Make, playbook: str) -> None:
+    plays = make(
+        etcd_backup_enabled=False, etcd_backup_destinations=[{"name": "nas", "type": "directory", "path": "/mnt"}]
+    )
+    assert plays.play(playbook) != 0
+    assert "the backup destination nas would receive" in " ".join(plays.output.split())
+    assert not plays.of("host_config")
+    assert not plays.of("host_packages")

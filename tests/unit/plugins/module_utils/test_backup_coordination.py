@@ -18,7 +18,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.coordination
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.plan import LatestBackup
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import EtcdApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from tests.unit.plugins.module_utils.fake_etcd import Fake, client
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
@@ -136,38 +135,3 @@ def test_account_is_not_locked(tmp_path: Path, password: str, calls: int) -> Non
     host.write("/etc/shadow", f"root:x:1::::::\netcd-backup2:!:1::::::\netcd-backup:{password}:1::::::\n")
     backup_peers.unlock(host)
     assert len(host.calls) == calls
-
-
-def test_hosts_authorize_each_other(etcd: Fake, tmp_path: Path) -> None:
-    """Each host creates its own key once, and the private key never leaves it."""
-    hosts = {}
-    for number in (1, 2):
-        host = hosts[number] = FakeHost(tmp_path / str(number))
-        host.write("/etc/ssh/ssh_host_ed25519_key.pub", f"ssh-ed25519 HOST{number} root@x\n")
-        host.write("/etc/ssh/ssh_host_ed25519_key", "secret")
-        host.write("/etc/quorum-kubeadm/x", "")
-
-        def keygen(argv: list[str], host: FakeHost = host, number: int = number) -> Result:
-            host.write(backup_peers.KEY, "private")
-            host.write(backup_peers.KEY + ".pub", f"ssh-ed25519 OWN{number} quorum-kubeadm\n")
-            return ok()
-
-        host.programs["ssh-keygen"] = keygen
-    for number in (1, 2, 1):
-        told = config(f"e{number}", address=f"192.0.2.{number}")
-        met = backup_peers.exchange_keys(hosts[number], coordinator(etcd, number), told, NOW)
-    assert [(one.name, one.key, one.host_keys) for one in met] == [("e2", "ssh-ed25519 OWN2", ("ssh-ed25519 HOST2",))]
-    assert len(hosts[1].calls) == 1
-    authorized_keys = {number: hosts[number].read_text(backup_peers.AUTHORIZED_KEYS) for number in hosts}
-    assert authorized_keys == {
-        number: f"restrict ssh-ed25519 OWN{3 - number} quorum-kubeadm:e{3 - number}\n" for number in hosts
-    }
-    assert "private" not in str(etcd.keys)
-    place = met[0].destination("private")
-    assert (place.host, place.user, place.path, place.host_keys) == (
-        "192.0.2.2",
-        "etcd-backup",
-        "sets",
-        ("ssh-ed25519 HOST2",),
-    )
-    assert not backup_peers.exchange_keys(hosts[1], coordinator(etcd, 1), config("e1"), NOW), "they are turned off"

@@ -85,7 +85,8 @@ def work(tmp_path: Path) -> Path:
 
 def place(sftp: Sftp, work: Path, config: DestinationConfig = SSH) -> subject.Destination:
     host = FakeHost(work.parent / "root", {subject.SFTP: sftp})
-    return subject.open_destination(config, host, str(work), CONFIG)
+    (work.parent / "memory").mkdir(exist_ok=True)
+    return subject.open_destination(config, host, str(work), CONFIG, str(work.parent / "memory"))
 
 
 def test_copy_over_sftp(sftp: Sftp, work: Path) -> None:
@@ -104,6 +105,19 @@ def test_copy_over_sftp(sftp: Sftp, work: Path) -> None:
     assert {path.stat().st_mode & 0o777 for path in files} == {0o600}
     (known,) = [path for path in files if path.name == "known_hosts"]
     assert known.read_text() == "destination ssh-ed25519 AAAA\n"
+
+
+@pytest.mark.parametrize(
+    "config", [SSH, DestinationConfig("store", "s3", bucket="backups", secret_key="hush")], ids=["ssh", "s3"]
+)
+def test_credentials_are_not_written_next_to_the_backups(
+    sftp: Sftp, work: Path, config: DestinationConfig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(FakeHost, "which", lambda _host, _name: True)
+    place(sftp, work, config)
+    (secret,) = [path for path in work.parent.rglob("*") if path.is_file() and b"hush" in path.read_bytes()]
+    assert secret.is_relative_to(work.parent / "memory")
+    assert secret.stat().st_mode & 0o777 == 0o600
 
 
 def test_sftp_copy_to_the_home_directory(sftp: Sftp, work: Path) -> None:
