@@ -133,6 +133,26 @@
         tasks_from: etcd_servers
         rolespec_validate: false
 
+- name: Backups | Stop copies to the removed machines
+  hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_through'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    __removed: "{{ removal_nodes | quorum.kubeadm.as_list }}"
+    __backup_hosts: "{{ groups['kube_control_plane'] | union(groups['etcd'] | default([])) }}"
+    __staying: >-
+      {{ __backup_hosts | difference(__removed) | sort | map('extract', hostvars)
+         | selectattr('__kube_preflight_node.node.backups', 'mapping') | map(attribute='inventory_hostname') }}
+  tasks:
+    - name: Backups | Unpair them on the hosts that stay
+      quorum.kubeadm.etcd_backup:
+        state: unpaired
+        hosts: "{{ __removed }}"
+      delegate_to: "{{ __member }}"
+      loop: "{{ __staying if __removed | intersect(__backup_hosts) else [] }}"
+      loop_control:
+        loop_var: __member
+
 # Before its Node is deleted, because a running kubelet would create its Lease again.
 - name: Hosts | Reset the removed machines
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_reset'] | default([]) }}"
@@ -179,6 +199,11 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Hosts | List the keys and cluster data that remain on the machine
+      ansible.builtin.debug:
+        msg: "{{ __removal_reset.sensitive + ['Next: Erase these before the machine is reused or leaves your control'] }}"
+      when: __removal_reset.sensitive | default([]) | length > 0
+
     - name: Hosts | Check for leftovers
       ansible.builtin.assert:
         that: __removal_reset.leftovers | length == 0

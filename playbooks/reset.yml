@@ -1,7 +1,7 @@
 ---
-# Makes hosts blank again. What this collection, kubeadm, the kubelet and the pod network have left there goes; packages,
-# programs, images and everything else stay. Needs no API. Ends with a table of what is left.
-# Changes: the hosts that you name.
+# Removes the cluster from hosts: the services, configuration and credentials of this collection, kubeadm, the kubelet and
+# the pod network. Packages, binaries, images and backups stay. Needs no API. Lists the keys and cluster data that remain.
+# Changes: the hosts that you name, and the monitors if you name all hosts.
 #   --check                           print what would be done
 #   -e reset_hosts=w1,w2              their exact names; all for every host of the cluster (required)
 #   -e reset_confirm=NAME             the cluster's name, kube_cluster_name (required)
@@ -13,7 +13,7 @@
 - name: Plan | Choose the hosts to reset
   hosts: >-
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd']
-       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) + groups['kube_monitor'] | default([]) }}
   gather_facts: false
   tasks:
     - name: Plan | Take the run lock
@@ -39,7 +39,7 @@
       ansible.builtin.add_host:
         name: "{{ __member }}"
         groups: [kube_reset]
-      loop: "{{ __reset_plan.hosts }}"
+      loop: "{{ (__reset_plan.hosts + (groups['kube_monitor'] | default([]) if __reset_plan.whole else [])) | unique }}"
       loop_control:
         loop_var: __member
       changed_when: false # groups live in this run's memory only
@@ -61,6 +61,7 @@
         name: "{{ inventory_hostname }}"
         confirm: "{{ inventory_hostname }}"
         force: "{{ __reset_plan.whole }}"
+        monitor_only: "{{ inventory_hostname not in __reset_plan.hosts }}"
         delete_data: "{{ reset_delete_data | default(omit) }}"
         vip: "{{ kube_vip if inventory_hostname in __cluster.load_balancers else omit }}"
         cni_files: "{{ (reset_cni_files | default('')) | split(',') | map('trim') | reject('equalto', '') | list }}"

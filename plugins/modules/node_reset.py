@@ -16,7 +16,9 @@ description:
   - Stops the services that this collection has installed, and removes the files of this collection, kubeadm, the
     kubelet, kube-proxy and the pod network. Packages, programs and images stay. Swap stays off, and kernel settings
     stay until the next boot.
-  - Checks the host again afterwards and fails if anything is left.
+  - Removes the timers, services, accounts and credentials of backups and monitoring, and the logins for packages.
+    Backups are never deleted. RV(sensitive) lists them.
+  - Checks the host again afterwards and fails if anything that it should have removed is left.
   - Removes exact names only. Files that the host had before, and those of other software, are kept and listed in
     RV(left_alone).
   - Removes no node from a cluster and no member from etcd. It refuses a host that is still in its cluster. Use
@@ -48,6 +50,10 @@ options:
       - Delete etcd's data, including data that earlier resets and removals have kept. By default the data is renamed
         to C(/var/lib/etcd-removed-TIME), or to C(/var/lib/etcd/member-removed-TIME) if C(/var/lib/etcd) is a mount
         point.
+    type: bool
+    default: false
+  monitor_only:
+    description: Remove only the monitoring services, from a monitor that has no other role in the cluster.
     type: bool
     default: false
   vip:
@@ -112,6 +118,11 @@ left_alone:
   returned: success, and when something is left
   type: list
   elements: str
+sensitive:
+  description: The backups, etcd data and credentials that remain, each with its path and what it contains.
+  returned: success, and when something is left
+  type: list
+  elements: str
 etcd_data:
   description: Directories with etcd data that this run and earlier ones have kept.
   returned: success, and when something is left
@@ -119,7 +130,6 @@ etcd_data:
   elements: str
 """
 
-import time
 from collections.abc import Mapping
 from typing import Any
 
@@ -128,53 +138,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.checks import (
-    check_membership,
-    check_name,
-    check_node,
-    check_owner,
-    read_etcd_urls,
-)
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.cluster import ResetDependencies
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.facts import ResetFacts
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.leftovers import leftovers
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.operation import reset
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.owned import PORTS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.plan import apply, plan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.run import ResetRunner
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.scan import archived_etcd, read_facts
-
-
-def check_host(host: Host, params: Mapping[str, Any], dependencies: ResetDependencies) -> ResetFacts:
-    """The host's facts. Raises RefusedError if it must not be reset."""
-    name = params["name"]
-    check_name(name, params["confirm"])
-    facts = read_facts(host, params["vip"], params["cni_files"])
-    check_owner(name, facts)
-    if not params["force"]:
-        if not params["leaving"]:
-            check_node(name, facts, lambda node: dependencies.has_node(params["api_endpoints"], node))
-        if facts.disk.etcd_data:
-            check_membership(read_etcd_urls(host, params["etcd_endpoints"]), name, dependencies.observe)
-    return facts
-
-
-def reset(
-    host: Host, params: Mapping[str, Any], *, effects: bool, dependencies: ResetDependencies | None = None
-) -> dict[str, Any]:
-    dependencies = dependencies or ResetDependencies()
-    facts = check_host(host, params, dependencies)
-    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    steps = plan(facts, stamp=stamp, delete_data=params["delete_data"])
-    networks, grace, timeout = facts.network.networks, params["grace_seconds"], params["timeout"]
-    runner = ResetRunner(host, networks, grace=grace, timeout=timeout, kill=dependencies.kill)
-    done = apply(steps, runner.run_step, effects=effects)
-    return {
-        "changed": bool(done),
-        "steps": done,
-        "leftovers": leftovers(host, facts, params["ports"]) if effects else [],
-        "left_alone": list(facts.left_alone),
-        "etcd_data": list(archived_etcd(host)),
-    }
 
 
 def run(params: Mapping[str, Any], *, check: bool) -> dict[str, Any]:
@@ -204,6 +169,7 @@ def main() -> None:
             "force": {"type": "bool", "default": False},
             "leaving": {"type": "bool", "default": False},
             "delete_data": {"type": "bool", "default": False},
+            "monitor_only": {"type": "bool", "default": False},
             "vip": {"type": "str", "default": ""},
             "cni_files": strings,
             "etcd_endpoints": strings,

@@ -110,10 +110,10 @@ def test_the_playbook_refuses_tells_and_resets() -> None:
     # Files that Ansible has written for itself are in /run.
     assert found["untouched"] == found["before"]
     assert found["all"]["code"] == 2, "one of the hosts does not answer"
-    assert "Reset: 1 of 2 hosts are not blank: w1" in found["all"]["out"]
+    assert "Reset: 1 of 2 hosts failed: w1" in found["all"]["out"]
     assert found["after"]["links"] == OTHERS
     assert found["after"]["chains"] == ["MINE-KUBE-LIKE"]
     assert {path for path in found["after"]["files"] if "/etcd-removed-" not in path} == OTHERS_FILES
     assert found["again"]["code"] == 0, found["again"]["out"]
     assert "changed=0" in found["again"]["out"]
-    assert "Reset: 1 of 1 hosts are blank; nothing is left on them" in found["again"]["out"]
+    assert "Reset: 1 of 1 hosts are reset; keys or cluster data remain on cp1" in found["again"]["out"]

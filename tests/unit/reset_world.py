@@ -56,7 +56,8 @@ class ResetHost(FakeHost):
 
     def run(self, argv: list[str], timeout: float = 60.0) -> Result:
         self.calls.append(argv)
-        if argv[0] not in ("systemctl", "ctr", "ip", "nft", "umount", "ipvsadm", "ufw") and "iptables" not in argv[0]:
+        known = ("systemctl", "ctr", "ip", "nft", "umount", "ipvsadm", "ufw", "chown", "userdel")
+        if argv[0] not in known and "iptables" not in argv[0]:
             return Result(127, "", "no such program")
         if self.changes(argv):
             self.die(" ".join(argv))
@@ -86,7 +87,9 @@ class ResetHost(FakeHost):
     def _shown(self, name: str) -> str:
         load = (
             "loaded"
-            if self.exists(owned.UNIT_FILES.get(name, "/lib/systemd/system")) or name in self.active
+            if self.exists(f"/etc/systemd/system/{name}")
+            or self.exists(owned.UNIT_FILES.get(name, "/lib/systemd/system"))
+            or name in self.active
             else "not-found"
         )
         active = "active" if name in self.active else "inactive"
@@ -129,6 +132,14 @@ class ResetHost(FakeHost):
         lines = (self.read_text("/etc/ufw/user.rules") or "").splitlines()
         gone = {number for number, line in enumerate(lines) if f" {argv[argv.index('from') + 1]} " in f"{line} "}
         self.write("/etc/ufw/user.rules", "\n".join(line for number, line in enumerate(lines) if number not in gone))
+        return ok()
+
+    def _chown(self, _argv: list[str]) -> Result:
+        return ok()
+
+    def _userdel(self, argv: list[str]) -> Result:
+        lines = (self.read_text("/etc/passwd") or "").splitlines(keepends=True)
+        self.write("/etc/passwd", "".join(line for line in lines if not line.startswith(f"{argv[-1]}:")))
         return ok()
 
     def _umount(self, argv: list[str]) -> Result:

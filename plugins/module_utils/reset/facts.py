@@ -68,6 +68,16 @@ class DiskFacts:
 
 
 @dataclass(frozen=True)
+class ServiceFacts:
+    """What a reset removes of backups, monitoring and package logins."""
+
+    units: dict[str, Unit] = field(default_factory=dict)
+    files: tuple[str, ...] = ()
+    trees: tuple[str, ...] = ()
+    accounts: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class ResetFacts:
     identity: HostIdentity = field(default_factory=HostIdentity)
     runtime: RuntimeFacts = field(default_factory=RuntimeFacts)
@@ -75,3 +85,8 @@ class ResetFacts:
     disk: DiskFacts = field(default_factory=DiskFacts)
     # What a reset keeps although it looks related, and why.
     left_alone: tuple[str, ...] = ()
+    services: ServiceFacts = field(default_factory=ServiceFacts)
+    # Keys, credentials and cluster data that a reset keeps, without etcd's renamed data.
+    sensitive: tuple[str, ...] = ()
+    # Backup directories to record before their configuration is removed.
+    backup_dirs: tuple[str, ...] = ()

@@ -11,10 +11,12 @@ from collections.abc import Iterable, Sequence
 from ..firewall import host as firewall
 from ..host.host import Host
 from ..host.network import read_listening
+from ..host.systemd import read_units
 from . import network as net
 from . import owned
-from .facts import ResetFacts
+from .facts import ResetFacts, ServiceFacts
 from .scan import MEMBER, iptables_saves, pod_processes, read_identity, shim_processes
+from .services import owned_accounts
 
 NAMES_SHOWN = 5
 CHAIN = re.compile(r"^\s*chain (\S+) \{|^:(\S+) ", re.MULTILINE)
@@ -30,6 +32,16 @@ def leftovers(host: Host, before: ResetFacts, ports: Sequence[int]) -> list[str]
         *_listeners(host, before, ports),
         *_mounted(host),
         *_files(host, before),
+        *service_leftovers(host, before.services),
+    ]
+
+
+def service_leftovers(host: Host, before: ServiceFacts) -> list[str]:
+    """What is left of backups, monitoring and package logins."""
+    return [
+        *_row("service", [name for name, unit in read_units(host, list(before.units)).items() if unit.is_running]),
+        *_row("file", [*filter(host.exists, before.files), *filter(host.names, before.trees)]),
+        *_row("account", owned_accounts(host).intersection(before.accounts)),
     ]
 
 

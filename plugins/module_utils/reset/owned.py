@@ -30,11 +30,12 @@ UNIT_FILES = {
     ETCD: "/etc/systemd/system/etcd.service",
     CONTAINERD: "/etc/systemd/system/containerd.service",
 }
+PROXY_FILE = "/etc/default/quorum-kubeadm-proxy"
 RUNTIME_FILES = (
     UNIT_FILES[CONTAINERD],
     "/etc/containerd/conf.d/00-quorum-kubeadm.toml",
     "/etc/containerd/config.toml",
-    "/etc/default/quorum-kubeadm-proxy",
+    PROXY_FILE,
 )
 CERTS_D = "/etc/containerd/certs.d"
 MIRROR_FILE = re.compile(r"hosts\.toml|ca-\d+\.pem")
@@ -81,6 +82,8 @@ UNMARKED = (
 ETC = "/etc/kubernetes"
 MANIFESTS, PKI = f"{ETC}/manifests", f"{ETC}/pki"
 KUBELET_DIR, ETCD_DIR, CNI_DIR, CNI_STATE = "/var/lib/kubelet", "/var/lib/etcd", "/etc/cni/net.d", "/var/lib/cni"
+# Data of an interrupted restore.
+RESTORING = f"{ETCD_DIR}/member-restoring"
 KUBELET_CONF = f"{ETC}/kubelet.conf"
 CONFIGS = (
     f"{ETC}/admin.conf",
@@ -106,6 +109,9 @@ TREES = (
     "/sys/fs/bpf/cilium",
     "/var/lib/quorum-kubeadm/receipts",
     "/var/lib/quorum-kubeadm/manifests",
+    # Keys that an interrupted renewal has replaced, and the copies of a backup that a restore has brought here.
+    "/var/lib/quorum-kubeadm/certificates",
+    "/var/lib/quorum-kubeadm/restore",
     f"{ETC}/tmp",  # noqa: S108 - kubeadm keeps in it what an upgrade replaces
     f"{ETC}/audit",
     f"{ETC}/encryption",
@@ -130,8 +136,10 @@ REMOVED_IF_EMPTY = (
     ETC,
     ETCD_DIR,
 )
-# Kept: audit logs and backups are still needed when the host has left the cluster.
+# Kept, because they are still needed when the host has left the cluster.
 RECORDS = ("/var/log/kubernetes/audit", "/var/backups/etcd")
+# Keys in memory that a killed backup has left.
+SCRATCH, BACKUP_SCRATCH = "/run/quorum-kubeadm", "backup-pki-"
 
 # Configuration files of pod networks, and the names of the networks in them.
 CNI_FILES = ("10-flannel.conflist", "10-calico.conflist", "calico-kubeconfig", "05-cilium.conflist", "05-cilium.conf")

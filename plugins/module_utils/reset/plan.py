@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
-from ..host.systemd import DISABLED
+from ..host.systemd import DISABLED, Unit
 from . import owned
 from .facts import ResetFacts
+from .services import SSHD_DROP_IN, SSHD_UNITS
 
 NAMES_SHOWN = 6
 
@@ -36,6 +37,7 @@ def plan(facts: ResetFacts, *, stamp: str, delete_data: bool = False) -> tuple[R
         _stop(facts, owned.DRILL),
         _stop(facts, owned.RENEWAL),
         _stop(facts, owned.RENEWAL_RESUME),
+        *_services(facts),
         _stop(facts, owned.KUBELET),
         ResetStep("trees", "remove the static pods", tuple(path for path in disk.trees if path == owned.MANIFESTS)),
         ResetStep("pods", f"stop {len(runtime.containers)} containers and {len(runtime.pod_pids)} processes of pods",
@@ -71,14 +73,31 @@ def plan(facts: ResetFacts, *, stamp: str, delete_data: bool = False) -> tuple[R
     return tuple(step for step in steps if step.items)
 
 
+def _services(facts: ResetFacts) -> list[ResetStep]:
+    """Backups and monitoring go first: no timer may start a backup, and no alert may fire, while the node is wiped."""
+    found = facts.services
+    busy = tuple(name for name, unit in found.units.items() if not _is_idle(unit))
+    return [
+        *(ResetStep("units", f"stop and disable {name}", (name,)) for name in busy),
+        ResetStep("note_backups", f"record the backup directories: {_names(facts.backup_dirs)}", facts.backup_dirs),
+        _removal("trees", found.trees),
+        _removal("files", found.files),
+        ResetStep("reload_sshd", "reload sshd", SSHD_UNITS if SSHD_DROP_IN in found.files else ()),
+        ResetStep("forget_units", "unload the removed units", tuple(found.units)),
+        ResetStep("accounts", f"delete the accounts {_names(found.accounts)}", found.accounts),
+    ]
+
+
+def _is_idle(unit: Unit) -> bool:
+    return unit.active in ("inactive", "failed", "unknown") and unit.enabled in (*DISABLED, "not-found")
+
+
 def _stop(facts: ResetFacts, name: str) -> ResetStep:
     """Stop and disable a service that this collection has installed, unless other software uses it as well."""
     unit = facts.runtime.units.get(name)
     is_owned = owned.UNIT_FILES[name] in facts.identity.marked_files
     shared = name == owned.CONTAINERD and facts.runtime.other_namespaces
-    idle = unit is None or (
-        unit.active in ("inactive", "failed", "unknown") and unit.enabled in (*DISABLED, "not-found")
-    )
+    idle = unit is None or _is_idle(unit)
     return ResetStep("units", f"stop and disable {name}", () if idle or shared or not is_owned else (name,))
 
 

@@ -72,6 +72,8 @@ class HostResult:
     state: str
     found: str
     notes: tuple[str, ...] = ()
+    # Keys, credentials and cluster data that remain.
+    sensitive: tuple[str, ...] = ()
 
     @property
     def is_success(self) -> bool:
@@ -83,15 +85,16 @@ def host_result(host: str, result: Mapping[str, Any], *, planned: bool) -> HostR
     steps, leftovers = list(result.get("steps") or ()), list(result.get("leftovers") or ())
     kept = [f"{path} has etcd data" for path in result.get("etcd_data") or ()]
     notes = (*(result.get("left_alone") or ()), *kept)
+    sensitive = tuple(result.get("sensitive") or ())
     if leftovers:
-        return HostResult(host, "leftovers", "; ".join(leftovers), notes)
+        return HostResult(host, "leftovers", "; ".join(leftovers), notes, sensitive)
     if result.get("unreachable"):
         return HostResult(host, "unreachable", str(result.get("msg") or "it does not respond"))
     if result.get("failed") or "steps" not in result:
         return HostResult(host, "failed", str(result.get("msg") or "the task did not run there"))
     if not steps:
-        return HostResult(host, "blank", "nothing of the cluster is on it", notes)
-    return HostResult(host, "planned" if planned else "reset", f"{len(steps)} steps", notes)
+        return HostResult(host, "blank", "nothing to remove", notes, sensitive)
+    return HostResult(host, "planned" if planned else "reset", f"{len(steps)} steps", notes, sensitive)
 
 
 def report(results: Sequence[HostResult], steps: Mapping[str, Sequence[str]], width: int) -> str:
@@ -102,13 +105,23 @@ def report(results: Sequence[HostResult], steps: Mapping[str, Sequence[str]], wi
     plans = [
         line for host, texts in steps.items() if texts for line in (f"{host}:", *(f"  - {text}" for text in texts))
     ]
-    return "\n".join([*plans, *table(["RESULT", "HOST", "FOUND", "KEPT"], rows, width), summary(results)])
+    results_table = table(["RESULT", "HOST", "FOUND", "KEPT"], rows, width)
+    return "\n".join([*plans, *results_table, *_sensitive_lines(ordered), summary(results)])
+
+
+def _sensitive_lines(results: Sequence[HostResult]) -> list[str]:
+    """Outside the table, which would wrap the paths."""
+    lines = [f"  {item.host}: {text}" for item in results for text in item.sensitive]
+    heading = "Keys and cluster data that reset keeps. Erase them before a machine is reused or leaves your control:"
+    return [heading, *lines] if lines else []
 
 
 def summary(results: Sequence[HostResult]) -> str:
     failed = [item.host for item in results if not item.is_success]
+    holding = [item.host for item in results if item.sensitive]
+    remains = f"; keys or cluster data remain on {host_list(holding)}" if holding else ""
     if failed:
-        return f"Reset: {len(failed)} of {len(results)} hosts are not blank: {host_list(failed)}"
-    planned = any(item.state == "planned" for item in results)
-    what = "would be blank; nothing was changed" if planned else "are blank; nothing is left on them"
-    return f"Reset: {len(results)} of {len(results)} hosts {what}"
+        return f"Reset: {len(failed)} of {len(results)} hosts failed: {host_list(failed)}{remains}"
+    if any(item.state == "planned" for item in results):
+        return f"Reset: {len(results)} of {len(results)} hosts would be reset; nothing was changed"
+    return f"Reset: {len(results)} of {len(results)} hosts are reset{remains}"

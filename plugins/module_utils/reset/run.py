@@ -19,11 +19,11 @@ from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.systemd import DesiredUnit, apply_units, plan_units, read_units
 from . import network as net
-from . import owned
+from . import owned, services
 from .plan import ResetStep
 from .scan import iptables_saves, pod_processes, shim_processes
+from .sensitive import NOTED_DIRS
 
-SCRATCH = "/run/quorum-kubeadm"
 BATCH_SIZE = 100
 PAUSE = 0.2
 KILL_SECONDS = 5.0
@@ -126,8 +126,8 @@ class ResetRunner:
         for tool in tools:
             payload, _chains = net.removal_rules(texts.get(tool, ""), self._networks)
             if payload:
-                path = f"{SCRATCH}/{tool}.rules"
-                os.makedirs(self._host.real(SCRATCH), mode=0o700, exist_ok=True)
+                path = f"{owned.SCRATCH}/{tool}.rules"
+                os.makedirs(self._host.real(owned.SCRATCH), mode=0o700, exist_ok=True)
                 write_file(self._host.real(path), payload)
                 self._run_checked(
                     [f"{tool}-restore", "--noflush", "-w", LOCK_SECONDS, path], "iptables did not remove the chains"
@@ -149,6 +149,29 @@ class ResetRunner:
         for name in names:
             # This deletes the other end of a pair as well, so the second call may fail.
             self._host.run(["ip", "link", "delete", name])
+
+    def _note_backups(self, directories: Sequence[str]) -> None:
+        os.makedirs(os.path.dirname(self._host.real(NOTED_DIRS)), mode=0o755, exist_ok=True)
+        write_file(self._host.real(NOTED_DIRS), "".join(f"{path}\n" for path in directories), 0o600)
+
+    def _reload_sshd(self, names: Sequence[str]) -> None:
+        """Open sessions survive a reload. If it fails, sshd only keeps a rule for an account that is deleted next."""
+        running = {unit.name for unit in read_units(self._host, list(names)).values() if unit.is_running}
+        for name in sorted(running):
+            self._host.run(["systemctl", "reload", "--", name], timeout=self._timeout)
+
+    def _accounts(self, names: Sequence[str]) -> None:
+        for name in names:
+            # The next system account gets the same user ID, and must not inherit the backups.
+            for path in filter(self._host.exists, services.ACCOUNT_DATA[name]):
+                self._run_checked(["chown", "-hR", "root:root", "--", path], "Cannot hand an account's files to root")
+            self._run_checked(["userdel", "--force", name], f"Cannot delete the account {name}")
+
+    def _forget_units(self, names: Sequence[str]) -> None:
+        self._run_checked(["systemctl", "daemon-reload"], "systemd could not reload its units")
+        failed = [name for name, unit in read_units(self._host, list(names)).items() if unit.active == "failed"]
+        if failed:
+            self._host.run(["systemctl", "reset-failed", "--", *failed])
 
     def _files(self, paths: Sequence[str]) -> None:
         for path in paths:
@@ -190,8 +213,4 @@ class ResetRunner:
                 os.rmdir(self._host.real(path))
 
     def _reload(self, _items: Sequence[str]) -> None:
-        self._run_checked(["systemctl", "daemon-reload"], "systemd could not reload its units")
-        units = read_units(self._host, list(owned.UNIT_FILES))
-        failed = [name for name, unit in units.items() if unit.active == "failed"]
-        if failed:
-            self._host.run(["systemctl", "reset-failed", "--", *failed])
+        self._forget_units(list(owned.UNIT_FILES))

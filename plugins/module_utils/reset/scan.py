@@ -8,14 +8,15 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from ..firewall import host as firewall
 from ..host.file_cache import json_object
 from ..host.host import Host
 from ..host.systemd import read_units
 from . import network as net
-from . import owned
-from .facts import DiskFacts, HostIdentity, NetworkFacts, ResetFacts, RuntimeFacts
+from . import owned, sensitive, services
+from .facts import DiskFacts, HostIdentity, NetworkFacts, ResetFacts, RuntimeFacts, ServiceFacts
 from .origin import read_marked_files, read_names
 
 MEMBER = f"{owned.ETCD_DIR}/member"
@@ -48,7 +49,41 @@ def read_facts(host: Host, vip: str = "", cni_files: Sequence[str] = ()) -> Rese
             configs=tuple(path for path in owned.CONFIGS if host.exists(path)),
             removed_if_empty=_maybe_empty(host) if files else (),
         ),
-        (*foreign, *shared, *_records(host), *_foreign_runtime(runtime)),
+        (
+            *foreign,
+            *(f"{path} has other clusters as well" for path in shared),
+            *_records(host),
+            *_foreign_runtime(runtime),
+        ),
+        read_all_services(host),
+        _sensitive(host, runtime, shared),
+        sensitive.dirs_to_note(host),
+    )
+
+
+def read_monitor_facts(host: Host) -> ResetFacts:
+    """For a monitor outside the cluster. If it is a node of another cluster, that one may use its exporters."""
+    parts = [services.MONITOR, *(() if read_marked_files(host) else (services.EXPORTERS,))]
+    return ResetFacts(
+        left_alone=tuple(_not_empty(host, services.MONITOR_DATA)), services=services.read_services(host, parts)
+    )
+
+
+def read_all_services(host: Host) -> ServiceFacts:
+    found = services.read_services(
+        host, services.ALL, [*sensitive.backup_metrics(host), *services.package_logins(host)]
+    )
+    scratch = [f"{owned.SCRATCH}/{name}" for name in host.names(owned.SCRATCH) if name.startswith(owned.BACKUP_SCRATCH)]
+    return replace(found, trees=(*found.trees, *scratch))
+
+
+def _sensitive(host: Host, runtime: RuntimeFacts, shared_kubeconfigs: Sequence[str]) -> tuple[str, ...]:
+    logins = [owned.PROXY_FILE, *(path for path in _mirrors(host) if path.endswith(".toml"))]
+    return (
+        *sensitive.backups(host),
+        *sensitive.unknown_files(host),
+        *(f"{path}: a kubeconfig with credentials for this cluster and others" for path in shared_kubeconfigs),
+        *sensitive.runtime_logins(filter(host.exists, logins) if runtime.other_namespaces else ()),
     )
 
 
@@ -158,7 +193,7 @@ def _kubeconfigs(host: Host, cluster_cas: Sequence[str]) -> tuple[tuple[str, ...
         if set(named) <= set(cluster_cas):
             own.append(path)
         else:
-            shared.append(f"{path} has other clusters as well")
+            shared.append(path)
     return tuple(own), shared
 
 
@@ -205,7 +240,11 @@ def _mirrors(host: Host) -> list[str]:
 
 
 def _records(host: Host) -> list[str]:
-    return [f"{path} is not empty" for path in owned.RECORDS if host.names(path)]
+    return _not_empty(host, (*owned.RECORDS, *services.MONITOR_DATA))
+
+
+def _not_empty(host: Host, paths: Iterable[str]) -> list[str]:
+    return [f"{path} is not empty" for path in paths if host.names(path)]
 
 
 def _foreign_runtime(runtime: RuntimeFacts) -> list[str]:

@@ -82,13 +82,13 @@ def test_the_last_word_of_each_host_counts(monkeypatch: pytest.MonkeyPatch) -> N
     result, printed = report(monkeypatch, hosts)
     assert result["states"] == {"w1": "blank", "w2": "unreachable", "w3": "leftovers", "w4": "failed"}
     assert result["failed"] is True
-    assert printed.endswith("Reset: 3 of 4 hosts are not blank: w2, w3, w4\n")
+    assert printed.endswith("Reset: 3 of 4 hosts failed: w2, w3, w4\n")
 
 
 def test_when_all_are_blank_it_succeeds(monkeypatch: pytest.MonkeyPatch) -> None:
     result, printed = report(monkeypatch, {"w1": {"done": BLANK}})
     assert (result["failed"], result["changed"]) == (False, False)
-    assert "Reset: 1 of 1 hosts are blank" in printed
+    assert "Reset: 1 of 1 hosts are reset" in printed
 
 
 @pytest.mark.parametrize(

@@ -98,12 +98,23 @@ def test_the_table_has_every_host_and_what_is_wrong_last() -> None:
     assert "x; /var/lib/etcd-removed-1 has etcd data" in lines[3]
     assert "LEFTOVERS" in text
     assert "interface: cni0; mount: /x" in text
-    assert lines[-1] == "Reset: 3 of 5 hosts are not blank: h-failed, h-leftovers, h-unreachable"
+    assert lines[-1] == "Reset: 3 of 5 hosts failed: h-failed, h-leftovers, h-unreachable"
 
 
 def test_what_would_be_done_is_told() -> None:
     planned = [host_result("w1", RESULTS["reset"], planned=True)]
     assert report(planned, {"w1": ["a", "b"], "w2": []}, 120).startswith("w1:\n  - a\n  - b\nRESULT")
-    assert summary(planned) == "Reset: 1 of 1 hosts would be blank; nothing was changed"
+    assert summary(planned) == "Reset: 1 of 1 hosts would be reset; nothing was changed"
     done = [host_result("w1", RESULTS["reset"], planned=False)]
-    assert summary(done) == "Reset: 1 of 1 hosts are blank; nothing is left on them"
+    assert summary(done) == "Reset: 1 of 1 hosts are reset"
+
+
+@pytest.mark.parametrize("steps", [[], ["a"]])
+def test_keys_that_remain_are_listed_unwrapped_and_in_the_summary(steps: list[str]) -> None:
+    kept = f"/srv/{'long/' * 30}backups: 1 PKI archive with unencrypted CA keys"
+    results = [
+        host_result("cp1", {"steps": steps, "sensitive": [kept]}, planned=False),
+        host_result("w1", {"steps": steps}, planned=False),
+    ]
+    lines = report(results, {}, 100).splitlines()
+    assert lines[-2:] == [f"  cp1: {kept}", "Reset: 2 of 2 hosts are reset; keys or cluster data remain on cp1"]

@@ -34,6 +34,7 @@ from tests.unit.reset_world import POD, SHIM, VIP, Killed, ResetHost, blank, con
 OPTIONS: dict[str, Any] = {
     "name": "cp1", "confirm": "cp1", "force": False, "leaving": False, "delete_data": False, "vip": "", "cni_files": [],
     "etcd_endpoints": [], "api_endpoints": [], "ports": [6443], "grace_seconds": 0.0, "timeout": 10.0,
+    "monitor_only": False,
 }  # fmt: skip
 
 
