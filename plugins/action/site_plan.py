@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
@@ -57,6 +58,10 @@ CLUSTER_VARIABLES = (
     "kube_cluster_name",
 )
 WIDTH = (100, 180)
+NO_PIPELINING = (
+    "SSH pipelining is off, so Ansible writes module arguments, including keys, to temporary files on the hosts. "
+    "Next: Set `pipelining = true` in the section [connection] of ansible.cfg"
+)
 IPV4 = re.compile(r"\d{1,3}(?:\.\d{1,3}){3}")
 
 
@@ -161,6 +166,7 @@ def read_hosts(
     for name, host in hosts.items():
         values = host.pop("values", {})
         host["firewall"] = {key: values[key] for key in FIREWALL_VARIABLES if key in values}
+        host["unencrypted_backups"] = wanted_by_site(values)
         if name in nodes:
             own = {
                 "address": addresses[name],
@@ -230,6 +236,8 @@ class ActionModule(ActionBase):
         )
         preflight = with_kubeconfig_findings(preflight, cluster, own, restores=bool(options["rules"].get("restores")))
         self._show(preflight, summary(known["pod_network"]))
+        if self._connection.transport == "ssh" and not self._connection.get_option("pipelining"):
+            self._display.warning(NO_PIPELINING)
         result.update(changed=False, findings=[finding.as_dict() for finding in preflight.findings])
         if preflight.fatal:
             result.update(failed=True, msg=report.failure_text(preflight.findings))

@@ -125,7 +125,7 @@ node:
       that the kernel ignores once it forwards packets.
     - C(origin), whose software is on the host. C(marked_files) (those of this collection), C(tools) (traces of other
       tools, by name), C(names) (of this host in Kubernetes and etcd), C(served) (by load balancers of others),
-      C(cni_files), C(held_packages).
+      C(cni_files), C(held_packages). C(backups) (C(unencrypted) destinations), null if none are configured.
     - C(kernel) (features, sysctls), C(units) by name (active, enabled, main_pid, started_at).
     - C(kubernetes) (versions, public certificates, server of kubelet.conf, static pods by name with their image,
       C(marker) of an unfinished operation, C(busy) while it runs, C(etcd_data), C(etcd_servers) of the API server,
@@ -171,7 +171,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import read_units
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import host_queries, running_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, host_queries, running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_upgrade
 
@@ -223,6 +223,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "kubernetes": read_kubernetes(host),
         "receipts": valid_receipts,
         "origin": read_origin(host),
+        "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
         "firewall": firewall.read_firewall(host, units),
     }
     pid, version = units["kubelet.service"].main_pid, node["kubernetes"]["kubelet_version"]

@@ -48,6 +48,7 @@ from tests.faults import (
     renewal,
     report,
     reset,
+    reset_keys,
     restore,
     rotate_key,
     secret_search,
@@ -242,6 +243,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "pairs": on_lab(pairs.MACHINES, pairs.CPUS, lambda site: pairs.ConcurrentRuns(site).meetings()),
     "partition": on_lab(partition.MACHINES, partition.CPUS, lambda site: partition.PartitionCampaign(site).steps()),
     "reset": on_lab(reset.MACHINES, reset.CPUS, lambda site: reset.ResetCampaign(site).steps()),
+    "reset-keys": on_lab(reset_keys.MACHINES, reset_keys.CPUS, lambda site: reset_keys.ResetKeysCampaign(site).steps()),
     "recover-other": on_lab(
         recover_other.STACKED, recover_other.CPUS, lambda site: recover_other.RecoveryCampaign(site).steps()
     ),

@@ -425,6 +425,7 @@ SECTIONS: dict[str, Section] = {
     "pairs": report_runs.pairs,
     "partition": report_runs.partition,
     "reset": report_runs.reset,
+    "reset-keys": report_runs.reset_keys,
     "recover-other": report_runs.recover_other,
     "renewal": report_runs.renewal,
     "alerts": report_alerts.alerts,

@@ -234,6 +234,20 @@ def recover_other(data: Run) -> list[str]:
     ]
 
 
+def reset_keys(data: Run) -> list[str]:
+    """What a reset leaves of keys and credentials."""
+    return [
+        "## Reset lists the keys that it leaves",
+        "",
+        *source_line(data),
+        "1 load balancer that is also the monitor, 2 control planes, 1 etcd machine and 1 worker, with backups. After "
+        "`remove_node` and `reset`, all files except binaries and images are searched for keys, passwords and etcd "
+        "data. Each hit must be in the playbook's report.",
+        "",
+        *steps(data),
+    ]
+
+
 def secrets(data: Run) -> list[str]:
     """Where secrets are after runs of every kind."""
     return [

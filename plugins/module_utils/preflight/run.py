@@ -10,9 +10,10 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common.findings import FATAL, Finding
+from ..site.backup_encryption import check_destinations
 from ..site.facts import NodeInfo, parse_node_info
 from ..site.foreign import find_foreign, foreign_api
-from ..site.inputs import GROUPS, SiteInputs, parse_inputs
+from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs
 from ..site.plan import NEW, SitePlan, plan_site
 from . import cluster as preflight_cluster
 from . import delivered as preflight_delivered
@@ -65,6 +66,14 @@ def _order(finding: Finding) -> tuple[bool, bool, str, str, str]:
     return finding.level != FATAL, bool(finding.host), finding.check, finding.host, finding.found
 
 
+def _check_backups(
+    raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping[str, Any]], inputs: SiteInputs
+) -> list[Finding]:
+    names = (*inputs.names(CONTROL_PLANE), *inputs.names(ETCD))
+    wanted = {name: raw_inputs["hosts"][name].get("unencrypted_backups") or {} for name in names if name in raw_nodes}
+    return check_destinations(wanted, raw_nodes, restores=bool(inputs.rules.restores))
+
+
 def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping[str, Any]]) -> PreflightResult:
     """raw_inputs: see parse_inputs. raw_nodes: `node` of node_info by host, of the hosts that have facts."""
     inputs, findings = parse_inputs(raw_inputs)
@@ -78,6 +87,7 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     plan = plan_site(inputs, nodes)
     others += check_pod_network(raw_inputs.get("pod_network") or {}, new=plan.state == NEW)
     others += check_addons(raw_inputs.get("addons") or {}, inputs, nodes.values())
+    others += _check_backups(raw_inputs, raw_nodes, inputs)
     if foreign.is_only_cluster:
         return PreflightResult(inputs, plan, tuple(sorted({*findings, *others}, key=_order)), {})
     context = PreflightContext(inputs, nodes, plan)
