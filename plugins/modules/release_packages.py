@@ -15,7 +15,8 @@ author:
 description:
   - Configures the repository with its key, updates only this repository's index, then downloads and installs the
     packages. Holds their versions with a preference (apt) or an exclusion (dnf).
-  - Checks the key first. If it has expired or is not the expected one, nothing is changed.
+  - Checks the key first. If it is not the expected one, or has expired and a package must be installed, nothing is
+    changed. Otherwise an expired key, or one that expires within 30 days, causes a warning.
   - Waits while another process uses the package manager, such as automatic updates after a boot.
 options:
   manager:
@@ -33,8 +34,9 @@ options:
     default: ""
   key_urls:
     description:
-      - Download URLs of the key. They are asked when the key on the host is missing or expires within 30 days.
+      - Download URLs of the key. They are queried when the key on the host is missing or expires within 30 days.
       - The first is the repository's own. The others may have a renewed copy of the same key.
+      - With apt the first is also queried once for each repository, and all copies of the key are kept.
     type: list
     elements: str
     default: []
@@ -109,8 +111,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipt
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, labeller
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import PACKAGES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, parse_logins
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.package_repository import parse_repository
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_packages import (
     PackageStore,
     install_packages,
@@ -141,8 +143,11 @@ def main() -> None:
         store = PackageStore(host, Files(host, check_mode=module.check_mode, label=labeller(module)), params["manager"])
         proxy = proxies.parse_proxy(params["proxy"])
         opener = HttpOpener(params["ca_pem"], logins, proxy)
-        key = store.key(params["key"], params["key_urls"], params["fingerprint"], opener)
-        repository = parse_repository(params, key, logins.get(urlsplit(params["url"]).netloc), proxy)
+        for warning in cleartext_logins([params["url"], *params["key_urls"]], logins):
+            module.warn(warning)
+        repository, warnings = store.repository(params, opener, logins.get(urlsplit(params["url"]).netloc), proxy)
+        for warning in warnings:
+            module.warn(warning)
         result = install_packages(
             store, repository, install=params["state"] == "installed", effects=not module.check_mode
         )

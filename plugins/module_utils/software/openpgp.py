@@ -11,23 +11,21 @@ from __future__ import annotations
 import base64
 import binascii
 import hashlib
+import math
 import re
 import struct
-import time
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 
 from ..common.user_text import pem
 from ..errors import InputError
-from ..releases.download_sources import repository_of
-from ..releases.versions import newest_version
 
 ARMOR = re.compile(r"-----BEGIN PGP PUBLIC KEY BLOCK-----(.*?)-----END PGP PUBLIC KEY BLOCK-----", re.DOTALL)
 SIGNATURE, PUBLIC_KEY = 2, 6
 # Types of self-signatures that may contain the key's expiry.
 SELF_SIGNATURES = (0x10, 0x11, 0x12, 0x13, 0x1F)
 CREATED, KEY_EXPIRES = 2, 9
-RENEWED_KEY = repository_of(newest_version(), "deb")["key_urls"][0]
+LINE_LENGTH = 64
 
 
 @dataclass(frozen=True)
@@ -37,6 +35,12 @@ class OpenPgpKey:
     fingerprint: str
     created: int
     expires: int
+    # The key with its user IDs, signatures and subkeys.
+    packets: bytes = field(default=b"", compare=False, repr=False)
+
+    @property
+    def valid_until(self) -> float:
+        return self.expires or math.inf
 
 
 def read_keys(text: str, where: str) -> list[OpenPgpKey]:
@@ -50,10 +54,10 @@ def read_keys(text: str, where: str) -> list[OpenPgpKey]:
     return keys
 
 
-def require_key(text: str, where: str, fingerprint: str, now: float) -> OpenPgpKey:
-    """The key with this fingerprint, or the file's own key without a fingerprint. Refuses an expired key."""
+def select_keys(text: str, where: str, fingerprint: str) -> list[OpenPgpKey]:
+    """The copies of the key with this fingerprint, or all keys without a fingerprint. Raises if there is none."""
     keys = read_keys(text, where)
-    expected = fingerprint.replace(" ", "").upper()
+    expected = normal_fingerprint(fingerprint)
     found = [key for key in keys if not expected or key.fingerprint == expected]
     if not found:
         fingerprints = ", ".join(key.fingerprint for key in keys)
@@ -63,20 +67,35 @@ def require_key(text: str, where: str, fingerprint: str, now: float) -> OpenPgpK
             found=f"{fingerprints} instead of {expected}",
             next_step="Find out why the key has changed before you set kube_source_key_fingerprint",
         )
-    key = max(found, key=lambda one: one.expires or float("inf"))
-    if key.expires and key.expires <= now:
-        raise InputError(
-            "The package repository's key has expired",
-            where=where,
-            found=f"{key.fingerprint} expired on {_day(key.expires)}",
-            next_step="Put the renewed key file on your mirror, or set kube_source_key to its text. "
-            f"It has the same fingerprint, and is at {RENEWED_KEY} or in the repository of a newer release",
-        )
-    return key
+    return found
 
 
-def _day(seconds: int) -> str:
-    return time.strftime("%Y-%m-%d", time.gmtime(seconds))
+def normal_fingerprint(fingerprint: str) -> str:
+    return fingerprint.replace(" ", "").upper()
+
+
+def armor(key: OpenPgpKey, comment: str = "") -> str:
+    """An armored block that contains only this key."""
+    body = base64.b64encode(key.packets).decode()
+    lines = [
+        "-----BEGIN PGP PUBLIC KEY BLOCK-----",
+        *([f"Comment: {comment}"] if comment else []),
+        "",
+        *(body[at : at + LINE_LENGTH] for at in range(0, len(body), LINE_LENGTH)),
+        "=" + base64.b64encode(_crc24(key.packets)).decode(),
+        "-----END PGP PUBLIC KEY BLOCK-----",
+    ]
+    return "\n".join(lines) + "\n"
+
+
+def _crc24(data: bytes) -> bytes:
+    """The armor's checksum. It is optional in RFC 9580, but the rpm of RHEL 9 requires it."""
+    crc = 0xB704CE
+    for byte in data:
+        crc ^= byte << 16
+        for _bit in range(8):
+            crc = crc << 1 ^ (0x1864CFB if crc & 0x800000 else 0)
+    return crc.to_bytes(3, "big")
 
 
 def _unusable(where: str, found: str) -> InputError:
@@ -95,10 +114,11 @@ def _dearmor(block: str) -> bytes:
     return base64.b64decode("".join(line for line in lines if line and not line.startswith("=")), validate=True)
 
 
-def _packets(data: bytes) -> Iterator[tuple[int, bytes]]:
+def _packets(data: bytes) -> Iterator[tuple[int, bytes, bytes]]:
+    """The tag, the body and the complete bytes of each packet."""
     at = 0
     while at < len(data):
-        head = data[at]
+        start, head = at, data[at]
         if not head & 0x80:
             raise ValueError("a packet does not start where it should")
         if head & 0x40:
@@ -110,7 +130,7 @@ def _packets(data: bytes) -> Iterator[tuple[int, bytes]]:
             length, at = int.from_bytes(data[at + 1 : at + 1 + width], "big"), at + 1 + width
         if at + length > len(data):
             raise ValueError("a packet is cut off")
-        yield tag, data[at : at + length]
+        yield tag, data[at : at + length], data[start : at + length]
         at += length
 
 
@@ -127,22 +147,20 @@ def _new_length(data: bytes, at: int) -> tuple[int, int]:
 
 def _keys(data: bytes) -> Iterator[OpenPgpKey]:
     key: OpenPgpKey | None = None
-    newest = -1
-    for tag, body in _packets(data):
+    newest, packets = -1, bytearray()
+    for tag, body, packet in _packets(data):
         if tag == PUBLIC_KEY:
             if key:
-                yield key
-            key, newest = _key(body), -1
+                yield replace(key, packets=bytes(packets))
+            key, newest, packets = _key(body), -1, bytearray()
         elif tag == SIGNATURE and key:
             created, lifetime = _validity(body)
             # A key is renewed by signing it again, so the newest self-signature counts.
             if created > newest:
-                newest, key = (
-                    created,
-                    OpenPgpKey(key.fingerprint, key.created, key.created + lifetime if lifetime else 0),
-                )
+                newest, key = created, replace(key, expires=key.created + lifetime if lifetime else 0)
+        packets += packet
     if key:
-        yield key
+        yield replace(key, packets=bytes(packets))
 
 
 def _key(body: bytes) -> OpenPgpKey:

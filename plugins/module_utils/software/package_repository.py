@@ -18,14 +18,11 @@ from ..common.proxies import Proxy
 from ..common.user_text import pem
 from ..errors import InputError
 from ..host.file_specs import FileSpec
+from ..host.source_files import APT_AUTH, APT_KEY, APT_SETTINGS, APT_SOURCE, CA_PATH, DNF_KEY, DNF_SOURCE, KEPT, NAME
 
-NAME = "quorum-kubernetes"
-# In every file that this collection manages. A reset recognises the files by it.
-KEPT = "Kept by quorum.kubeadm."
-CA_PATH = f"/etc/ssl/certs/{NAME}-source.pem"
 PACKAGE = re.compile(r"[a-z0-9][a-z0-9+.-]+")
 VERSION = re.compile(r"\d+\.\d+\.\d+")
-# Dependencies of Kubernetes' packages. Their versions are held as well.
+# The other packages in the repository. Their versions are held as well.
 DEPENDENCIES = ("cri-tools", "kubernetes-cni")
 APT_PREFERENCE = 1001
 # Where the publisher's repository redirects downloads to. apt looks for the proxy of each host by itself.
@@ -93,6 +90,8 @@ class PackageManager(Protocol):
     """A package manager: its configuration files and commands."""
 
     key_path: str
+    # Whether the key file needs the key's earlier copies as well.
+    keeps_old_keys: bool
     directories: tuple[str, ...]
     # Written only when a login, a CA or a proxy needs them, and removed when they do not.
     optional: tuple[str, ...]
@@ -107,11 +106,12 @@ class PackageManager(Protocol):
 class Apt:
     """Debian and Ubuntu."""
 
-    key_path = f"/etc/apt/keyrings/{NAME}.asc"
+    key_path = APT_KEY
+    keeps_old_keys = True
     directories: tuple[str, ...] = ("/etc/apt/keyrings", "/etc/apt/preferences.d", "/etc/apt/auth.conf.d")
-    auth, settings = f"/etc/apt/auth.conf.d/{NAME}.conf", f"/etc/apt/apt.conf.d/90{NAME}"
-    optional: tuple[str, ...] = (auth, settings)
-    source = f"/etc/apt/sources.list.d/{NAME}.sources"
+    auth, settings = APT_AUTH, APT_SETTINGS
+    optional: tuple[str, ...] = (auth, settings, CA_PATH)
+    source = APT_SOURCE
     only = (
         "-o", f"Dir::Etc::sourcelist={source}",
         "-o", "Dir::Etc::sourceparts=-",
@@ -160,9 +160,13 @@ class Apt:
 class Dnf:
     """RHEL, Rocky and Alma."""
 
-    key_path = f"/etc/pki/rpm-gpg/{NAME}.asc"
+    key_path = DNF_KEY
+    keeps_old_keys = False
     directories: tuple[str, ...] = ("/etc/pki/rpm-gpg",)
-    optional: tuple[str, ...] = ()
+    optional: tuple[str, ...] = (CA_PATH,)
+    source = DNF_SOURCE
+    # The user's dnf commands skip this repository when it fails. The collection's commands must report the failure.
+    required = f"--setopt={NAME}.skip_if_unavailable=0"
 
     def files(self, repository: Repository) -> list[FileSpec]:
         """The repository with its key. Excludes the packages, so that a normal upgrade does not change them."""
@@ -173,7 +177,10 @@ class Dnf:
             f"baseurl={repository.url}",
             "enabled=1",
             "gpgcheck=1",
-            "repo_gpgcheck=1",
+            # As in upstream's instructions. To check the index, dnf caches the key and never renews it, so that every
+            # dnf command fails once the key has expired.
+            "repo_gpgcheck=0",
+            "skip_if_unavailable=1",
             f"gpgkey=file://{self.key_path}",
             f"exclude={' '.join((*repository.packages, *DEPENDENCIES))}",
         ]
@@ -186,18 +193,26 @@ class Dnf:
             lines.append(f"proxy={proxy.server}")
             lines += [f"proxy_username={proxy.login[0]}", f"proxy_password={proxy.login[1]}"] if proxy.login else []
         secret = bool(repository.login or (proxy and proxy.login))
-        source = _text(f"/etc/yum.repos.d/{NAME}.repo", lines, secret=secret)
+        source = _text(self.source, lines, secret=secret)
         return [_text(self.key_path, [repository.key.strip()]), source, *_ca(repository)]
 
     def refresh(self) -> list[str]:
         """Update only this repository's index."""
-        return ["dnf", "--assumeyes", "--disablerepo=*", f"--enablerepo={NAME}", "--refresh", "makecache"]
+        return [
+            "dnf",
+            "--assumeyes",
+            self.required,
+            "--disablerepo=*",
+            f"--enablerepo={NAME}",
+            "--refresh",
+            "makecache",
+        ]
 
     def install(self, repository: Repository, *, download_only: bool) -> list[str]:
         """Install or download the packages in this version."""
         wanted = [f"{name}-{repository.version}" for name in repository.packages]
         flags = ["--downloadonly"] if download_only else []
-        return ["dnf", "--assumeyes", f"--disableexcludes={NAME}", *flags, "install", *wanted]
+        return ["dnf", "--assumeyes", self.required, f"--disableexcludes={NAME}", *flags, "install", *wanted]
 
 
 MANAGERS: dict[str, PackageManager] = {"apt": Apt(), "dnf": Dnf()}

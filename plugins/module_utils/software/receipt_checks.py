@@ -40,16 +40,16 @@ def release_files(host: Host, params: dict[str, Any]) -> list[str]:
 
 
 def release_packages(host: Host, params: dict[str, Any]) -> list[str]:
-    from .package_repository import parse_repository  # noqa: PLC0415 - see above
     from .release_packages import PackageStore  # noqa: PLC0415 - see above
-    from .repository_key import needs_renewal  # noqa: PLC0415 - see above
+    from .repository_key import needs_download  # noqa: PLC0415 - see above
 
     store = PackageStore(host, Files(host, check_mode=True), params["manager"])
-    key = params["key"] or host.read_text(store.manager.key_path) or ""
-    steps = store.plan(parse_repository(params, key, None)).steps()
     # A renewed key may be published meanwhile. Without it, the user's next `apt update` fails.
-    expires = not params["key"] and needs_renewal(key, params["fingerprint"], time.time())
-    return [*steps, f"renew {store.manager.key_path}"] if expires else steps
+    if needs_download(store.key_source(params), time.time()):
+        return [f"renew {store.manager.key_path}"]
+    repository, warnings = store.repository(params, None)
+    # Only the module can show a warning, so it has to run.
+    return [*store.plan(repository).steps(), *warnings]
 
 
 def release_images(host: Host, params: dict[str, Any]) -> list[str]:

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.proxies import Proxy
 from ..errors import CommandError
 from ..host.facts import read_packages
 from ..host.file_specs import FilePlan, FileSpec
@@ -17,10 +18,10 @@ from ..host.files import Files
 from ..host.host import Host, Result
 from ..host.package_manager import INSTALL_SECONDS, WAIT_STEP, is_locked, last_lines, refresh_lists, run_unlocked
 from .http_fetch import Opener
-from .openpgp import require_key
 from .other_sources import hold, read_held, switched_off
-from .package_repository import MANAGERS, Repository, installed_version
+from .package_repository import MANAGERS, Repository, installed_version, parse_repository
 from .repository_key import KEY_LIMIT, KeyCopy, KeySource, find_key
+from .rpm_keys import outdated_keys, replace_keys
 
 REFRESH_SECONDS = 180.0
 
@@ -31,9 +32,12 @@ class PackagePlan:
 
     files: FilePlan
     packages: tuple[str, ...]
+    # Outdated keys in the RPM database.
+    rpm_keys: tuple[str, ...] = ()
 
     def steps(self) -> list[str]:
-        return [*self.files.steps(), *(f"install {name}" for name in self.packages)]
+        keys = [f"renew {name} in the RPM database" for name in self.rpm_keys]
+        return [*self.files.steps(), *keys, *(f"install {name}" for name in self.packages)]
 
 
 class PackageStore:
@@ -45,14 +49,27 @@ class PackageStore:
         self.kind, self.manager = manager, MANAGERS[manager]
         self.sleep = sleep
 
-    def key(self, given: str, urls: list[str], fingerprint: str, opener: Opener) -> str:
-        """The repository's key: the given one, the one on the host, or a published one. It is always checked."""
-        if given:
-            require_key(given, "kube_source_key", fingerprint, time.time())
-            return given
+    def key_source(self, params: Mapping[str, Any]) -> KeySource:
         path = self.manager.key_path
         stored = KeyCopy(self.host.read_text(path, KEY_LIMIT) or "", path)
-        return find_key(KeySource(stored, urls, fingerprint), opener, time.time())
+        return KeySource(stored, params["key_urls"], params["fingerprint"], params["key"], self.manager.keeps_old_keys)
+
+    def repository(
+        self,
+        params: dict[str, Any],
+        opener: Opener | None,
+        login: tuple[str, str] | None = None,
+        proxy: Proxy | None = None,
+    ) -> tuple[Repository, list[str]]:
+        """The repository with its checked key, and warnings.
+
+        An expired key is an error only if a package must be installed, so that a running node can still be configured.
+        """
+        key = find_key(self.key_source(params), opener, time.time())
+        repository = parse_repository(params, key.text, login, proxy)
+        if key.error and self.missing(repository):
+            raise key.error
+        return repository, [key.warning] if key.warning else []
 
     def plan(self, repository: Repository) -> PackagePlan:
         directories = [FileSpec(path, None, 0o755) for path in self.manager.directories if not self.host.exists(path)]
@@ -60,12 +77,18 @@ class PackageStore:
         wanted = [*switched_off(self.host, self.manager, repository), *self.manager.files(repository)]
         unused = [path for path in self.manager.optional if path not in {spec.path for spec in wanted}]
         files = self.files.plan(directories, wanted, unused)
+        rpm_keys = outdated_keys(self.host, repository.key) if self.kind == "dnf" else ()
+        return PackagePlan(files, self.missing(repository), rpm_keys)
+
+    def missing(self, repository: Repository) -> tuple[str, ...]:
+        """The packages that are not installed in the repository's version."""
         installed = read_packages(self.host, list(repository.packages))
-        missing = [name for name in repository.packages if installed_version(installed[name]) != repository.version]
-        return PackagePlan(files, tuple(missing))
+        return tuple(name for name in repository.packages if installed_version(installed[name]) != repository.version)
 
     def write(self, plan: PackagePlan) -> None:
         self.files.apply(plan.files)
+        if plan.rpm_keys:
+            replace_keys(self.host, plan.rpm_keys, self.manager.key_path)
 
     def download(self, repository: Repository) -> None:
         """Update the repository's index and download the packages. No service is changed."""

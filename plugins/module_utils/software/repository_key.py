@@ -1,26 +1,33 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find the public key of Kubernetes' package repository: of several copies, the one that is valid longest.
+"""Build the key file for Kubernetes' package repository from the copies of its signing key.
 
-The publisher renews the key every two years, and puts it only into the repositories of releases that are maintained.
-Those of older releases keep the expired copy, although they are signed with the same key.
+Upstream extends the key every two years by replacing its self-signature, and publishes the new copy only in the
+repositories of maintained releases. apt may need both copies. gpgv (Debian 12, Ubuntu) uses the first one in the file
+and rejects it once it has expired. sqv (Debian 13) requires a self-signature that is older than the index's signature.
 """
 
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from http import HTTPStatus
 from urllib.parse import urlsplit
 
-from ..errors import KubeadmError, UnreachableError
+from ..errors import InputError, KubeadmError, UnreachableError
+from ..releases.download_sources import REPOSITORY, repository_of
+from ..releases.versions import newest_version
 from .http_fetch import Opener
-from .openpgp import OpenPgpKey, require_key
+from .openpgp import OpenPgpKey, armor, normal_fingerprint, read_keys, select_keys
 
 KEY_LIMIT = 1 << 20
-# A copy that expires sooner is replaced, if a renewed one is published.
+# If the key expires sooner, newer releases are queried for a renewed copy.
 RENEW_BEFORE_SECONDS = 30 * 86400.0
+GIVEN = "kube_source_key"
+RENEWED_KEY = repository_of(newest_version(), "deb")["key_urls"][0]
 
 
 @dataclass(frozen=True)
@@ -33,78 +40,154 @@ class KeyCopy:
 
 @dataclass(frozen=True)
 class KeySource:
-    """Where to look for the key. stored: the host's own copy, which may be empty."""
+    """Where to look for the key.
+
+    stored: the host's key file, which may be empty. urls: the repository's own key first. given: the user's key.
+    keeps_old_copies: whether the package manager needs more than the copy that is valid longest.
+    """
 
     stored: KeyCopy
     urls: Sequence[str]
     fingerprint: str
+    given: str = ""
+    keeps_old_copies: bool = True
+
+    @property
+    def comment(self) -> str:
+        """Records in the key file that this repository's own copy was looked up, so that later runs need not."""
+        return f"For {self.urls[0]}" if self.keeps_old_copies and self.urls else ""
+
+    @property
+    def lacks_own_copy(self) -> bool:
+        return bool(self.comment) and f"Comment: {self.comment}" not in self.stored.text.splitlines()
 
 
-def needs_renewal(text: str, fingerprint: str, now: float) -> bool:
-    """Whether this copy is missing, is not the expected key, or expires soon."""
-    return _find(KeyCopy(text, ""), fingerprint, now + RENEW_BEFORE_SECONDS) is None
+@dataclass(frozen=True)
+class KeyFile:
+    """The key file to write. error: why no package can be installed with it. warning: it has expired, or soon will."""
+
+    text: str
+    error: KubeadmError | None = None
+    warning: str = ""
 
 
-def find_key(source: KeySource, opener: Opener, now: float) -> str:
-    """The text of the copy that is valid longest. Nothing is downloaded while the host's own copy is good."""
-    if not needs_renewal(source.stored.text, source.fingerprint, now):
-        return source.stored.text
-    valid_now = _find(source.stored, source.fingerprint, now) is not None
+@dataclass
+class KeyDownloads:
+    """What the servers returned. has_own: the repository returned its own copy, or reported that it has none."""
+
+    copies: list[KeyCopy] = field(default_factory=list)
+    problems: list[str] = field(default_factory=list)
+    has_own: bool = False
+
+
+def needs_download(source: KeySource, now: float) -> bool:
+    """Whether the host's key file may lack a copy that is needed now or soon."""
+    return source.lacks_own_copy or not (source.given or _lasts(_trusted(source, []), now))
+
+
+def find_key(source: KeySource, opener: Opener | None, now: float) -> KeyFile:
+    """Merge the trusted copies, the one that is valid longest first. Without an opener nothing is downloaded."""
+    if source.given:
+        select_keys(source.given, GIVEN, source.fingerprint)
+    found = _download(source, opener, now) if opener and needs_download(source, now) else KeyDownloads()
+    keys = _trusted(source, found.copies)
+    if not keys:
+        # Reports what is wrong with the repository's own copy.
+        for copy in found.copies:
+            select_keys(copy.text, copy.where, source.fingerprint)
+        raise _unreachable(source, found)
+    comment = source.comment if found.has_own or not source.lacks_own_copy else ""
+    text = "".join(armor(key, comment) for key in keys)
+    expected = normal_fingerprint(source.fingerprint)
+    return _checked(text, next(key for key in keys if expected in ("", key.fingerprint)), source, found, now)
+
+
+def _checked(text: str, key: OpenPgpKey, source: KeySource, found: KeyDownloads, now: float) -> KeyFile:
+    if _lasts([key], now):
+        return KeyFile(text)
+    when = time.strftime("%Y-%m-%d at %H:%M UTC", time.gmtime(key.expires))
+    step = _renewal_step(source)
+    if key.expires > now:
+        return KeyFile(text, warning=f"The package repository's key expires on {when}. {step}.")
+    warning = f"The package repository's key expired on {when}, so Kubernetes cannot be installed or upgraded. {step}."
+    if not source.given and not found.copies:
+        return KeyFile(text, _unreachable(source, found), warning)
+    error = InputError(
+        "The package repository's key has expired",
+        where=GIVEN if source.given else ", ".join(copy.where for copy in found.copies),
+        found=f"{key.fingerprint} expired on {when}",
+        next_step=step,
+    )
+    return KeyFile(text, error, warning)
+
+
+def _renewal_step(source: KeySource) -> str:
+    renewed = f"Once upstream has renewed its key, it is at {RENEWED_KEY} or in the repository of a newer release"
+    if source.given:
+        return f"Set {GIVEN} to the renewed key. {renewed}"
+    if source.urls and urlsplit(source.urls[0]).netloc == urlsplit(REPOSITORY).netloc:
+        return (
+            "No renewed key was found upstream. Run the playbook site again after the Kubernetes project has published "
+            "one. To install without the key, create a bundle with the playbook bundle and set kube_source: bundle"
+        )
+    return f"Append the renewed key to the key file on your mirror, or set {GIVEN} to it. {renewed}"
+
+
+def _trusted(source: KeySource, downloaded: Sequence[KeyCopy]) -> list[OpenPgpKey]:
+    """The distinct copies of the expected keys, the one that is valid longest first. Other keys are dropped."""
+    given, stored = _read(source.given), _read(source.stored.text)
+    remote = [_read(copy.text) for copy in downloaded]
+    if given or not source.fingerprint:
+        expected = {key.fingerprint for key in given or next(filter(None, remote), stored)}
+    else:
+        expected = {normal_fingerprint(source.fingerprint)}
+    keys = [key for keys in (given, stored, *remote) for key in keys if key.fingerprint in expected]
+    distinct: dict[object, OpenPgpKey] = {}
+    for key in sorted(keys, key=lambda key: (-key.valid_until, -len(key.packets), key.packets)):
+        distinct.setdefault(key.packets if source.keeps_old_copies else key.fingerprint, key)
+    return list(distinct.values())
+
+
+def _read(text: str) -> list[OpenPgpKey]:
     try:
-        copies = download_copies(source, opener, now)
-    except UnreachableError:
-        if valid_now:
-            return source.stored.text
-        raise
-    # Without an expected fingerprint, the key of the repository itself is the expected one: it has the first URL.
-    expected = source.fingerprint or _fingerprint(copies[0])
-    # The host's copy comes first, so that it stays when the others do not last longer.
-    found = [(copy, key) for copy in (source.stored, *copies) if (key := _find(copy, expected, now))]
-    if found:
-        return max(found, key=lambda one: one[1].expires or float("inf"))[0].text
-    # Describes what is wrong with the repository's own copy.
-    require_key(copies[0].text, ", ".join(copy.where for copy in copies), source.fingerprint, now)
-    return copies[0].text
+        return read_keys(text, "")
+    except KubeadmError:
+        return []
 
 
-def download_copies(source: KeySource, opener: Opener, now: float) -> list[KeyCopy]:
-    """Download the key from one URL after another, until a copy is valid for long enough."""
-    copies, problems, silent = [], [], set()
+def _lasts(keys: Sequence[OpenPgpKey], now: float) -> bool:
+    return any(key.valid_until > now + RENEW_BEFORE_SECONDS for key in keys)
+
+
+def _download(source: KeySource, opener: Opener, now: float) -> KeyDownloads:
+    """Download the repository's own copy, then those of newer releases until one is valid for long enough."""
+    found, silent = KeyDownloads(), set()
     for url in source.urls:
         server = urlsplit(url).netloc
         if server in silent:
             continue
         try:
             with opener.open(url, 0) as answer:
-                text: bytes = answer.read(KEY_LIMIT)
-                if answer.status != 200 or b"BEGIN PGP PUBLIC KEY" not in text:
-                    problems.append(f"{url} answers {answer.status} without a key: {text[:60]!r}")
-                    continue
+                status, text = answer.status, answer.read(KEY_LIMIT)
         except OSError as exc:
             silent.add(server)
-            problems.append(f"{url} does not answer: {getattr(exc, 'reason', None) or exc}")
-            continue
-        copies.append(KeyCopy(text.decode("ascii", "replace"), url))
-        if not needs_renewal(copies[-1].text, source.fingerprint or _fingerprint(copies[0]), now):
+            found.problems.append(f"{url} does not answer: {getattr(exc, 'reason', None) or exc}")
+        else:
+            is_key = status == HTTPStatus.OK and b"BEGIN PGP PUBLIC KEY" in text
+            if is_key:
+                found.copies.append(KeyCopy(text.decode("ascii", "replace"), url))
+            else:
+                found.problems.append(f"{url} answers {status} without a key: {text[:60]!r}")
+            found.has_own |= url == source.urls[0] and (is_key or status == HTTPStatus.NOT_FOUND)
+        if source.given or _lasts(_trusted(source, found.copies), now):
             break
-    if copies:
-        return copies
-    raise UnreachableError(
+    return found
+
+
+def _unreachable(source: KeySource, found: KeyDownloads) -> UnreachableError:
+    return UnreachableError(
         "The package repository's key cannot be downloaded. No service was changed",
         where=os.path.dirname(source.urls[0]) if source.urls else "",
-        found=" | ".join(problems),
-        next_step="Correct kube_source_repository, or set kube_source_key to the key's text",
+        found=" | ".join(found.problems),
+        next_step=f"Correct kube_source_repository, or set {GIVEN} to the key's text",
     )
-
-
-def _find(copy: KeyCopy, fingerprint: str, now: float) -> OpenPgpKey | None:
-    """The expected key in this copy, if it is valid at this time."""
-    try:
-        return require_key(copy.text, copy.where, fingerprint, now)
-    except KubeadmError:
-        return None
-
-
-def _fingerprint(copy: KeyCopy) -> str:
-    key = _find(copy, "", 0)
-    return key.fingerprint if key else ""

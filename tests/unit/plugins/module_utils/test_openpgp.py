@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import openpgp as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.repository_key import KeyCopy, KeySource, find_key
 
 # gpg --quick-generate-key ... ed25519 sign 1d, on 2024-01-01.
 EXPIRED = """-----BEGIN PGP PUBLIC KEY BLOCK-----
@@ -49,22 +50,28 @@ def test_keys_as_gnupg_lists_them() -> None:
 
 
 def test_fault_10_an_expired_key() -> None:
-    with pytest.raises(InputError) as caught:
-        subject.require_key(EXPIRED, "Release.key", "", TODAY)
-    assert "expired on 2024-01-02" in caught.value.found
-    assert caught.value.where == "Release.key"
-    assert subject.require_key(EXPIRED, "", "", MADE + 86399).fingerprint.startswith("32EA")
+    source = KeySource(KeyCopy("", "keyring"), [], "", given=EXPIRED)
+    error = find_key(source, None, TODAY).error
+    assert error
+    assert "expired on 2024-01-02" in error.found
+    assert error.where == "kube_source_key"
+    assert find_key(source, None, MADE + 86399).error is None
 
 
 def test_another_key_than_the_expected_one() -> None:
     with pytest.raises(InputError, match="another key than expected"):
-        subject.require_key(RENEWED, "", "32EA0088C2C875B6C2A2D789991DF656BBFB1B92", TODAY)
+        subject.select_keys(RENEWED, "", "32EA0088C2C875B6C2A2D789991DF656BBFB1B92")
     fingerprint = "638F 856A A4B4 78E7 4541 5AAD C8AA F5A6 0042 851C"
-    assert subject.require_key(EXPIRED + RENEWED, "", fingerprint.lower(), TODAY).expires == 2334830400
+    assert [key.expires for key in subject.select_keys(EXPIRED + RENEWED, "", fingerprint.lower())] == [2334830400]
 
 
 def test_any_of_the_file_when_none_is_expected() -> None:
-    assert subject.require_key(EXPIRED + RENEWED, "", "", TODAY).fingerprint.startswith("638F")
+    assert len(subject.select_keys(EXPIRED + RENEWED, "", "")) == 2
+
+
+def test_each_key_of_a_block_is_armored_exactly_as_gnupg_does() -> None:
+    both = armored(b"".join(key.packets for key in subject.read_keys(EXPIRED + RENEWED, "")))
+    assert [subject.armor(key) for key in subject.read_keys(both, "")] == [EXPIRED, RENEWED]
 
 
 @pytest.mark.parametrize(

@@ -95,12 +95,19 @@ def test_dnf() -> None:
         "baseurl=https://pkgs.k8s.io/core:/stable:/v1.36/rpm/",
         "enabled=1",
         "gpgcheck=1",
-        "repo_gpgcheck=1",
+        "repo_gpgcheck=0",
+        "skip_if_unavailable=1",
         "gpgkey=file:///etc/pki/rpm-gpg/quorum-kubernetes.asc",
         "exclude=kubeadm kubelet cri-tools kubernetes-cni",
     ]
     assert mode == 0o644
     assert set(made) == {"/etc/yum.repos.d/quorum-kubernetes.repo", "/etc/pki/rpm-gpg/quorum-kubernetes.asc"}
+
+
+def test_the_collections_own_dnf_commands_do_not_skip_the_repository() -> None:
+    dnf, repository = subject.MANAGERS["dnf"], subject.parse_repository(PARAMS, KEY, None)
+    for command in (dnf.refresh(), dnf.install(repository, download_only=True)):
+        assert "--setopt=quorum-kubernetes.skip_if_unavailable=0" in command
 
 
 def test_dnf_with_a_login_is_private() -> None:

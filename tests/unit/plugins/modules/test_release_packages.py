@@ -13,13 +13,15 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, InputError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import APT_KEY, DNF_KEY, DNF_SOURCE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import release_packages as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.package_repository import parse_repository
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.openpgp import read_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
 from tests.unit.file_server import serving
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
 from tests.unit.plugins.module_utils.test_openpgp import EXPIRED, RENEWED
+from tests.unit.plugins.module_utils.test_repository_key import NEW, OLD
 from tests.unit.plugins.modules.support import run_module
 
 FINGERPRINT = "638F856AA4B478E745415AADC8AAF5A60042851C"
@@ -62,9 +64,10 @@ def own_files(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def bring(host: FakeHost, *, install: bool = True, effects: bool = True, **given: Any) -> dict[str, Any]:
     params = {**PARAMS, **given}
-    store = subject.PackageStore(host, Files(host, check_mode=not effects), "apt", sleep=lambda seconds: None)
-    key = store.key(params["key"], params["key_urls"], params["fingerprint"], HttpOpener())
-    return subject.install_packages(store, parse_repository(params, key, None), install=install, effects=effects)
+    store = subject.PackageStore(host, Files(host, check_mode=not effects), params["manager"], lambda seconds: None)
+    repository, warnings = store.repository(params, HttpOpener(), params.get("login"))
+    result = subject.install_packages(store, repository, install=install, effects=effects)
+    return result | ({"warnings": warnings} if warnings else {})
 
 
 def test_repository_then_index_then_packages(tmp_path: Path) -> None:
@@ -176,7 +179,7 @@ def key_server(text: bytes) -> Any:
 def test_the_key_comes_from_the_repository_once(tmp_path: Path) -> None:
     host = debian(tmp_path)
     with key_server(RENEWED.encode()) as server:
-        urls = [server.url("/page"), server.url("/gone"), server.url("/Release.key")]
+        urls = [server.url("/gone"), server.url("/page"), server.url("/Release.key")]
         bring(host, key="", key_urls=urls)
         asked = len(server.requests)
         bring(host, key="", key_urls=urls)
@@ -185,7 +188,52 @@ def test_the_key_comes_from_the_repository_once(tmp_path: Path) -> None:
         host.write("/etc/apt/keyrings/quorum-kubernetes.asc", EXPIRED)
         bring(host, key="", key_urls=urls)
         assert len(server.requests) > asked
-    assert (host.read_text("/etc/apt/keyrings/quorum-kubernetes.asc") or "").strip() == RENEWED.strip()
+    assert read_keys(host.read_text(APT_KEY) or "", "") == read_keys(RENEWED, "")
+
+
+def test_a_receipt_is_not_proven_while_the_repositorys_own_copy_may_be_missing(tmp_path: Path) -> None:
+    host = debian(tmp_path, kubeadm="1.36.3-1.1", kubelet="1.36.3-1.1")
+    with key_server(RENEWED.encode()) as server:
+        given = {"key": "", "key_urls": [server.url("/Release.key")]}
+        bring(host, **given)
+    assert PLANNERS["release_packages"](host, PARAMS | given) == []
+    # As earlier versions wrote it.
+    host.write(APT_KEY, RENEWED)
+    assert PLANNERS["release_packages"](host, PARAMS | given) == [f"renew {APT_KEY}"]
+
+
+def rocky(tmp_path: Path, imported: str) -> FakeHost:
+    """A node with the packages, and with this key in the RPM database."""
+    answers = {"rpm -q": ok("kubeadm 1.36.3-1\nkubelet 1.36.3-1\n"), "rpm --query": ok(imported), "rpm": ok()}
+    host = FakeHost(tmp_path, dict(answers))
+    host.write(DNF_SOURCE, "# Kept by quorum.kubeadm.\n[quorum-kubernetes]\nrepo_gpgcheck=1\n")
+    host.write(DNF_KEY, imported)
+    return host
+
+
+def test_dnf_is_repaired_even_if_the_key_was_not_renewed(tmp_path: Path) -> None:
+    host = rocky(tmp_path, EXPIRED)
+    with key_server(EXPIRED.encode()) as server:
+        result = bring(host, manager="dnf", key="", fingerprint="", key_urls=[server.url("/Release.key")])
+    assert "repo_gpgcheck=0" in (host.read_text(DNF_SOURCE) or "")
+    assert "expired on 2024-01-02" in result["warnings"][0]
+
+
+@pytest.mark.parametrize(("imported", "replaced"), [(OLD, True), (NEW, False), ("not installed", False)])
+def test_an_outdated_key_in_the_rpm_database_is_replaced(tmp_path: Path, imported: str, replaced: bool) -> None:
+    host = rocky(tmp_path, imported)
+    bring(host, manager="dnf", key=NEW, fingerprint="")
+    expected = ["rpm --erase --allmatches gpg-pubkey-6dbefd56", f"rpm --import {DNF_KEY}"] if replaced else []
+    assert [line for line in host.commands() if not line.startswith(("rpm -q", "rpm --query"))] == expected
+
+
+@pytest.mark.parametrize("manager", ["apt", "dnf"])
+def test_a_login_that_left_the_inventory_leaves_the_host(tmp_path: Path, manager: str) -> None:
+    host = debian(tmp_path) if manager == "apt" else rocky(tmp_path, RENEWED)
+    bring(host, manager=manager, login=("u", "s3cret"))
+    assert b"s3cret" in b"".join(content for _mode, content in tree(tmp_path).values())
+    bring(host, manager=manager)
+    assert b"s3cret" not in b"".join(content for _mode, content in tree(tmp_path).values())
 
 
 def test_no_server_has_the_key(tmp_path: Path) -> None:
