@@ -13,6 +13,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.proxies import parse_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, parse_logins
 from ansible_collections.quorum.kubeadm.plugins.modules.bundle_make import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -35,7 +36,10 @@ class ActionModule(ActionBase):
     def _make(self, given: dict[str, Any]) -> dict[str, Any]:
         display = Display()
         proxy = parse_proxy(given["proxy"])
-        opener = HttpOpener(given["ca_pem"], parse_logins(given["logins"]), proxy)
+        logins = parse_logins(given["logins"])
+        for warning in cleartext_logins([given["base"]], logins):
+            display.warning(warning)
+        opener = HttpOpener(given["ca_pem"], logins, proxy)
         skopeo = Skopeo(given["arch"], given["skopeo_options"], proxy)
         given["work"] = os.path.expanduser(given["work"])
         builder = BundleBuilder(opener, skopeo, display.display, given)

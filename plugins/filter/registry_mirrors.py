@@ -14,11 +14,15 @@ from urllib.parse import urlsplit
 
 from ansible.errors import AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import user_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import CERTS_D, MARK
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins, http_hosts
 
-CERTS_D = "/etc/containerd/certs.d"
+# Registries whose API is on another host than their name says.
+SERVERS = {"docker.io": "registry-1.docker.io"}
 REGISTRY = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:\d{1,5})?|_default")
 
 
@@ -61,6 +65,16 @@ def _endpoint(endpoint: Mapping[str, Any], ca_path: str, login: Mapping[str, str
     return lines
 
 
+def _warn_about_http(urls: list[str], logins: Mapping[str, object]) -> None:
+    for host in http_hosts(urls):
+        Display().warning(
+            f"The registry mirror {host} in containerd_registry_mirrors uses http://, so images can be replaced in "
+            "transit. Use an https:// URL."
+        )
+    for warning in cleartext_logins(urls, logins):
+        Display().warning(warning)
+
+
 def mirror_files(
     mirrors: Mapping[str, Any], logins: Mapping[str, Mapping[str, str]] | None = None
 ) -> list[dict[str, str]]:
@@ -70,9 +84,10 @@ def mirror_files(
     """
     files = []
     for registry, mirror in sorted(as_dict(mirrors).items()):
-        lines, secret = ["# Kept by quorum.kubeadm."], False
+        lines, secret = [MARK], False
         if registry != "_default":
-            lines.append(f"server = {json.dumps(mirror.get('server', 'https://' + registry))}")
+            lines.append(f"server = {json.dumps(mirror.get('server', 'https://' + SERVERS.get(registry, registry)))}")
+        _warn_about_http([str(endpoint["url"]) for endpoint in mirror["endpoints"]], as_dict(logins))
         for number, endpoint in enumerate(mirror["endpoints"]):
             login = as_dict(logins).get(_host_of(str(endpoint["url"])))
             lines += _endpoint(endpoint, _ca_path(registry, number), login)

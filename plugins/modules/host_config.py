@@ -83,6 +83,15 @@ options:
     type: list
     elements: str
     default: []
+  prune:
+    description:
+      - Settings to remove if this collection wrote them earlier. Other files are never removed.
+      - V(registry_mirrors) removes each C(/etc/containerd/certs.d/*/hosts.toml) that is not in O(files).
+      - V(package_repository) removes Kubernetes' package repository with its key and login.
+    type: list
+    elements: str
+    choices: [registry_mirrors, package_repository]
+    default: []
   kernel_modules:
     description:
       - Kernel modules to load if they are neither built in nor loaded.

@@ -144,6 +144,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import ARCHITECTURES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, parse_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import fetch_release_files
 
@@ -177,7 +178,11 @@ def main() -> None:
     try:
         host = Host()
         proxy = proxies.parse_proxy(module.params["proxy"])
-        opener = HttpOpener(module.params["ca_pem"], parse_logins(module.params["logins"]), proxy)
+        logins = parse_logins(module.params["logins"])
+        urls = [url for row in module.params["files"] for name in ("urls", "sums_urls") for url in row.get(name) or []]
+        for warning in cleartext_logins(urls, logins):
+            module.warn(warning)
+        opener = HttpOpener(module.params["ca_pem"], logins, proxy)
         result = fetch_release_files(host, module.params, opener, effects=not module.check_mode)
         receipts.store(host, "release_files", module.params, effects=not module.check_mode)
     except KubeadmError as exc:

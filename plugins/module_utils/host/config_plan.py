@@ -33,6 +33,7 @@ from .live_settings import (
     without_swap,
 )
 from .own_name import hostname_files
+from .stale_sources import stale_mirrors, stale_repository
 from .systemd import DesiredUnit, UnitPlan, apply_units, plan_units, read_units, stale_units, unit_name
 from .users import make_users, missing_users
 
@@ -79,6 +80,7 @@ SPEC: dict[str, Any] = {
         "required_one_of": [CONTENTS],
     },
     "absent": {"type": "list", "elements": "str", "default": []},
+    "prune": {"type": "list", "elements": "str", "choices": ["registry_mirrors", "package_repository"], "default": []},
     "kernel_modules": {"type": "list", "elements": "str", "default": []},
     "sysctls": {"type": "dict", "default": {}},
     "selinux_booleans": {"type": "list", "elements": "str", "default": []},
@@ -176,9 +178,17 @@ def make_plan(host: Host, files: Files, params: dict[str, Any]) -> HostConfigPla
         flags = updated_flags(host.read_text(KUBELET_FLAGS) or "", params["kubelet_labels"])
         desired += replaced_content(host, KUBELET_FLAGS, flags)
     file_plan = files.plan(directories, desired, params["absent"])
+    file_plan.absent += _pruned(host, params.get("prune") or [], desired, file_plan.absent)
     new_units = {path.rpartition("/")[2] for path in (spec.path for spec in desired) if path.startswith(UNIT_FOLDERS)}
     unit_plan = _unit_plan(host, file_plan, units, new_units, check_mode=files.check_mode)
     return HostConfigPlan(file_plan, tuple(settings), unit_plan, missing, users)
+
+
+def _pruned(host: Host, kinds: list[str], desired: list[FileSpec], absent: list[str]) -> list[str]:
+    paths = {spec.path for spec in desired}
+    found = stale_mirrors(host, paths) if "registry_mirrors" in kinds else []
+    found += stale_repository(host) if "package_repository" in kinds else []
+    return [path for path in found if path not in paths and path not in absent]
 
 
 def _missing_packages(host: Host, names: list[str], *, check_mode: bool) -> tuple[str, ...]:

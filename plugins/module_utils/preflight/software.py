@@ -15,6 +15,7 @@ from ..reset.owned import UNIT_FILES
 from ..site.facts import NodeInfo
 from ..site.inputs import LB
 from ..software.bundle import MACHINES
+from ..software.cleartext import http_hosts
 from .context import Check, PreflightContext
 
 # Software that brings a container runtime. Only RUNTIME_PACKAGES have files that this collection replaces.
@@ -43,6 +44,19 @@ def mirrors(context: PreflightContext) -> Iterator[Finding]:
     for name, value in source.required.items():
         if not value:
             yield fatal("", "source", f"kube_source is {source.kind}, but {name} is empty", f"Set {name}")
+
+
+def mirrors_without_tls(context: PreflightContext) -> Iterator[Finding]:
+    source = context.inputs.source
+    if source.kind == "bundle":
+        return
+    for name, url, exposed in (
+        ("kube_source_repository", source.repository, "the package index"),
+        ("kube_source_files", source.files, "files without a known checksum"),
+    ):
+        if http_hosts([url or ""]):
+            found = f"{name} uses http://, so a login is not encrypted and {exposed} can be replaced in transit"
+            yield warning("", "source", found, "Use an https:// URL. For a private CA, set kube_source_ca")
 
 
 def checksums(context: PreflightContext) -> Iterator[Finding]:
@@ -144,4 +158,4 @@ def offline(context: PreflightContext) -> Iterator[Finding]:
             )
 
 
-CHECKS: tuple[Check, ...] = (mirrors, checksums, packages, cni_files, shared_balancers, offline)
+CHECKS: tuple[Check, ...] = (mirrors, mirrors_without_tls, checksums, packages, cni_files, shared_balancers, offline)

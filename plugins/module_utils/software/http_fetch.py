@@ -48,12 +48,14 @@ class _UrllibAnswer:
 
 
 class _Redirects(urllib.request.HTTPRedirectHandler):
-    """Removes the login when a redirect leads to another host."""
+    """Removes the login when a redirect leads to another host, or from https to http."""
 
     def redirect_request(self, req: Any, *given: Any) -> Any:
         request = super().redirect_request(req, *given)
-        if request is not None and urlsplit(request.full_url).netloc != urlsplit(req.full_url).netloc:
-            request.remove_header("Authorization")
+        if request is not None:
+            old, new = urlsplit(req.full_url), urlsplit(request.full_url)
+            if new.netloc != old.netloc or new.scheme not in (old.scheme, "https"):
+                request.remove_header("Authorization")
         return request
 
 

@@ -10,10 +10,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ansible.utils.display import Display
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import file_sha256
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import mirrored
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.fetch import Fetcher
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
@@ -71,6 +74,8 @@ def local_path(published: PublishedFile, given: str, sources: Mapping[str, Any])
     item = Download(name, (wanted,), sha256)
     logins = as_dict(sources.get("kube_source_logins"))
     users = {str(host): (str(login["username"]), str(login["password"])) for host, login in logins.items()}
+    for warning in cleartext_logins([wanted], users):
+        Display().warning(warning)
     try:
         Fetcher(HttpOpener(str(sources.get("kube_source_ca") or ""), users), folder).fetch([item])
     except UnreachableError as exc:

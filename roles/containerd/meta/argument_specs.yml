@@ -18,6 +18,8 @@ argument_specs:
           - "For example C({registry.k8s.io: {endpoints: [{url: 'https://mirror.example.com', ca_file: /etc/ssl/mirror.pem}]}})."
           - An endpoint has C(url), and optionally C(ca) (certificates in PEM) or C(ca_file) (a path on the host), and
             C(skip_verify). Logins are read from C(kube_source_logins), by the endpoint's host.
+          - If no endpoint has the image, containerd falls back to the registry itself, or to the URL in the registry's C(server) key.
+          - When you remove a registry, its C(hosts.toml) is removed from the nodes. Files that you wrote yourself stay.
         type: dict
         default: {}
       containerd_runtimes:

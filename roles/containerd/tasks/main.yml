@@ -7,6 +7,7 @@
       {{ __containerd_files + (containerd_registry_mirrors | quorum.kubeadm.mirror_files(kube_source_logins))
          + __containerd_proxy.files }}
     absent: "{{ __containerd_proxy.absent }}"
+    prune: [registry_mirrors]
     keep_runtimes: true
     units:
       - name: containerd.service

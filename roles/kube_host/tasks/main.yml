@@ -24,4 +24,6 @@
         content: "{{ lookup('ansible.builtin.template', 'sysctl.conf.j2') }}"
     # Its name in earlier versions.
     absent: [/etc/sysctl.d/99-quorum-kubeadm.conf]
+    # After a switch to a bundle, no task maintains the repository's key and login.
+    prune: "{{ ['package_repository'] if kube_source == 'bundle' else [] }}"
   register: __kube_host_config

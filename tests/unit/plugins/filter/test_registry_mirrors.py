@@ -7,6 +7,7 @@ import base64
 import pytest
 import tomllib
 from ansible.errors import AnsibleFilterError
+from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.filter import registry_mirrors as subject
 
@@ -49,3 +50,32 @@ def test_a_login_is_a_header_in_a_secret_file() -> None:
     assert read["https://m:5000/v2"]["ca"] == certificate["path"]
     assert read["https://m:5000/v2"]["header"]["Authorization"] == ["Basic " + base64.b64encode(b'u:p"\n').decode()]
     assert "header" not in read["https://other"]
+
+
+@pytest.mark.parametrize(
+    ("given", "server"),
+    [
+        ({}, "https://registry-1.docker.io"),
+        (
+            {"server": "https://s"},
+            "https://s",
+        ),
+    ],
+)
+def test_the_fallback_for_docker_hub_is_its_registry(given: dict[str, str], server: str) -> None:
+    [item] = subject.mirror_files({"docker.io": {"endpoints": [{"url": "https://m"}], **given}})
+    assert tomllib.loads(item["content"])["server"] == server
+
+
+@pytest.mark.parametrize(("url", "count"), [("https://m:5000", 0), ("http://other", 1), ("HTTP://m:5000/v2", 2)])
+def test_http_causes_a_warning_and_so_does_a_login_over_it(
+    monkeypatch: pytest.MonkeyPatch, url: str, count: int
+) -> None:
+    warnings: list[str] = []
+    monkeypatch.setattr(Display(), "warning", warnings.append)
+    subject.mirror_files(
+        {"ghcr.io": {"endpoints": [{"url": url}]}}, {"m:5000": {"username": "u", "password": "s3cret"}}
+    )
+    assert len(warnings) == count
+    assert ["sent unencrypted" in text for text in warnings] == [False, True][:count]
+    assert "s3cret" not in str(warnings)
