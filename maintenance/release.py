@@ -28,7 +28,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version impo
 VERSIONS = "plugins/module_utils/releases/versions.py"
 FEATURES = "plugins/module_utils/upgrade/removed_features_table.py"
 CONSTANTS = "cmd/kubeadm/app/constants/constants.go"
-AGNHOST = "test/images/agnhost/VERSION"
+# The tag that the release's tests pull. test/images/agnhost/VERSION is the next one, which may not be published yet.
+AGNHOST = "test/utils/image/manifest.go"
+AGNHOST_TAG = re.compile(r'configs\[Agnhost\] *= *Config\{[^,]+, *"agnhost", *"([^"]+)"')
 # Component -> kubeadm's constant for it.
 COMPONENTS = {
     "etcd": "DefaultEtcdVersion",
@@ -108,11 +110,12 @@ def components(sources: Sources, report: Report) -> dict[str, str]:
     found = {name: re.search(rf'\b{constant} += "([^"]+)"', text) for name, constant in COMPONENTS.items()}
     report.unread += [f"{name}: {CONSTANTS} has no {COMPONENTS[name]}" for name, match in found.items() if not match]
     versions = {name: str(parse_version(match[1], COMPONENTS[name])) for name, match in found.items() if match}
-    agnhost = sources.main / AGNHOST
-    if agnhost.is_file():
-        versions["agnhost"] = agnhost.read_text(encoding="utf-8").strip()
+    manifest = sources.main / AGNHOST
+    agnhost = AGNHOST_TAG.search(manifest.read_text(encoding="utf-8")) if manifest.is_file() else None
+    if agnhost:
+        versions["agnhost"] = agnhost[1]
     else:
-        report.unread.append(f"agnhost: the sources have no {AGNHOST}")
+        report.unread.append(f"agnhost: {AGNHOST} does not name its tag")
     return versions
 
 

@@ -7,4 +7,5 @@ kube_version: 1.37.3
 kube_api_port: 8443
 kube_api_bind_port: 6443
 
+# Cloud images refuse root. Use the image's user (debian, ubuntu, rocky) and add `ansible_become: true`.
 ansible_user: root

@@ -1,6 +1,7 @@
 ---
 # node1 has 192.0.2.21, node2 has 192.0.2.22, and so on.
 ansible_host: 192.0.2.2{{ inventory_hostname | last }}
+# Cloud images refuse root. Use the image's user (debian, ubuntu, rocky) and add `ansible_become: true`.
 ansible_user: root
 
 # A free address on their network.

@@ -69,7 +69,9 @@ def with_own_name(hosts: str, old: str, new: str) -> str:
 
 def hostname_files(host: Host, old: str, new: str) -> list[FileSpec]:
     """The files that have the hostname."""
-    files = replaced_content(host, "/etc/hostname", new + "\n")
+    # Without this file the host takes its name from DHCP at boot, and the kubelet's certificate no longer matches.
+    created = FileSpec("/etc/hostname", f"{new}\n".encode(), 0o644)
+    files = replaced_content(host, created.path, f"{new}\n") or [created]
     files += replaced_content(host, "/etc/hosts", with_own_name(host.read_text("/etc/hosts") or "", old, new))
     if host.exists(CLOUD_INIT):
         files.append(FileSpec(CLOUD_INIT_FILE, CLOUD_INIT_CONTENT, 0o644))

@@ -54,7 +54,9 @@ def duplicate_machine_ids(context: PreflightContext) -> Iterator[Finding]:
     """The kubelet, DHCP servers and pod networks identify a host by its machine-id."""
     for hosts, value in _shared({host.name: node.machine_id for host, node in context.hosts_with_facts()}):
         found = f"{_together(hosts)} have the same machine-id {value}"
-        step = "If they are different machines, create a new one: rm /etc/machine-id && systemd-machine-id-setup"
+        # systemd-machine-id-setup would copy the old ID from D-Bus's file.
+        command = "rm -f /etc/machine-id /var/lib/dbus/machine-id && systemd-machine-id-setup"
+        step = f"If they are different machines, create a new one: {command}"
         yield fatal(hosts[-1], "duplicate-machine-id", found, step)
 
 

@@ -19,7 +19,7 @@ from .versions import release_for, release_series
 
 ARCHITECTURES = ("amd64", "arm64")
 NODES = ("control_plane", "worker")
-# Kubernetes' packages. Their dependencies are cri-tools and kubernetes-cni, which has the CNI plugins.
+# Kubernetes' packages. They depend on kubernetes-cni, which has the CNI plugins.
 PACKAGES = ("kubeadm", "kubelet", "kubectl")
 # The key with which all repositories at https://pkgs.k8s.io are signed.
 REPOSITORY = "https://pkgs.k8s.io/core:/stable:/v{series}/{kind}/"

@@ -129,6 +129,8 @@ def _check_unknown_hosts(inputs: SiteInputs, evidence: Evidence) -> list[Finding
         limit = f"the limit ({inputs.limit or '--limit'}) excludes it"
         why = "it does not respond" if host.in_play else limit
         step = "Make it reachable, or remove it from the inventory" if host.in_play else "Run site without --limit"
+        if host.in_play and not host.unreachable:
+            why, step = "its facts cannot be read", "Fix that problem first"
         found = f"cannot check this host ({why}), so a cluster may already exist on it"
         findings.append(fatal(name, "evidence", found, step))
     return findings

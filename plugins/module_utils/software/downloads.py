@@ -20,6 +20,7 @@ RELATIVE = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.+-]*(/[A-Za-z0-9_][A-Za-z0-9_.+-
 PAGES = ("text/html", "application/xhtml+xml")
 PARTIAL = 206
 RANGE_NOT_SATISFIABLE = 416
+TOO_MANY_REQUESTS = 429
 
 
 class HttpAnswer(Protocol):
@@ -124,7 +125,9 @@ def check_answer(item: Download, answer: HttpAnswer, offset: int) -> ContentRang
     if answer.status == RANGE_NOT_SATISFIABLE:
         raise UnusableAnswerError(f"has less than {offset + 1} bytes", retry=True, keep_part=False)
     if answer.status not in (200, PARTIAL):
-        raise UnusableAnswerError(f"answers {answer.status}", retry=answer.status >= 500)
+        raise UnusableAnswerError(
+            f"answers {answer.status}", retry=answer.status >= 500 or answer.status == TOO_MANY_REQUESTS
+        )
     begins = 0
     if answer.status == PARTIAL:
         found = re.match(r"bytes (\d+)-", headers.get("content-range", ""))

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
@@ -16,6 +18,10 @@ from .bundle import REF
 from .bundle_images import Containerd, ContainerdImage
 
 PARALLEL = 3
+# Seconds before the second and third attempt. Registries rate-limit clients, and all nodes pull at the same time.
+PAUSES = (2.0, 8.0)
+# Another attempt would fail in the same way, or has already taken the whole timeout.
+FINAL_ERRORS = (": not found", "401 Unauthorized", "403 Forbidden", "pull access denied", "x509:", "exit status 124")
 
 
 @dataclass(frozen=True)
@@ -38,13 +44,15 @@ def plan_pulls(refs: list[str], images: dict[str, ContainerdImage]) -> PullPlan:
     return PullPlan(missing, tuple(ref for ref in refs if ref in images and not images[ref].pinned))
 
 
-def pull_images(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def pull_images(
+    host: Host, params: dict[str, Any], *, effects: bool, sleep: Callable[[float], None] = time.sleep
+) -> dict[str, Any]:
     """Pull missing images in parallel, then pin all. One error lists all images that cannot be pulled."""
     containerd = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"], absent_is_empty=not effects)
     plan = plan_pulls(params["refs"], containerd.images())
     if effects:
         with ThreadPoolExecutor(max_workers=PARALLEL) as pool:
-            outcomes = list(pool.map(lambda ref: _pull(containerd, ref, params["hosts_dir"]), plan.pulls))
+            outcomes = list(pool.map(lambda ref: _pull(containerd, ref, params["hosts_dir"], sleep), plan.pulls))
         wrong = [f"{ref}: {why}" for ref, why in zip(plan.pulls, outcomes) if why]
         if wrong:
             raise UnreachableError(
@@ -59,8 +67,18 @@ def pull_images(host: Host, params: dict[str, Any], *, effects: bool) -> dict[st
     return {"changed": bool(plan.steps()), "pulled": list(plan.pulls) if effects else [], "steps": plan.steps()}
 
 
-def _pull(containerd: Containerd, ref: str, hosts_dir: str) -> str:
-    """Pull one image. Returns the error, or ""."""
+def _pull(containerd: Containerd, ref: str, hosts_dir: str, sleep: Callable[[float], None]) -> str:
+    """Pull one image, with retries. Returns the last error, or ""."""
+    error = _attempt(containerd, ref, hosts_dir)
+    for pause in PAUSES:
+        if not error or any(words in error for words in FINAL_ERRORS):
+            break
+        sleep(pause)
+        error = _attempt(containerd, ref, hosts_dir)
+    return error
+
+
+def _attempt(containerd: Containerd, ref: str, hosts_dir: str) -> str:
     try:
         containerd.pull(ref, hosts_dir)
     except KubeadmError as exc:

@@ -22,5 +22,10 @@ def problem_of(facts: Mapping[str, Any]) -> tuple[bool, str]:
     tail = str(facts.get("module_stderr") or "").strip().splitlines()
     if tail and tail[-1] not in text:
         text = f"{text} ({tail[-1]})"
+    # A login that refuses the user, as on cloud images, prints its reason to stdout. It comes first, so that it is
+    # not cut off. Output with a brace may be part of a module's result, which can contain secrets.
+    printed = str(facts.get("module_stdout") or "").strip()
+    if printed and not {"{", "}"} & set(printed):
+        text = f"the host printed: {printed.splitlines()[-1]} ({text})"
     become_failed = any(word in text.lower() for word in BECOME_WORDS)
     return bool(facts.get("unreachable")) and not become_failed, " ".join(text.split())[:300]

@@ -69,7 +69,10 @@ def tree(root: Path, version: str, old: bool, etcd: str = "3.6.8") -> None:
     for name in ("v1beta3", "v1beta4") if old else ("v1beta4",):
         write(main / "cmd/kubeadm/app/apis/kubeadm" / name / "doc.go", "package x\n")
     write(main / "cmd/kubeadm/app/constants/constants.go", CONSTANTS % (etcd, minor))
-    write(main / "test/images/agnhost/VERSION", f"2.{minor}.0\n")
+    write(main / "test/images/agnhost/VERSION", f"2.{minor}.1\n")
+    images = [("AgnhostPrev", "2.1"), ("Agnhost", f"2.{minor}.0")]
+    rows = [f'\tconfigs[{name}] = Config{{list.PromoterE2eRegistry, "agnhost", "{tag}"}}\n' for name, tag in images]
+    write(main / "test/utils/image/manifest.go", "".join(rows))
     write(main / "pkg/apis/a/register.go", 'const GroupName = "a.k8s.io"\n')
     write(main / "pkg/apis/a/install/install.go", INSTALL)
     gone = '\tB string `json:"gone"`\n' if old else ""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,7 +13,11 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import fetch as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, parse_logins
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import (
+    HttpOpener,
+    _Redirects,
+    parse_logins,
+)
 from tests.unit.file_server import FileServer, serving
 
 CONTENT = bytes(range(256)) * 4000
@@ -188,6 +193,18 @@ def test_a_login_goes_to_its_host_and_nowhere_else(server: FileServer, tmp_path:
         os.unlink(tmp_path / PATH)
         fetcher.fetch([item(server.url("/here"))])
         assert server.requests[-1] == ("/tool", "", "Basic dTpwOnc=")
+
+
+@pytest.mark.parametrize(("target", "kept"), [("https://mirror/b", True), ("http://mirror/b", False)])
+def test_a_login_does_not_follow_a_redirect_to_http(target: str, kept: bool) -> None:
+    request = urllib.request.Request("https://mirror/a", headers={"Authorization": "Basic x"})
+    assert _Redirects().redirect_request(request, None, 302, "", {}, target).has_header("Authorization") is kept
+
+
+def test_a_rate_limited_download_is_retried(server: FileServer, tmp_path: Path) -> None:
+    server.statuses["/tool"] = [429]
+    subject.Fetcher(HttpOpener(), str(tmp_path)).fetch([item(server.url("/tool"))])
+    assert (tmp_path / PATH).read_bytes() == CONTENT
 
 
 @pytest.mark.parametrize("login", [{}, {"username": "u"}, {"username": "u", "secret_b64": "?"}, "u:p"])

@@ -159,3 +159,20 @@ def test_a_load_balancer_that_serves_others_keeps_its_configuration(
     findings = world.findings("load-balancer")
     assert [finding.host for finding in findings] == ["lb1"] * count
     assert all("(frontend web, listen db)" in finding.found for finding in findings)
+
+
+@pytest.mark.parametrize(
+    ("source", "scheme", "count"), [("mirror", "http", 2), ("mirror", "https", 0), ("bundle", "http", 0)]
+)
+def test_a_mirror_without_tls_causes_a_warning(source: str, scheme: str, count: int) -> None:
+    world = blank()
+    world.cluster["kube_source"] = source
+    world.cluster["kube_source_repository"] = f"{scheme}://mirror.example.com/v{{series}}/{{kind}}"
+    world.cluster["kube_source_files"] = f"{scheme}://mirror.example.com/files"
+    assert [found.level for found in world.findings("source") if "uses http://" in found.found] == ["warning"] * count
+
+
+def test_the_remedy_for_clones_removes_both_copies_of_the_machine_id() -> None:
+    world = blank()
+    world.nodes["w1"]["machine_id"] = world.nodes["cp1"]["machine_id"]
+    assert "/etc/machine-id /var/lib/dbus/machine-id" in world.only_finding("duplicate-machine-id").next_step

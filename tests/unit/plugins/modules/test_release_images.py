@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -75,10 +76,29 @@ def test_fault_10_a_dead_registry_names_every_image(tmp_path: Path) -> None:
     containerd = FakeImageStore()
     containerd.gone = set(REFS)
     with pytest.raises(UnreachableError) as caught:
-        pull_images(host_with(tmp_path, containerd), params(), effects=True)
+        pull_images(host_with(tmp_path, containerd), params(), effects=True, sleep=lambda _seconds: None)
     for ref in REFS:
         assert ref in caught.value.found
     assert "connection refused" in caught.value.found
+
+
+@pytest.mark.parametrize(
+    ("errors", "attempts", "pulled"),
+    [
+        (["429 Too Many Requests", "503 Service Unavailable"], 3, True),
+        (["connection refused"] * 3, 3, False),
+        ([f"{REFS[0]}: not found"], 1, False),
+    ],
+)
+def test_a_pull_is_retried_if_that_can_help(tmp_path: Path, errors: list[str], attempts: int, pulled: bool) -> None:
+    containerd, left = FakeImageStore(), list(errors)
+    host = host_with(tmp_path, containerd)
+    host.programs[f"{CTR} -n k8s.io images pull"] = lambda argv: (
+        Result(1, "", left.pop(0)) if left else containerd(argv)
+    )
+    with nullcontext() if pulled else pytest.raises(UnreachableError, match=errors[-1]):
+        pull_images(host, params(refs=REFS[:1]), effects=True, sleep=lambda _seconds: None)
+    assert sum("pull" in argv for argv in host.calls) == attempts
 
 
 def test_no_containerd(tmp_path: Path) -> None:

@@ -36,3 +36,15 @@ def test_a_reason_is_short_and_on_one_line() -> None:
     _away, problem = problem_of({"unreachable": True, "msg": "Task failed: " + "no route\n" * 100})
     assert problem.startswith("no route no route")
     assert len(problem) == 300
+
+
+def test_a_cloud_image_says_which_user_to_use() -> None:
+    refusal = 'Please login as the user "debian" rather than the user "root".'
+    facts = {"msg": "No start of json char found. " * 20, "module_stdout": f"{refusal}\r\n\r\n", "module_stderr": ""}
+    unreachable, problem = problem_of(facts)
+    assert not unreachable
+    assert refusal in problem
+
+
+def test_part_of_a_modules_result_is_not_shown() -> None:
+    assert problem_of({"msg": "failed", "module_stdout": '{"key":\n"s3cret'}) == (False, "failed")
