@@ -23,6 +23,12 @@ PUBLISHERS = ("pkgs.k8s.io", "dl.k8s.io", "github.com", "registry.k8s.io", "ghcr
 MIRROR = "mirror.lab"
 USER = "reader"
 READY_TIMEOUT = 30.0
+KEYS = "/usr/local/lib/publisher/keys"
+SIGN_TIMEOUT = 300.0
+# The repositories that `Publisher.sign` creates, for kube_source_repository.
+RESIGNED = f"https://{MIRROR}/keys/v{{series}}/{{kind}}"
+# Seconds until the key in the repository expires. Upstream last renewed its key 13 days before that.
+KEY_LIFETIMES = {"renewed": 13 * 86400, "expiring": 120}
 CA = "/usr/local/share/ca-certificates/lab-publishers.crt"
 # The default route is kept: without it the kernel has no route to Service addresses, which kube-proxy then rewrites.
 # The nodes' /etc/hosts is a mount, so it can be written, but not replaced.
@@ -93,10 +99,26 @@ class Publisher:
         """For kube_source_checksums."""
         return publications.own_checksums(self.tree)
 
+    def sign(self, seconds: int) -> str:
+        """Serve the packages at RESIGNED, with a new key that expires after `seconds`. Returns its fingerprint."""
+        return inside(self.settings, NODE, f"{KEYS} sign {seconds}", timeout=SIGN_TIMEOUT).strip()
+
+    def renew(self) -> None:
+        """Renew that key as upstream does: only the next release's repository gets it, and no index is signed again."""
+        inside(self.settings, NODE, f"{KEYS} renew", timeout=SIGN_TIMEOUT)
+
+    def with_key(self, kind: str) -> dict[str, str]:
+        """Sign the packages with a key of KEY_LIFETIMES. Returns the facts that change."""
+        fingerprint = self.sign(KEY_LIFETIMES[kind])
+        if kind == "renewed":
+            self.renew()
+        return {"repository": RESIGNED, "fingerprint": fingerprint}
+
     def facts(self) -> dict[str, Any]:
         """The settings that a user of the mirror needs."""
         return {
             "mirror": MIRROR,
+            "repository": f"https://{MIRROR}/apt/v{{series}}/{{kind}}",
             "fingerprint": self.fingerprint,
             "checksums": self.checksums,
             "ca": self.company_ca,

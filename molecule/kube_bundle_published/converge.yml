@@ -10,7 +10,7 @@
     kube_bundle_os_family: Debian
     kube_bundle_dir: /srv/fetched/{{ kube_version }}
     kube_source: mirror
-    kube_source_repository: https://{{ __mirror.mirror }}/apt/v{series}/{kind}
+    kube_source_repository: "{{ __mirror.repository }}"
     kube_source_key_fingerprint: "{{ __mirror.fingerprint }}"
     kube_source_files: https://{{ __mirror.mirror }}/files
     kube_source_checksums: "{{ __mirror.checksums }}"

@@ -1,5 +1,6 @@
 ---
 # A company's mirror of the publishers, with a login and a CA of its own; no other way out for the machines.
+# The repository's key was renewed after the index was signed, so Debian 13 needs both copies of it.
 - name: Prepare
   hosts: localhost
   connection: local
@@ -9,7 +10,7 @@
       ansible.builtin.shell:
         cmd: >-
           install -m 600 /dev/null {{ __facts }} &&
-          LAB_NAME={{ lab_name }} python3 -m lab publish --fence cp1 w1 etcd1 >{{ __facts }}
+          LAB_NAME={{ lab_name }} python3 -m lab publish --key renewed --fence cp1 w1 etcd1 >{{ __facts }}
         chdir: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
       vars:
         lab_name: "{{ hostvars['cp1'].lab_name }}"

@@ -10,8 +10,10 @@ from typing import Any
 import pytest
 from testinfra.host import Host
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import APT_KEY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES, images
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.openpgp import read_keys
 from tests.consistency.repo import defaults
 
 testinfra_hosts = ["ssh://cp1", "ssh://w1"]
@@ -46,6 +48,13 @@ def test_an_upgrade_of_the_host_leaves_it_alone(host: Host) -> None:
     assert f"{VERSION.rpartition('.')[0]}.99" in offered
     plan = host.check_output("apt-get --simulate dist-upgrade")
     assert not [line for line in plan.splitlines() if line.startswith("Inst kube")]
+
+
+def test_apt_has_both_copies_of_the_renewed_key(host: Host) -> None:
+    renewed, old = read_keys(host.file(APT_KEY).content_string, APT_KEY)
+    assert renewed.fingerprint == old.fingerprint
+    assert renewed.expires > old.expires
+    assert host.exists("sqv"), "gpgv would accept the renewed copy alone"
 
 
 def test_programs_that_are_no_packages(host: Host) -> None:
