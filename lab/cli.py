@@ -86,6 +86,11 @@ def parser() -> argparse.ArgumentParser:
         "nodes", nargs="*", metavar="NODE", help="nodes that use this server instead of the real publishers"
     )
     _kube_version(publish)
+    publish.add_argument(
+        "--key",
+        choices=sorted(publishing.KEY_LIFETIMES),
+        help="sign the packages with a key that expires in two minutes, or that was renewed after the index was signed",
+    )
     publish.add_argument("--fence", action="store_true", help="block all traffic of these nodes that leaves the lab")
     burden = add("burden", _burden, "put on nodes what a machine may be delivered with")
     burden.add_argument("burden", choices=BURDENS, metavar="BURDEN", help=", ".join(BURDENS))
@@ -251,7 +256,7 @@ def _publish(lab: Settings, args: argparse.Namespace) -> int:
     publishing.make_known(publisher, args.nodes)
     if args.fence:
         publishing.fence(lab, args.nodes)
-    print(json.dumps(publisher.facts()))
+    print(json.dumps(publisher.facts() | (publisher.with_key(args.key) if args.key else {})))
     return 0
 
 

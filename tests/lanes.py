@@ -141,7 +141,7 @@ def all_parts() -> list[Part]:
         Part(
             "e2e",
             "rocky",
-            pytest("tests/e2e/test_rocky.py"),
+            pytest("tests/e2e/test_rocky.py", "tests/e2e/test_repository_keys.py"),
             needs=("setup:artifacts",),
             lab=ROCKY_LAB,
             minutes=40,

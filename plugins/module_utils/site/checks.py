@@ -27,7 +27,7 @@ def check_facts(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> list[Findi
             continue
         problem = host.problem or "no facts"
         if not host.unreachable:
-            step = "Fix this problem (Python 3.9 or newer and root by become are needed)"
+            step = "Check ansible_user and ansible_become. The host needs Python 3.9 or newer, and root access"
             findings.append(fatal(host.name, "facts", f"cannot read its facts: {problem}", step))
         elif host.is_kubernetes or LB in host.groups or ETCD in host.groups:
             step = "Nothing: this run leaves it out; run it again when the host is back"
