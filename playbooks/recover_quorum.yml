@@ -7,6 +7,8 @@
 #   -e snapshot=PATH                  restore this file, which is on the survivor, instead of the survivor's data
 #   -e recover_lost=HOST,HOST         hosts that do not answer, and that never come back with their data
 #   -e recover_acknowledge=TEXT       the confirmation that the run without it has printed
+#   -e restore_min_revision=N         continue above this etcd revision, even if the clock gives a lower one
+#   -e restore_ignore_keys=KEY,KEY    restore although these encryption keys are lost
 # A run that was killed is continued by the same command. Afterwards the other control planes join again.
 
 - name: Check | Find out what is left of etcd
@@ -61,6 +63,8 @@
         snapshot: "{{ snapshot | default('') }}"
         lost: "{{ recover_lost | default('') }}"
         acknowledge: "{{ recover_acknowledge | default('') }}"
+        min_revision: "{{ restore_min_revision | default('') | string }}"
+        ignore_keys: "{{ restore_ignore_keys | default('') }}"
       register: __recover
       run_once: true
 
@@ -74,6 +78,16 @@
         label: "{{ __member.1 }}: {{ __member.0.key }}"
       changed_when: false # groups live in this run's memory only
       run_once: true
+
+- name: Keys | Add the retired encryption keys that the snapshot needs
+  hosts: "{{ groups['kube_recover_keys'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    __added_keys: "{{ __recover.plan.added_keys[inventory_hostname] }}"
+  tasks:
+    - name: Keys | Add the keys
+      ansible.builtin.import_tasks: tasks/restore_keys.yml
 
 - name: Fence | Stop the old cluster and every client of etcd
   hosts: "{{ groups['kube_recover_stop'] | default([]) }}"
@@ -117,6 +131,7 @@
   any_errors_fatal: true
   vars:
     etcd_recover_snapshot: "{{ snapshot | default('') }}"
+    etcd_recover_token: "{{ __recover.plan.token }}"
     etcd_recover_service: "{{ inventory_hostname in __cluster.etcd_machines }}"
   tasks:
     - name: Restore | Restore the member

@@ -1,42 +1,67 @@
 ---
-# All control planes are lost: makes blank machines the control planes again, with the cluster's own CAs and a snapshot of
-# etcd. Workers are not reset, only their kubelets restart. Where etcd's machines still have their data, use restore_etcd.
-# Changes: blank control planes, then all that site changes.
+# All control planes are lost: rebuilds them on fresh machines, with the cluster's own CAs and a snapshot of etcd. An external
+# etcd is rebuilt too. Workers are not reset, only their kubelets restart. If the control planes still exist, use restore_etcd.
+# Changes: fresh control planes and etcd machines, then all that site changes.
+#   --check                           check the files and the machines, and print the plan
 #   -e snapshot=PATH                  the snapshot, on the controller (required)
-#   -e pki_archive=PATH               the archive of the PKI, on the controller, decrypted (required)
+#   -e pki_archive=PATH               a control plane's PKI archive, on the controller, decrypted (required)
 #   -e restore_host=HOST              where the cluster begins (the first control plane of the inventory)
 #   -e restore_acknowledge=TEXT       the confirmation, as lost-cp1,cp2,cp3 with all control planes; printed without it
+#   -e restore_min_revision=N         continue above this etcd revision, even if the clock gives a lower one
+#   -e restore_ignore_keys=KEY,KEY    restore although these encryption keys are lost
 # A run that was killed is continued by the same command; when the API answers again, by site.
 
-- name: Lost | Copy the PKI and the snapshot to the first control plane
-  hosts: >-
-    {{ ([restore_host] if restore_host is defined else (groups['kube_control_plane'] | default([]))[:1])
-       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+- name: Lost | Check the backup
+  hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
-  vars:
-    # Without kube_version, the cluster gets the version of the backup.
-    version_snapshot: "{{ snapshot | default('') }}"
   tasks:
     - name: Lost | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
 
-    - name: Lost | Load the cluster's inputs
+    - name: Lost | Load the settings of control planes
       ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
+        name: quorum.kubeadm.kube_control_plane
         tasks_from: inputs
         rolespec_validate: false
 
-    - name: Lost | Check the confirmation
-      ansible.builtin.assert:
-        that: restore_acknowledge | default('') == __confirmation
-        fail_msg: >-
-          This replaces the control planes {{ __cluster.control_planes | join(', ') }}, and everything written after the
-          snapshot is lost. Nothing was changed. Next: To do it, add -e restore_acknowledge={{ __confirmation }}
-        quiet: true
-      vars:
-        __confirmation: "lost-{{ __cluster.control_planes | sort | join(',') }}"
+    - name: Lost | Read the host's clock and etcd data
+      quorum.kubeadm.etcd_restore:
+        state: examined
+        log: beginning
+      register: __recover_data
 
+    - name: Lost | Check the snapshot, the PKI archive and the confirmation
+      quorum.kubeadm.restore_cluster_plan:
+        snapshot: "{{ snapshot | default('') }}"
+        pki_archive: "{{ pki_archive | default('') }}"
+        first: "{{ restore_host | default(groups['kube_control_plane'][0]) }}"
+        kube_version: "{{ kube_version }}"
+        hosts: "{{ __cluster.etcd_hosts }}"
+        control_planes: "{{ __cluster.control_planes }}"
+        addresses: "{{ __cluster.control_planes | union(__cluster.etcd_hosts) | quorum.kubeadm.node_addresses(hostvars) }}"
+        acknowledge: "{{ restore_acknowledge | default('') }}"
+        min_revision: "{{ restore_min_revision | default('') | string }}"
+        ignore_keys: "{{ restore_ignore_keys | default('') }}"
+        encryption_at_rest: "{{ kube_control_plane_encryption_at_rest }}"
+        custom_encryption: "{{ 'encryption-provider-config' in kube_control_plane_api_server_args | quorum.kubeadm.as_dict }}"
+      register: __restore
+      run_once: true
+
+# Its plan refuses machines that are not fresh, or that trust another CA, before any key is copied to them.
+- name: Lost | Check and prepare the machines
+  ansible.builtin.import_playbook: site_prepare.yml
+  vars:
+    site_restores: &first "{{ restore_host | default((groups['kube_control_plane'] | default(['']))[0]) }}"
+    kube_preflight_restore_ca: "{{ hostvars[site_restores].__restore.plan.ca_pem }}"
+
+- name: Lost | Copy the backup to the first control plane and to the etcd machines
+  hosts: &restoring >-
+    {{ [] if ansible_check_mode or not groups['kube_site_init'] | default([])
+       else groups['kube_site_init'] | union(groups['etcd'] | default([]) | difference(groups['kube_control_plane'])) }}
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
     - name: Lost | Lock the host, since there is no API
       quorum.kubeadm.run_lock:
         state: host_locked
@@ -47,31 +72,104 @@
         state: directory
         mode: "0700"
 
-    - name: Lost | Copy the files
+    - name: Lost | Copy the snapshot
       ansible.builtin.copy:
-        src: "{{ __file.src }}"
-        dest: "{{ __file.dest }}"
+        src: "{{ snapshot }}"
+        dest: &snapshot /var/lib/quorum-kubeadm/restore/snapshot.db
         mode: "0600"
       diff: false
-      loop:
-        - {src: "{{ pki_archive }}", dest: /var/lib/quorum-kubeadm/restore/pki}
-        - {src: "{{ snapshot }}", dest: /var/lib/quorum-kubeadm/restore/snapshot.db}
-      loop_control:
-        loop_var: __file
-        label: "{{ __file.dest }}"
+      when: inventory_hostname in __restore.plan.members
 
-    - name: Lost | Restore the cluster's CAs
-      quorum.kubeadm.pki_restore:
-        archive: /var/lib/quorum-kubeadm/restore/pki
+    # Only on the control plane: etcd machines never get the cluster's keys.
+    - name: Lost | Restore the PKI
+      when: inventory_hostname in groups['kube_site_init']
+      block:
+        - name: Lost | Copy the PKI archive
+          ansible.builtin.copy:
+            src: "{{ pki_archive }}"
+            dest: &archive /var/lib/quorum-kubeadm/restore/pki
+            mode: "0600"
+          diff: false
+
+        - name: Lost | Restore the cluster's CAs and encryption keys
+          quorum.kubeadm.pki_restore:
+            archive: *archive
+            etcd_ca: "{{ __cluster.etcd_machines | length == 0 }}"
+            retired_keys: "{{ __restore.plan.retired_keys }}"
+      always:
+        - name: Lost | Delete the copy of the PKI archive
+          ansible.builtin.file:
+            path: *archive
+            state: absent
+
+# Every client of the old etcd is gone, so the new one gets a new CA, unless etcd_ca_cert is set.
+- name: External etcd | Restore the snapshot on all members
+  hosts: >-
+    {{ [] if ansible_check_mode or not groups['kube_site_init'] | default([])
+       else groups['etcd'] | default([]) | difference(groups['kube_control_plane']) }}
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    etcd_ca_host: "{{ __plan.etcd_ca_host }}"
+    etcd_initial_members: "{{ __restore.plan.members }}"
+    etcd_restore_token: "{{ __restore.plan.token }}"
+    etcd_restore_snapshot: *snapshot
+    etcd_restore_sha256: "{{ __restore.plan.sha256 }}"
+  tasks:
+    - name: External etcd | Create the CA
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: ca
+        rolespec_validate: false
+      when: inventory_hostname == etcd_ca_host
+
+    - name: External etcd | Create the certificates
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: pki
+        rolespec_validate: false
+
+    - name: External etcd | Restore the snapshot
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: restore_prepare
+        rolespec_validate: false
+      when: inventory_hostname in __restore.plan.prepare
+
+    - name: External etcd | Start the member on the restored data
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: restore_activate
+        rolespec_validate: false
+
+    - name: External etcd | Delete the copy of the snapshot
+      ansible.builtin.file:
+        path: /var/lib/quorum-kubeadm/restore
+        state: absent
+
+    - name: External etcd | Wait until all members are healthy and have the same data
+      quorum.kubeadm.etcd_info:
+      register: __recover_etcd
+      until: >-
+        __recover_etcd is success and __recover_etcd.etcd.voters == __restore.plan.members | length
+        and __recover_etcd.etcd.healthy_voters == __recover_etcd.etcd.voters
+      retries: 90
+      delay: 1
+
+    - name: External etcd | Clear the alarms that the snapshot contains
+      ansible.builtin.import_tasks: tasks/free_etcd_space.yml
+      run_once: true
 
 - name: Lost | Restore the cluster
   ansible.builtin.import_playbook: site.yml
   vars:
-    site_restores: "{{ restore_host | default((groups['kube_control_plane'] | default(['']))[0]) }}"
-    site_restore_snapshot: /var/lib/quorum-kubeadm/restore/snapshot.db
+    site_prepared: true
+    site_restores: *first
+    site_restore_snapshot: *snapshot
+    etcd_recover_token: "{{ __restore.plan.token }}"
 
 - name: Kubelets | Restart them, so that they read the restored state
-  hosts: kube_node:!kube_control_plane
+  hosts: "{{ [] if ansible_check_mode else 'kube_node:!kube_control_plane' }}"
   gather_facts: false
   tasks:
     - name: Kubelets | Restart the kubelet
@@ -81,7 +179,7 @@
       ignore_unreachable: true
 
 - name: Lost | Delete the copies
-  hosts: "{{ restore_host | default((groups['kube_control_plane'] | default([]))[:1]) }}"
+  hosts: *restoring
   gather_facts: false
   tasks:
     - name: Lost | Delete the directory

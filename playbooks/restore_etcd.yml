@@ -7,6 +7,8 @@
 #   -e snapshot_host=HOST             the host that has it, if others have another file of that name
 #   -e restore_lost=HOST,HOST         hosts that do not answer, and that never come back with their data
 #   -e restore_acknowledge=TEXT       the confirmation that the run without it has printed
+#   -e restore_min_revision=N         continue above this etcd revision, even if the clock gives a lower one
+#   -e restore_ignore_keys=KEY,KEY    restore although these encryption keys are lost
 # The file is checked, copied to every member and restored beside its data before anything is stopped. A run that was killed
 # is continued by the same command.
 
@@ -60,6 +62,8 @@
         cluster: "{{ kube_cluster_name }}"
         lost: "{{ restore_lost | default('') }}"
         acknowledge: "{{ restore_acknowledge | default('') }}"
+        min_revision: "{{ restore_min_revision | default('') | string }}"
+        ignore_keys: "{{ restore_ignore_keys | default('') }}"
       register: __restore
       run_once: true
 
@@ -97,6 +101,16 @@
         name: quorum.kubeadm.etcd
         tasks_from: restore_prepare
         rolespec_validate: false
+
+- name: Keys | Add the retired encryption keys that the snapshot needs
+  hosts: "{{ groups['kube_restore_keys'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    __added_keys: "{{ __restore.plan.added_keys[inventory_hostname] }}"
+  tasks:
+    - name: Keys | Add the keys
+      ansible.builtin.import_tasks: tasks/restore_keys.yml
 
 - name: Fence | Stop the old cluster and every client of etcd
   hosts: "{{ groups['kube_restore_stop'] | default([]) }}"

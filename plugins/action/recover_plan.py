@@ -20,8 +20,11 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_result
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
     PlanAction,
+    extra_options,
     format_plan,
     inventory_hosts,
+    new_token,
+    with_keys,
 )
 
 
@@ -30,12 +33,13 @@ def etcd_hosts(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[
     return [etcd_host(name, hostvars[name], options, missing) for name in sorted(options["hosts"])]
 
 
-def plan_text(plan: RecoverPlan, request: RecoverRequest, *, effects: bool = True) -> str:
+def plan_text(plan: RecoverPlan, request: RecoverRequest, *, effects: bool = True, **extra: object) -> str:
     """The text that the user reads, with the complete command."""
     options = {
         "survivor": plan.survivor,
         "snapshot": request.snapshot,
         "recover_lost": request.lost,
+        **extra,
         "recover_acknowledge": plan.confirmation,
     }
     command = playbook_command("recover_quorum", **{name: value for name, value in options.items() if value})
@@ -59,12 +63,16 @@ class ActionModule(PlanAction):
         names = (*inventory.control_planes, *inventory.etcd_machines)
         results = {name: data_result(options, hostvars[name]) for name in names}
         stopped = {name: (results[name].get("pods") or {}).get("held") or [] for name in inventory.control_planes}
-        plan = plan_recovery(etcd_hosts(options, hostvars), request, time.time(), stopped)
+        hosts, now = etcd_hosts(options, hostvars), time.time()
+        plan = plan_recovery(hosts, request, now, stopped, new_token(options, now))
         reachable = [name for name, result in results.items() if "etcd" in result]
+        snapshot = next((host.snapshot for host in hosts if host.name == plan.survivor and not plan.finishes), {})
+        plan, keys = with_keys(plan, snapshot, play_groups.serving(plan, inventory, reachable), options, hostvars)
         result = {
             **plan.as_dict(),
             "dead_control_planes": [name for name in inventory.control_planes if name in plan.others],
-            "groups": play_groups.recover_groups(plan, inventory, reachable),
-            "next": play_groups.after_recovery(plan, inventory),
+            "groups": play_groups.recover_groups(plan, inventory, reachable, tuple(keys.additions)),
+            "added_keys": keys.as_dict(),
+            "next": play_groups.after_recovery(plan, inventory) + keys.next_steps(),
         }
-        return result, plan_text(plan, request, effects=effects)
+        return result, plan_text(plan, request, effects=effects, **extra_options(options))

@@ -5,71 +5,32 @@
 
 from __future__ import annotations
 
-import secrets
 import time
 from collections.abc import Mapping
 from typing import Any, ClassVar
-from urllib.parse import urlsplit
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
-from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreHost, RestoreRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan, plan_restore
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import dated_token
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import (
-    data_result,
-    etcd_host,
-    etcd_result,
-    hosts_without_result,
-)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
     PlanAction,
+    extra_options,
     format_plan,
     inventory_hosts,
+    new_token,
+    with_keys,
 )
 
 
-def outsiders(etcd: Mapping[str, Any], addresses: set[str]) -> tuple[str, ...]:
-    """Peer URLs of healthy members at addresses that are not in the inventory."""
-    urls = [url for one in etcd.get("members") or [] if one["healthy"] for url in one["peer_urls"]]
-    return tuple(url for url in urls if urlsplit(url).hostname not in addresses)
-
-
-def restore_host(
-    name: str, variables: Mapping[str, Any], options: Mapping[str, Any], missing: Mapping[str, str]
-) -> RestoreHost:
-    data = data_result(options, variables)
-    pods = data.get("pods") or {}
-    urls = {host: peer_url(str(address)) for host, address in options["addresses"].items()}
-    return RestoreHost(
-        **vars(etcd_host(name, variables, options, missing)),
-        peer_url=urls.get(name, ""),
-        etcd_host=name in options["hosts"],
-        control_plane=name in options["control_planes"],
-        ca=str(data.get("ca") or ""),
-        etcdutl=str(data.get("etcdutl") or ""),
-        free=int(data.get("free_bytes") or 0),
-        has_etcd_service=bool(data.get("service")),
-        components=tuple(pods.get("known") or ()),
-        stopped=tuple(pods.get("held") or ()),
-        outsiders=outsiders(etcd_result(options, variables), set(map(str, options["addresses"].values()))),
-    )
-
-
-def restore_hosts(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[RestoreHost]:
-    """All control planes and all hosts of etcd."""
-    names = sorted({*options["hosts"], *options["control_planes"]})
-    missing = hosts_without_result(names, options, hostvars)
-    return [restore_host(name, hostvars[name], options, missing) for name in names]
-
-
-def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = True) -> str:
+def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = True, **extra: object) -> str:
     """The text that the user reads, with the complete command."""
     options = {
         "snapshot": request.snapshot,
         "snapshot_host": request.snapshot_host,
         "restore_lost": request.lost,
+        **extra,
         "restore_acknowledge": plan.confirmation,
     }
     command = playbook_command("restore_etcd", **{name: value for name, value in options.items() if value})
@@ -93,13 +54,17 @@ class ActionModule(PlanAction):
             options["snapshot"], options["snapshot_host"], lost, options["acknowledge"], options["cluster"]
         )
         now = time.time()
-        plan = plan_restore(restore_hosts(options, hostvars), request, now, dated_token(now, secrets.token_hex(8)))
+        hosts = restore_hosts(options, hostvars)
+        plan = plan_restore(hosts, request, now, new_token(options, now))
+        snapshot = next((host.snapshot for host in hosts if host.name == plan.source), {})
+        plan, keys = with_keys(plan, snapshot, plan.serve, options, hostvars)
         result = {
             **plan.as_dict(),
             "files": {name: options["copy_path"] if name in plan.copies else plan.path for name in plan.prepare},
             "copy_path": options["copy_path"],
             "lost": lost,
-            "groups": play_groups.restore_groups(plan, inventory),
-            "next": play_groups.after_restore(plan, inventory, lost),
+            "groups": play_groups.restore_groups(plan, inventory, tuple(keys.additions)),
+            "added_keys": keys.as_dict(),
+            "next": play_groups.after_restore(plan, inventory, lost) + keys.next_steps(),
         }
-        return result, plan_text(plan, request, effects=effects)
+        return result, plan_text(plan, request, effects=effects, **extra_options(options))

@@ -37,6 +37,15 @@ options:
     description: The text that a run without it has asked for. It confirms what will be lost.
     type: str
     default: ""
+  min_revision:
+    description: The restored data continues above this revision, even if the clock gives a lower one.
+    type: str
+    default: ""
+  ignore_keys:
+    description: Encryption keys, like V(secretbox:key1), whose absence does not stop the restore.
+    type: list
+    elements: str
+    default: []
   data_register:
     description:
       - Name under which the control planes and etcd hosts registered M(quorum.kubeadm.etcd_restore) with

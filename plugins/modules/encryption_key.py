@@ -44,6 +44,9 @@ options:
     type: list
     elements: str
     default: []
+  source:
+    description: A file on this host, such as C(retired-TIME.yaml). Missing keys are taken from it.
+    type: path
   source_b64:
     description: File of another control plane, base64-encoded. Keys that are missing on this host are taken from it.
     type: str
@@ -126,7 +129,8 @@ def parse_source(source_b64: str) -> dict[str, str]:
 
 def new_secrets(config: EncryptionConfig, params: dict[str, Any]) -> dict[str, str]:
     """Secrets for the keys that this host does not have yet. Nothing has been changed when one is missing."""
-    source = parse_source(params["source_b64"])
+    local = encryption_host.read_config(params["source"]).secrets if params.get("source") else {}
+    source = {**local, **parse_source(params["source_b64"])}
     found: dict[str, str] = {}
     for name in params["keys"]:
         if name in config.secrets:
@@ -143,7 +147,9 @@ def new_secrets(config: EncryptionConfig, params: dict[str, Any]) -> dict[str, s
             found[name] = new_secret(secrets.token_bytes)
         else:
             raise InputError(
-                f"There is no secret for the key {name}", where=params["path"], next_step="Give source_b64 or make"
+                f"There is no secret for the key {name}",
+                where=params["path"],
+                next_step="Give source, source_b64 or make",
             )
     return found
 
@@ -196,6 +202,7 @@ def main() -> None:
             "keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
             "make": {"type": "str", "default": ""},
             "unused": {"type": "list", "elements": "str", "default": []},
+            "source": {"type": "path"},
             "source_b64": {"type": "str", "default": "", "no_log": True},
         },
         supports_check_mode=True,

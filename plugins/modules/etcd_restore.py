@@ -170,30 +170,37 @@ free_bytes:
   description: Free bytes on the file system of O(data_dir).
   returned: with V(state=examined)
   type: int
+revision:
+  description: The newest revision in O(data_dir); 0 if it cannot be read.
+  returned: with V(state=examined)
+  type: int
+clock:
+  description: The host's time, in seconds since the epoch.
+  returned: with V(state=examined)
+  type: float
+encryption:
+  description: Names and hashes of the API server's encryption keys (C(config)) and of C(retired) ones, never secrets.
+  returned: with V(state=examined)
+  type: dict
 snapshot:
   description:
     - The snapshot's C(path), C(revision), C(total_keys), C(size), C(sha256) and time (C(taken)).
     - C(version) is that of the etcd that wrote it, empty before 3.6. C(authorities) are the SHA-256 fingerprints of the
-      cluster CAs in it.
+      cluster CAs in it. With V(state=examined), C(encryption_keys) is the number of objects for each key.
   returned: success
   type: dict
 """
 
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.service import accepts_connections
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_specs import check_path
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_hold import read_status
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.data_dir_run import activate, examine, prepare
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import cluster_facts, restore_io
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.data_dir_run import activate, prepare
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import examine_host, restore_io
 
-MAX_CONNECTIONS = 16
 SPEC: dict[str, Any] = {
     "state": {"type": "str", "choices": ["examined", "prepared", "activated"], "required": True},
     "snapshot": {"type": "str", "default": ""},
@@ -218,15 +225,7 @@ def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
         check_path(params["snapshot"])
     io = restore_io(params)
     if params["state"] == "examined":
-        with ThreadPoolExecutor(max_workers=MAX_CONNECTIONS) as pool:
-            accepting = list(pool.map(accepts_connections, params["others"]))
-        answering = [url for url, accepts in zip(params["others"], accepting) if accepts]
-        return {
-            **examine(io, params),
-            **cluster_facts(),
-            "answering": answering,
-            "pods": read_status(StaticPodHost()).facts(),
-        }
+        return examine_host(io, params)
     if params["state"] == "prepared":
         return prepare(io, params, effects=effects)
     return activate(io, params["token"], effects=effects)

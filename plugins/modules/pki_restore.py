@@ -12,7 +12,8 @@ short_description: Restore a cluster's PKI from an archive on a blank control pl
 version_added: 0.1.0
 description:
   - Writes the CAs of the cluster, of its front proxy and of etcd with their keys, the keys for service account tokens,
-    and the configuration of encryption at rest if the archive has it. kubeadm makes all other certificates anew.
+    and the current and retired keys for encryption at rest if the archive has them. kubeadm creates all other
+    certificates again.
   - Refuses an archive with a missing file or with a certificate and a key that do not match, and a host that has the
     PKI of another cluster. Nothing has been written then.
   - Keys are created with mode 0600, and never appear in a result, log or diff.
@@ -23,6 +24,15 @@ options:
     description: Path of the tar archive on this host, compressed or not, with paths below C(/etc/kubernetes).
     type: path
     required: true
+  etcd_ca:
+    description: Whether to restore etcd's CA. Set it to V(false) with an external etcd, whose machines hold that CA.
+    type: bool
+    default: true
+  retired_keys:
+    description: Names of retired encryption keys in the archive that the API server needs to read an older snapshot.
+    type: list
+    elements: str
+    default: []
   wait_seconds:
     description: How long to wait for another operation on this host.
     type: float
@@ -69,6 +79,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive
     check_archive,
     missing_files,
     read_archive,
+    with_retired_keys,
     write_files,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint
@@ -76,8 +87,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca
 
 def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     path, host = check_path(params["archive"]), KubeadmHost()
-    files = read_archive(path)
-    check_archive(files, host, path)
+    files = with_retired_keys(read_archive(path, etcd_ca=params["etcd_ca"]), params["retired_keys"], path)
+    check_archive(files, host, path, etcd_ca=params["etcd_ca"])
     names = missing_files(files, host)
     if effects:
         write_files(files, host, names)
@@ -89,6 +100,8 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "archive": {"type": "path", "required": True},
+            "etcd_ca": {"type": "bool", "default": True},
+            "retired_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
             "wait_seconds": {"type": "float", "default": 60.0},
         },
         supports_check_mode=True,

@@ -18,6 +18,7 @@ description:
   - Fails when a majority answers or could be started again; when an unreachable host is not in O(lost), or a host in
     O(lost) is reachable or still answers; when another survivor has newer data; and when O(acknowledge) is a different
     text. Never changes a host.
+  - Also fails if the controller's clock is wrong, or no control plane has an encryption key that the snapshot needs.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 options:
@@ -55,8 +56,9 @@ plan:
   description:
     - C(survivor); C(confirmation), the text that O(acknowledge) has to repeat; C(report), C(steps) and C(refusals),
       lists of lines for the user; C(fence), reachable hosts whose etcd is stopped; C(others), all other members;
-      C(dead_control_planes).
+      C(dead_control_planes); C(token) of the new cluster.
     - C(groups), group to hosts, for the plays that carry out the plan. Empty unless it is confirmed and allowed.
+    - C(added_keys), for each control plane the retired encryption keys that it gets, by name and source.
     - C(next), the commands to run afterwards.
     - C(confirmed), whether the plan is confirmed and allowed. C(finishes), whether it only starts what an interrupted
       run has stopped.

@@ -20,6 +20,7 @@ description:
     or its disk is too full; when an unreachable host is not in O(lost), or a host in O(lost) is reachable or still
     answers; when a member is running that is not in the inventory; and when O(acknowledge) is a different text. Never
     changes a host.
+  - Also fails if the controller's clock is wrong, or no control plane has an encryption key that the snapshot needs.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 options:
@@ -70,6 +71,7 @@ plan:
       (C(stop)), that start etcd (C(start)) and the API server (C(serve)), and that join afterwards (C(later)).
     - C(files), the path of the snapshot on each host that restores it. C(copy_path) and C(lost), as in the options.
     - C(groups), group to hosts, for the plays that carry out the plan. Empty unless it is confirmed and allowed.
+    - C(added_keys), for each control plane the retired encryption keys that it gets, by name and source.
     - C(next), the commands to run afterwards.
     - C(confirmed), whether the plan is confirmed and allowed. C(finishes), whether it only starts what an interrupted
       run has stopped.

@@ -5,24 +5,40 @@
 
 from __future__ import annotations
 
+import glob
 import mmap
 import os
 import time
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import asdict
 from typing import Any
 
+from ..errors import KubeadmError
 from ..etcd.client import EtcdApi
+from ..etcd.service import accepts_connections
 from ..host.file_specs import check_path
 from ..host.host import Host
+from ..kube.kubeconfig import load_yaml
+from ..kubeadm.config import ENCRYPTION_CONFIG
+from ..kubeadm.static_pod_host import StaticPodHost, flag
+from ..kubeadm.static_pods import API
+from ..kubeadm.static_pods_hold import read_status
 from ..snapshot import isolated_etcd
 from ..snapshot.cluster_ca import cluster_ca_fingerprints, fingerprint
 from ..snapshot.directory import SnapshotStore
 from ..snapshot.etcdutl import SnapshotTools
 from ..snapshot.run import SnapshotIo
 from .data_dir import DataDir
-from .data_dir_run import RestoreIo
+from .data_dir_run import RestoreIo, examine
+from .database import EtcdDatabase
+from .keys import HostKeys, KeyFile
 from .revisions import dated_token
 
 CLUSTER_CA, ETCD_UNIT = "/etc/kubernetes/pki/ca.crt", "/etc/systemd/system/etcd.service"
+RETIRED_KEYS = f"{os.path.dirname(ENCRYPTION_CONFIG)}/retired-*.yaml"
+MAX_CONNECTIONS = 16
 
 
 def no_client(url: str) -> EtcdApi:
@@ -60,3 +76,56 @@ def cluster_facts(host: Host | None = None) -> dict[str, Any]:
     """The fingerprint of the cluster's CA on this host, and whether etcd runs here as a service."""
     host = host or Host()
     return {"ca": fingerprint((host.read_text(CLUSTER_CA) or "").encode()), "service": host.exists(ETCD_UNIT)}
+
+
+@contextmanager
+def open_database(path: str) -> Iterator[EtcdDatabase]:
+    """Takes no lock, so etcd may be running on the file."""
+    with open(path, "rb") as stream:
+        yield EtcdDatabase(lambda offset, size: os.pread(stream.fileno(), size, offset), path)
+
+
+def member_revision(data: DataDir) -> int:
+    """The newest revision on this member's disk, whether it runs or not. 0 if there is none to read."""
+    try:
+        with open_database(f"{data.member_dir}/snap/db") as database:
+            return database.revision()
+    except (OSError, KubeadmError):
+        return 0
+
+
+def _key_file(path: str) -> KeyFile | None:
+    try:
+        with open(path, encoding="utf-8") as stream:
+            return KeyFile.from_document(path, load_yaml(stream.read()))
+    except (OSError, ValueError):
+        return None
+
+
+def read_host_keys(api_manifest: str, retired: str = RETIRED_KEYS) -> HostKeys:
+    """The keys of this API server, and those that rotations have retired on this host."""
+    path = flag(api_manifest, "encryption-provider-config")
+    files = (_key_file(name) for name in sorted(glob.glob(retired)))
+    return HostKeys(_key_file(path) if path else KeyFile(""), tuple(file for file in files if file))
+
+
+def _answering(urls: Sequence[str]) -> list[str]:
+    with ThreadPoolExecutor(max_workers=MAX_CONNECTIONS) as pool:
+        return [url for url, accepts in zip(urls, pool.map(accepts_connections, urls)) if accepts]
+
+
+def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
+    """The result of etcd_restore with `state: examined`."""
+    result, pods = examine(io, params), read_status(StaticPodHost())
+    if result["snapshot"]:
+        with open_database(params["snapshot"]) as database:
+            result["snapshot"]["encryption_keys"] = database.encryption_keys()
+    return {
+        **result,
+        **cluster_facts(),
+        "answering": _answering(params["others"]),
+        "pods": pods.facts(),
+        "encryption": asdict(read_host_keys({**pods.saved_manifests, **pods.manifests}.get(API, ""))),
+        "revision": member_revision(io.data),
+        "clock": time.time(),
+    }

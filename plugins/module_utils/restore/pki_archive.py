@@ -8,21 +8,31 @@ Only CAs and shared keys are taken. kubeadm makes the certificates of hosts and 
 
 from __future__ import annotations
 
+import re
 import tarfile
-from collections.abc import Mapping
-from typing import Protocol
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Protocol
 
 from ..common.commands import playbook_command
+from ..encryption.config import parse
 from ..errors import InputError, RefusedError
+from ..kube.kubeconfig import load_yaml
+from .keys import SECRETBOX, HostKeys, KeyFile
 
 KUBERNETES_DIR = "/etc/kubernetes"
 KEY_PAIRS = tuple((f"pki/{name}.crt", f"pki/{name}.key") for name in ("ca", "front-proxy-ca", "etcd/ca"))
+CLUSTER_CA, ETCD_CA = KEY_PAIRS[0][0], KEY_PAIRS[2]
 SERVICE_ACCOUNT_KEYS = ("pki/sa.pub", "pki/sa.key")
 REQUIRED_FILES = (*(name for pair in KEY_PAIRS for name in pair), *SERVICE_ACCOUNT_KEYS)
 ENCRYPTION_CONFIG = "encryption/config.yaml"
+RETIRED_KEYS = re.compile(r"encryption/retired-[-\w.]+\.yaml", re.ASCII)
 # Far more than any of these files needs; protects against a manipulated archive.
 MAX_FILE_BYTES = 1 << 20
 USE_MATCHING_ARCHIVE = "Use the archive that was made together with the snapshot"
+USE_CONTROL_PLANE_ARCHIVE = (
+    "Use the archive of a control plane, pki-CLUSTER-HOST-TIME.pki.tar.gz. With an external etcd, the archive beside "
+    "the snapshot has only etcd's PKI"
+)
 
 
 class PkiHost(Protocol):
@@ -43,11 +53,14 @@ def _relevant_path(name: str) -> str:
     below = next(
         (path.removeprefix(top) for top in (KUBERNETES_DIR, "/kubernetes") if path.startswith(f"{top}/")), path
     )
-    return below[1:] if below[1:] in (*REQUIRED_FILES, ENCRYPTION_CONFIG) else ""
+    return below[1:] if below[1:] in (*REQUIRED_FILES, ENCRYPTION_CONFIG) or RETIRED_KEYS.fullmatch(below[1:]) else ""
 
 
-def read_archive(path: str) -> dict[str, str]:
-    """The needed files, by path below /etc/kubernetes. Nothing is unpacked to the disk."""
+def read_archive(path: str, *, etcd_ca: bool = True) -> dict[str, str]:
+    """The needed files, by path below /etc/kubernetes. Nothing is unpacked to the disk.
+
+    etcd_ca: false with an external etcd, whose CA key is not on the control planes.
+    """
     files: dict[str, str] = {}
     try:
         with tarfile.open(path, "r:*") as archive:
@@ -62,20 +75,55 @@ def read_archive(path: str) -> dict[str, str]:
             found=str(exc) or type(exc).__name__,
             next_step=f"{USE_MATCHING_ARCHIVE}. Decrypt it first if needed: openssl cms -decrypt -binary -inform DER",
         ) from exc
-    return files
+    return {name: text for name, text in files.items() if etcd_ca or name not in ETCD_CA}
 
 
-def check_archive(files: Mapping[str, str], host: PkiHost, where: str) -> None:
-    """Raises before anything is written when the archive is not usable, or the host belongs to another cluster."""
-    missing = [name for name in REQUIRED_FILES if name not in files]
+def _document(files: Mapping[str, str], name: str) -> Any:
+    try:
+        return load_yaml(files.get(name, "{}"))
+    except ValueError:
+        return None
+
+
+def archive_keys(files: Mapping[str, str]) -> HostKeys:
+    """The archive's encryption keys, without their secrets."""
+    names = [ENCRYPTION_CONFIG, *sorted(filter(RETIRED_KEYS.fullmatch, files))]
+    config, *retired = (KeyFile.from_document(name, _document(files, name)) for name in names)
+    return HostKeys(config, tuple(retired))
+
+
+def with_retired_keys(files: Mapping[str, str], names: Sequence[str], where: str) -> dict[str, str]:
+    """The files, with these retired keys after the current ones in the encryption configuration."""
+    if not names:
+        return dict(files)
+    config, secrets = parse(_document(files, ENCRYPTION_CONFIG), where), {}
+    for file in archive_keys(files).retired:
+        if file.order and any(SECRETBOX + name in file.marks for name in names):
+            secrets.update(parse(_document(files, file.path), where).secrets)
+    missing = [name for name in names if name not in {**secrets, **config.secrets}]
+    if missing:
+        raise InputError(
+            "An encryption key is missing in the archive",
+            where=where,
+            found=f"missing: {', '.join(missing)}",
+            next_step=USE_MATCHING_ARCHIVE,
+        )
+    return {**files, ENCRYPTION_CONFIG: config.text(list(dict.fromkeys([*config.secrets, *names])), secrets)}
+
+
+def check_files(
+    files: Mapping[str, str], is_key_pair: Callable[[str, str], bool], where: str, *, etcd_ca: bool = True
+) -> None:
+    """Raises if the archive is not usable."""
+    missing = [name for name in REQUIRED_FILES if name not in files and (etcd_ca or name not in ETCD_CA)]
     if missing:
         raise InputError(
             "Files that are needed to restore the cluster are missing in the archive",
             where=where,
             found=f"missing: {', '.join(missing)}",
-            next_step=USE_MATCHING_ARCHIVE,
+            next_step=USE_MATCHING_ARCHIVE if etcd_ca else USE_CONTROL_PLANE_ARCHIVE,
         )
-    mismatched = [cert for cert, key in KEY_PAIRS if not host.is_key_pair(files[cert], files[key])]
+    mismatched = [cert for cert, key in KEY_PAIRS if cert in files and not is_key_pair(files[cert], files[key])]
     if mismatched:
         raise InputError(
             "A certificate and its key do not match",
@@ -83,6 +131,11 @@ def check_archive(files: Mapping[str, str], host: PkiHost, where: str) -> None:
             found=", ".join(mismatched),
             next_step=USE_MATCHING_ARCHIVE,
         )
+
+
+def check_archive(files: Mapping[str, str], host: PkiHost, where: str, *, etcd_ca: bool = True) -> None:
+    """Raises before anything is written when the archive is not usable, or the host belongs to another cluster."""
+    check_files(files, host.is_key_pair, where, etcd_ca=etcd_ca)
     different = [
         name
         for name in files

@@ -25,31 +25,40 @@ class InventoryHosts:
         return tuple(name for name in self.etcd if name not in self.control_planes)
 
 
+def serving(plan: RecoverPlan, inventory: InventoryHosts, reachable: Sequence[str]) -> tuple[str, ...]:
+    """The control planes whose API server a recovery starts."""
+    # With stacked etcd only the survivor has a member to talk to. The other control planes join again later.
+    planes = tuple(name for name in inventory.control_planes if name in reachable)
+    return planes if inventory.etcd_machines else (plan.survivor,)
+
+
 def recover_groups(
-    plan: RecoverPlan, inventory: InventoryHosts, reachable: Sequence[str]
+    plan: RecoverPlan, inventory: InventoryHosts, reachable: Sequence[str], need_keys: tuple[str, ...] = ()
 ) -> dict[str, tuple[str, ...]]:
     """Group name to hosts; empty unless the recovery is confirmed."""
     if not plan.confirmed:
         return {}
-    # With stacked etcd only the survivor has a member to talk to. The other control planes join again later.
-    serving = tuple(name for name in inventory.control_planes if name in reachable)
-    serving = serving if inventory.etcd_machines else (plan.survivor,)
+    planes = serving(plan, inventory, reachable)
     return {
+        **({"kube_recover_keys": need_keys} if need_keys else {}),
         "kube_recover_stop": () if plan.finishes else tuple(reachable),
         "kube_recover_survivor": () if plan.finishes else (plan.survivor,),
-        "kube_recover_kubelet": (*serving, *inventory.workers),
-        "kube_recover_serve": serving,
+        "kube_recover_kubelet": (*planes, *inventory.workers),
+        "kube_recover_serve": planes,
         "kube_recover_aside": tuple(name for name in plan.fence if name in inventory.etcd_machines),
     }
 
 
-def restore_groups(plan: RestorePlan, inventory: InventoryHosts) -> dict[str, tuple[str, ...]]:
+def restore_groups(
+    plan: RestorePlan, inventory: InventoryHosts, need_keys: tuple[str, ...] = ()
+) -> dict[str, tuple[str, ...]]:
     """Group name to hosts; empty unless the restore is confirmed."""
     if not plan.confirmed:
         return {}
     return {
         "kube_restore_copy": plan.copies,
         "kube_restore_prepare": plan.prepare,
+        **({"kube_restore_keys": need_keys} if need_keys else {}),
         "kube_restore_stop": plan.stop,
         "kube_restore_start": plan.start,
         "kube_restore_kubelet": (*plan.serve, *inventory.workers),

@@ -27,6 +27,8 @@ class EtcdHost:
     answering: tuple[str, ...] = ()  # URLs of unreachable hosts that still accept connections
     snapshot: Mapping[str, Any] = field(default_factory=dict)
     error: str = ""  # why the host or its snapshot could not be examined
+    clock: float = 0.0  # its time when it was examined; 0 if unknown
+    revision: int = 0  # the newest one in its etcd data; 0 if unknown
 
     @property
     def has_data(self) -> bool:

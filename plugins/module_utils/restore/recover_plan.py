@@ -14,8 +14,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..etcd.quorum import quorum
-from .data_dir_plan import ACTIVATED
+from .data_dir_plan import ACTIVATED, PREPARED
 from .recover_facts import EtcdHost, RecoverRequest, data_loss, describe_host, plan_steps, required_confirmation
+from .revisions import revision_problems
 
 
 @dataclass(frozen=True)
@@ -30,6 +31,7 @@ class RecoverPlan:
     others: tuple[str, ...] = ()  # all members but the survivor
     confirmed: bool = False  # nothing is refused, and the user has confirmed it
     finishes: bool = False  # only starts what an interrupted run has stopped
+    token: str = ""  # of the new cluster; empty if an interrupted run has chosen it
 
     def as_dict(self) -> dict[str, Any]:
         """The result `plan` of the module recover_plan."""
@@ -43,6 +45,7 @@ class RecoverPlan:
             "others": list(self.others),
             "confirmed": self.confirmed,
             "finishes": self.finishes,
+            "token": self.token,
         }
 
 
@@ -178,13 +181,22 @@ def resume_plan(
     )
 
 
+def _choose_token(hosts: Sequence[EtcdHost], chosen: EtcdHost, new_token: str, now: float) -> tuple[str, list[str]]:
+    """The token and the reasons to refuse it. Once old data has been moved, the recovery has to be finished."""
+    if chosen.phase == ACTIVATED or (chosen.phase == PREPARED and not chosen.etcd.get("data")):
+        return "", []
+    source = int(chosen.snapshot["revision"]) if chosen.snapshot else chosen.revision
+    return new_token, revision_problems(hosts, source, new_token, now)
+
+
 def plan_recovery(
     hosts: Sequence[EtcdHost],
     request: RecoverRequest,
     now: float,
     stopped: Mapping[str, Sequence[str]] | None = None,
+    new_token: str = "",
 ) -> RecoverPlan:
-    """`stopped`: components that an earlier run has stopped, by control plane."""
+    """`stopped`: components that an earlier run has stopped, by control plane. `new_token` was never used before."""
     voters = find_voters(hosts)
     report = tuple(describe_host(host, now) for host in hosts)
     interrupted = resume_plan(hosts, report, stopped or {})
@@ -208,6 +220,8 @@ def plan_recovery(
         refusals.append(
             f"recover_acknowledge is {request.confirmation!r}, but what would be lost now is {confirmation}"
         )
+    token, problems = _choose_token(hosts, chosen, new_token, now)
+    refusals += problems
     lost = f"{quorum(len(voters))} of {len(voters)} voters ({', '.join(voters)}) are a majority, and it is lost."
     return RecoverPlan(
         survivor=chosen.name,
@@ -219,4 +233,5 @@ def plan_recovery(
         fence=fence,
         others=tuple(others),
         confirmed=not refusals and request.confirmation == confirmation,
+        token=token,
     )

@@ -17,6 +17,7 @@ from ..kubeadm.static_pods import API, ETCD
 from ..snapshot.file import required_space
 from .data_dir_plan import ACTIVATED, NONE, PREPARED, snapshot_identity
 from .recover_facts import EtcdHost, describe_host, format_age, format_time
+from .revisions import MAX_CLOCK_SKEW, low_revision_problems, token_time
 
 
 @dataclass(frozen=True)
@@ -96,6 +97,16 @@ def find_progress(members: Sequence[RestoreHost], sha256: str, initial: str, new
     return RestoreProgress(tokens[0], restored, activated, bool(activated or moved), len(activated) == len(members))
 
 
+def usable_progress(
+    progress: RestoreProgress, hosts: Sequence[RestoreHost], revision: int, new_token: str
+) -> RestoreProgress:
+    """Start over if data that is only prepared got its revision from a wrong clock, or has been overtaken since."""
+    prepared, now = token_time(progress.token), token_time(new_token)
+    ahead = prepared is not None and now is not None and prepared > now + MAX_CLOCK_SKEW
+    stale = ahead or low_revision_problems(hosts, revision, progress.token)
+    return RestoreProgress(new_token) if stale and not progress.old_data_moved else progress
+
+
 def is_finished(hosts: Sequence[RestoreHost], members: Sequence[RestoreHost]) -> bool:
     """Whether etcd serves, and no component is stopped any more."""
     serving = any(host.has_quorum for host in members) and all(host.etcd.get("runs") for host in members)
@@ -172,8 +183,14 @@ def _version(text: str) -> Version | None:
         return None
 
 
+def is_readable(written_by: str, reader: str) -> bool:
+    """etcd reads a database of its own minor version and of the one before. True if a version is unknown."""
+    written, version = _version(written_by), _version(reader)
+    return not written or not version or 0 <= version.minors_after(written) <= 1
+
+
 def version_problems(members: Sequence[RestoreHost], snapshot: Mapping[str, Any]) -> list[str]:
-    """etcd reads a database of its own minor version and of the one before."""
+    """Members whose etcdutl cannot restore the snapshot."""
     versions = {host.name: _version(host.etcdutl) for host in members}
     problems = [f"{name} has no etcdutl" for name, version in versions.items() if version is None]
     known = {name: version for name, version in versions.items() if version}
@@ -182,7 +199,7 @@ def version_problems(members: Sequence[RestoreHost], snapshot: Mapping[str, Any]
         problems.append(f"the members have different minor versions of etcdutl: {found}")
     written = _version(str(snapshot.get("version") or ""))
     for name, version in known.items() if written else ():
-        if written and not 0 <= version.minors_after(written) <= 1:
+        if written and not is_readable(str(written), str(version)):
             problems.append(
                 f"the snapshot was written by etcd {written}, which etcd {version} on {name} cannot read: install etcd "
                 f"{written.series} on {name}"

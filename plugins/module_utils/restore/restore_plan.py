@@ -28,8 +28,10 @@ from .restore_facts import (
     replaced_clusters,
     required_confirmation,
     space_problems,
+    usable_progress,
     version_problems,
 )
+from .revisions import revision_problems
 
 # Bytes that stay free on etcd's file system.
 DISK_RESERVE = 256 << 20
@@ -146,6 +148,10 @@ def plan_restore(hosts: Sequence[RestoreHost], request: RestoreRequest, now: flo
     if done or (progress.complete and request.confirmation == confirmation):
         # It was restored before, and clients have written to it since: restore it again, as a new cluster.
         progress = RestoreProgress(new_token)
+    revision = int(source.snapshot["revision"])
+    progress = usable_progress(progress, hosts, revision, new_token)
+    # Once old data has been moved, the revision is fixed and the restore has to be finished.
+    refusals += [] if progress.old_data_moved else revision_problems(hosts, revision, progress.token, now)
     later = tuple(host.name for host in hosts if host.etcd_host and host.reachable and not host.can_run_etcd)
     base = RestorePlan(
         confirmation=confirmation,

@@ -10,7 +10,6 @@ from collections.abc import Mapping
 from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from . import evidence as ev
-from .etcd_plan import EXTERNAL, topology_of
 from .evidence import Evidence
 from .facts import KubernetesFacts, NodeInfo
 from .inputs import CONTROL_PLANE, ETCD, LB, SiteInputs
@@ -51,9 +50,6 @@ def _check_api(evidence: Evidence) -> list[Finding]:
 def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> list[Finding]:
     """A lost cluster is restored only to blank control planes, and only with its own CA."""
     first, findings = inputs.rules.restores, _check_api(evidence)
-    if topology_of(inputs) == EXTERNAL:
-        step = "Restore etcd on its own machines first, with the program and the PKI from its backups"
-        findings.append(fatal("", "restore", "this playbook does not restore an external etcd", step))
     if first not in inputs.names(CONTROL_PLANE) or first not in nodes:
         found = "the restore has to start on this host, but it is no control plane with facts"
         return [*findings, fatal(first, "restore", found, "Set restore_host to a host of kube_control_plane")]
@@ -63,7 +59,7 @@ def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
             found = f"it is not blank: {', '.join(ev.traces(facts))}"
             step = f"If etcd's data is still there: {RESTORE}. {reset_step(name)}"
             findings.append(fatal(name, "restore", found, step))
-    ca_pem = nodes[first].kubernetes.ca_pem
+    ca_pem = inputs.rules.restore_ca or nodes[first].kubernetes.ca_pem
     if not ca_pem:
         found = "it has no CA, but a restored cluster needs the CA that it had before"
         findings.append(fatal(first, "restore", found, "Add the archive of the PKI: -e pki_archive=PATH"))

@@ -52,16 +52,30 @@ def _fnv(data: bytes) -> int:
     return value
 
 
-def database_size(head: bytes) -> int | None:
-    """Size of the database according to the newer valid meta page. None without one."""
+@dataclass(frozen=True, order=True)
+class MetaPage:
+    transaction: int
+    page_size: int
+    pages: int
+    root: int  # the page that lists the buckets
+
+
+def newest_meta(head: bytes) -> MetaPage | None:
+    """The newer valid meta page. None without one."""
     found = []
     for offset in (0, *PAGE_SIZES):
         raw = head[offset + PAGE_HEADER : offset + PAGE_HEADER + META.size]
         if len(raw) == META.size:
-            magic, version, page_size, _flags, _root, _sequence, _free, pages, transaction, checksum = META.unpack(raw)
+            magic, version, page_size, _flags, root, _sequence, _free, pages, transaction, checksum = META.unpack(raw)
             if (magic, version, checksum) == (MAGIC, VERSION, _fnv(raw[:-8])):
-                found.append((transaction, pages * page_size))
-    return max(found)[1] if found else None
+                found.append(MetaPage(transaction, page_size, pages, root))
+    return max(found, default=None)
+
+
+def database_size(head: bytes) -> int | None:
+    """Size of the database according to the newer valid meta page. None without one."""
+    meta = newest_meta(head)
+    return meta.pages * meta.page_size if meta else None
 
 
 def find_defect(file: SnapshotContents) -> str:

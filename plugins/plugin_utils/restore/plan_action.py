@@ -5,19 +5,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any, ClassVar
+import secrets
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any, ClassVar, TypeVar
 
 from ansible import constants
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import KeyPlan, plan_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.play_groups import InventoryHosts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import RecoverPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import dated_token, parse_min_revision
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import split_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import control_plane_keys
 
 NAMES: dict[str, Any] = {"type": "list", "elements": "str"}
 SHARED_OPTIONS: dict[str, Any] = {
@@ -27,9 +32,47 @@ SHARED_OPTIONS: dict[str, Any] = {
     "addresses": {"type": "dict", "required": True},
     "lost": {**NAMES, "default": []},
     "acknowledge": {"type": "str", "default": ""},
+    "min_revision": {"type": "str", "default": ""},
+    "ignore_keys": {**NAMES, "default": []},
     "data_register": {"type": "str", "default": "__recover_data"},
     "etcd_register": {"type": "str", "default": "__recover_etcd"},
 }
+Plan = TypeVar("Plan", RecoverPlan, RestorePlan)
+
+
+def names_in(values: Sequence[str]) -> tuple[str, ...]:
+    """A list comes from the command line as one text with commas, and may be empty."""
+    return tuple(split_names(",".join(values)))
+
+
+def new_token(options: Mapping[str, Any], now: float) -> str:
+    """A cluster token that was never used before."""
+    return dated_token(now, secrets.token_hex(8), parse_min_revision(options["min_revision"]))
+
+
+def extra_options(options: Mapping[str, Any]) -> dict[str, object]:
+    """Options that the printed command has to repeat."""
+    return {"restore_min_revision": options["min_revision"], "restore_ignore_keys": names_in(options["ignore_keys"])}
+
+
+def with_keys(
+    plan: Plan,
+    snapshot: Mapping[str, Any],
+    serving: Sequence[str],
+    options: Mapping[str, Any],
+    hostvars: Mapping[str, Any],
+) -> tuple[Plan, KeyPlan]:
+    """The plan, with the steps and refusals for the encryption keys that the snapshot needs."""
+    needed = snapshot.get("encryption_keys") or {}
+    keys = plan_keys(needed, control_plane_keys(options, hostvars), serving, names_in(options["ignore_keys"]))
+    extended = replace(
+        plan,
+        report=(*plan.report, *keys.report),
+        refusals=(*plan.refusals, *keys.refusals),
+        steps=(*keys.steps(), *plan.steps),
+        confirmed=plan.confirmed and not keys.refusals,
+    )
+    return extended, keys
 
 
 def format_plan(plan: RecoverPlan | RestorePlan, command: str, *, effects: bool) -> str:
@@ -61,10 +104,12 @@ class PlanAction(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, options = self.validate_argument_spec({**SHARED_OPTIONS, **self.OPTIONS})
         options = plain(options)
-        # It comes from the command line as one text with commas, and may be empty.
-        options["lost"] = split_names(",".join(options["lost"]))
+        options["lost"] = names_in(options["lost"])
         effects = not self._task.check_mode
-        plan, text = self.plan(options, (task_vars or {})["hostvars"], effects=effects)
+        try:
+            plan, text = self.plan(options, (task_vars or {})["hostvars"], effects=effects)
+        except KubeadmError as exc:
+            return {**result, "changed": False, "failed": True, **exc.result()}
         color = constants.COLOR_ERROR if plan["refusals"] else constants.COLOR_OK
         self._display.display(text, color=color)
         # Without groups, the plays that change something have no hosts in check mode.

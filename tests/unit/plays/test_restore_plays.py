@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import base64
 import re
+import time
 from pathlib import Path
 from typing import Any
 
@@ -127,3 +129,41 @@ def test_a_member_without_the_file_gets_it_and_nothing_stays_on_the_way(
             if call.arguments["state"] == "prepared"}  # fmt: skip
     assert told == {"cp1": str(source), "cp2": str(source), "cp3": str(copy)}, plays.output
     assert not left.exists()
+
+
+def rotated(plays: Rehearsal, retired: str = "") -> None:
+    """The snapshot needs key1, and the API servers have key2. Only cp1 may still have a retired file."""
+    config = {"path": "/config.yaml", "marks": {"secretbox:key2": "2"}, "order": ["key2"]}
+    old = [{"path": retired, "marks": {"secretbox:key1": "1"}, "order": ["key1"]}] if retired else []
+    every = {**plays.answers["etcd_restore"]["*"], "snapshot": {**FILE, "encryption_keys": {"secretbox:key1": 7}}}
+    plays.answers["etcd_restore"] = {
+        "*": {**every, "encryption": {"config": config, "retired": []}},
+        "cp1": {**every, "encryption": {"config": config, "retired": old}},
+    }
+
+
+def test_retired_key_reaches_every_api_server_before_it_stops(plays: Rehearsal, tmp_path: Path) -> None:
+    retired = tmp_path / "retired.yaml"
+    retired.write_text("the retired secret")
+    encoded = base64.b64encode(retired.read_bytes()).decode()
+    rotated(plays, str(retired))
+    plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS, "-v")
+    common = {"state": "present", "path": "/config.yaml", "keys": ["key2", "key1"]}
+    assert {call.host: call.arguments for call in plays.of("encryption_key")} == {
+        "cp1": {**common, "source": str(retired)},
+        "cp2": {**common, "source_b64": encoded},
+        "cp3": {**common, "source_b64": encoded},
+    }, plays.output
+    modules = [call.module for call in plays.calls]
+    assert "encryption_key" not in modules[modules.index("static_pods_hold") :]
+    assert encoded not in plays.output
+
+
+@pytest.mark.parametrize("mode", [(), ("--check",)])
+def test_missing_key_and_wrong_clock_are_refused_before_anything_stops(plays: Rehearsal, mode: tuple[str, ...]) -> None:
+    plays.answers["etcd_restore"]["*"]["clock"] = time.time() - 86400
+    rotated(plays)
+    assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS, *mode) != 0
+    assert "secretbox:key1, which is missing" in plays.output
+    assert "the controller's clock" in plays.output
+    assert done(plays) == []

@@ -77,4 +77,11 @@ def test_what_is_missing_is_told() -> None:
     world = lost()
     world.unreachable("cp3")
     assert "cp3" in refusal(world)
-    assert "does not restore an external etcd" in refusal(lost().with_etcd())
+
+
+def test_an_external_etcd_is_left_to_the_restore() -> None:
+    world = lost().with_etcd()
+    world.kubernetes("etcd1")["etcd_data"] = "present"
+    plan = world.ask().plan
+    assert not is_refused(plan), plan.findings
+    assert (len(plan.etcd.endpoints), plan.etcd.groups()) == (3, {})

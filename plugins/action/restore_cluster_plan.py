@@ -1,0 +1,84 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check a backup on the controller, and plan the restore of a lost cluster from it. Changes nothing."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from dataclasses import asdict
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import (
+    ClusterRestoreRequest,
+    etcd_machines,
+    plan_cluster_restore,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import CLUSTER_CA
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.backup_files import read_backup, read_pki
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
+    SHARED_OPTIONS,
+    names_in,
+    new_token,
+)
+
+SHARED = ("hosts", "control_planes", "addresses", "acknowledge", "min_revision", "ignore_keys", "data_register")
+OPTIONS: dict[str, Any] = {
+    **{name: SHARED_OPTIONS[name] for name in SHARED},
+    "snapshot": {"type": "path", "required": True},
+    "pki_archive": {"type": "path", "required": True},
+    "first": {"type": "str", "required": True},
+    "kube_version": {"type": "str", "required": True},
+    "encryption_at_rest": {"type": "bool", "default": True},
+    "custom_encryption": {"type": "bool", "default": False},
+}
+
+
+def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
+    if options["first"] not in options["control_planes"]:
+        raise InputError(
+            "The restore has to start on a control plane",
+            where="restore_host",
+            found=options["first"],
+            next_step=f"Set restore_host to one of {', '.join(options['control_planes'])}",
+        )
+    # Before the files are read, which can take minutes: the time is compared with what the hosts have just reported.
+    now = time.time()
+    token = new_token(options, now)
+    hosts = restore_hosts({**options, "etcd_register": ""}, hostvars)
+    request = ClusterRestoreRequest(
+        first=options["first"],
+        etcd_version=component(options["kube_version"], "etcd"),
+        encryption_at_rest=options["encryption_at_rest"],
+        ignored_keys=names_in(options["ignore_keys"]),
+        confirmation=options["acknowledge"],
+    )
+    pki = read_pki(options["pki_archive"], etcd_ca=not etcd_machines(hosts))
+    backup = read_backup(options["snapshot"], pki, custom_encryption=options["custom_encryption"])
+    planned = plan_cluster_restore(hosts, backup, request, now, token)
+    return {**asdict(planned), "sha256": backup.sha256, "ca_pem": pki[CLUSTER_CA]}
+
+
+class ActionModule(ActionBase):
+    """Fails unless the cluster can be restored from these files."""
+
+    TRANSFERS_FILES = False
+    _requires_connection = False
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _validated, options = self.validate_argument_spec(OPTIONS)
+        try:
+            planned = plan(plain(options), (task_vars or {})["hostvars"])
+        except KubeadmError as exc:
+            return {**result, "changed": False, "failed": True, **exc.result()}
+        for warning in planned["warnings"]:
+            self._display.warning(warning.removeprefix("WARNING: "))
+        return {**result, "changed": False, "plan": plain(planned)}

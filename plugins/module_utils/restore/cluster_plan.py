@@ -1,0 +1,135 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restore a lost cluster from a backup: whether the files fit together, and which hosts restore etcd. Pure.
+
+The plan of `site` checks the machines. This plan checks what `site` cannot see.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ..common.commands import playbook_command
+from ..errors import RefusedError
+from .data_dir_plan import initial_cluster
+from .keys import HostKeys, KeyPlan, plan_keys
+from .restore_facts import RestoreHost, find_progress, is_readable, usable_progress
+from .revisions import revision_problems
+
+ARCHIVE = "the PKI archive"
+FIND_IN_BACKUPS = "Use the PKI archive that a control plane made at the time of the snapshot"
+NOT_RESTORED = "The cluster cannot be restored; nothing was changed"
+
+
+@dataclass(frozen=True)
+class BackupFiles:
+    """The snapshot and the PKI archive on the controller."""
+
+    sha256: str
+    revision: int
+    etcd_version: str  # that wrote the snapshot; empty before 3.6
+    needed_keys: Mapping[str, int]
+    keys: HostKeys  # of the archive
+    is_same_ca: bool = True
+
+
+@dataclass(frozen=True)
+class ClusterRestoreRequest:
+    first: str  # the control plane that starts the cluster
+    etcd_version: str  # that the members will run
+    encryption_at_rest: bool = True
+    ignored_keys: tuple[str, ...] = ()
+    confirmation: str = ""
+
+
+@dataclass(frozen=True)
+class ClusterRestorePlan:
+    token: str
+    members: Mapping[str, str] = field(default_factory=dict)  # name to peer URL
+    prepare: tuple[str, ...] = ()  # members that have not restored the snapshot yet
+    retired_keys: tuple[str, ...] = ()  # that are added to the archive's encryption configuration
+    warnings: tuple[str, ...] = ()
+
+
+def etcd_machines(hosts: Sequence[RestoreHost]) -> list[RestoreHost]:
+    """Empty if etcd runs on the control planes."""
+    return [host for host in hosts if host.etcd_host and not host.control_plane]
+
+
+def _plan_keys(backup: BackupFiles, request: ClusterRestoreRequest) -> KeyPlan:
+    config = backup.keys.config
+    needed = sorted(set(backup.needed_keys) - set(request.ignored_keys))
+    if needed and config and config.marks and not request.encryption_at_rest:
+        problem = f"the snapshot is encrypted with {', '.join(needed)}: set kube_control_plane_encryption_at_rest: true"
+        return KeyPlan(refusals=(problem,))
+    return plan_keys(backup.needed_keys, {ARCHIVE: backup.keys}, [ARCHIVE], request.ignored_keys, FIND_IN_BACKUPS)
+
+
+def _version_problems(backup: BackupFiles, request: ClusterRestoreRequest) -> list[str]:
+    if is_readable(backup.etcd_version, request.etcd_version):
+        return []
+    return [
+        f"the snapshot was written by etcd {backup.etcd_version}, but this kube_version comes with etcd "
+        f"{request.etcd_version}, which cannot read it. Use a backup from before etcd was upgraded, or a kube_version "
+        "that comes with the snapshot's etcd"
+    ]
+
+
+def _require_confirmation(hosts: Sequence[RestoreHost], request: ClusterRestoreRequest) -> None:
+    planes = sorted(host.name for host in hosts if host.control_plane)
+    confirmation, machines = f"lost-{','.join(planes)}", [host.name for host in etcd_machines(hosts)]
+    if request.confirmation != confirmation:
+        raise RefusedError(
+            f"This replaces the control planes {', '.join(planes)}"
+            + (f" and the etcd members {', '.join(machines)}" if machines else "")
+            + ", and everything written after the snapshot is lost. Nothing was changed",
+            found="the snapshot and the PKI archive passed their checks",
+            next_step=f"To do it, add -e restore_acknowledge={confirmation}",
+        )
+
+
+def _require_wiped(machines: Sequence[RestoreHost], restored: Sequence[str]) -> None:
+    """An etcd machine may have only the data of an interrupted run of this restore."""
+    used = [host.name for host in machines if host.etcd.get("data") and host.name not in restored]
+    if used:
+        reset = playbook_command("reset", reset_hosts=used, reset_confirm="KUBE_CLUSTER_NAME")
+        raise RefusedError(
+            NOT_RESTORED,
+            where=", ".join(used),
+            found="etcd data in /var/lib/etcd, which may be newer than the snapshot",
+            next_step="If this etcd still works, take a new snapshot and restore that one (docs/disaster-recovery.md). "
+            f"Then reset these machines: {reset}",
+        )
+
+
+def plan_cluster_restore(
+    hosts: Sequence[RestoreHost], backup: BackupFiles, request: ClusterRestoreRequest, now: float, new_token: str
+) -> ClusterRestorePlan:
+    """Raises RefusedError. The files are checked first, so that a user can test them while the cluster still runs."""
+    machines = etcd_machines(hosts)
+    members = machines or [host for host in hosts if host.name == request.first]
+    urls = {host.name: host.peer_url for host in members}
+    progress = find_progress(members, backup.sha256, initial_cluster(urls), new_token)
+    progress = usable_progress(progress, hosts, backup.revision, new_token)
+    keys = _plan_keys(backup, request)
+    problems = [*_version_problems(backup, request), *keys.refusals]
+    problems += [] if progress.old_data_moved else revision_problems(hosts, backup.revision, progress.token, now)
+    if problems:
+        raise RefusedError(
+            NOT_RESTORED,
+            where="snapshot, pki_archive",
+            found="; ".join(problems),
+            next_step="Fix these problems, then run the same playbook again. See docs/disaster-recovery.md",
+        )
+    _require_confirmation(hosts, request)
+    _require_wiped(machines, progress.activated)
+    foreign = "The snapshot contains another CA than the PKI archive. Check that both belong to the same cluster."
+    return ClusterRestorePlan(
+        token=progress.token,
+        members=urls,
+        prepare=tuple(name for name in urls if name not in progress.restored),
+        retired_keys=tuple(one.name for one in keys.additions.get(ARCHIVE, ())),
+        warnings=(*keys.report, *([] if backup.is_same_ca else [foreign])),
+    )

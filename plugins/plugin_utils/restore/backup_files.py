@@ -1,0 +1,59 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read a snapshot and a PKI archive on the controller. Nothing is unpacked or written."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_archive
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import BackupFiles
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import open_database, snapshot_cas
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys
+from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.directory import SnapshotStore
+from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.file import find_defect
+
+
+def require_file(option: str, path: str) -> str:
+    if not os.path.isfile(path) or not os.access(path, os.R_OK):
+        raise InputError(
+            f"{option} is not a readable file on the controller",
+            where=option,
+            found=path or "no value",
+            next_step=f"Copy the file to the controller, and give its absolute path: -e {option}=PATH",
+        )
+    return path
+
+
+def read_pki(path: str, *, etcd_ca: bool) -> dict[str, str]:
+    """The archive's files, after the checks that need no host."""
+    files = pki_archive.read_archive(require_file("pki_archive", path), etcd_ca=etcd_ca)
+    # Key pairs are compared in anonymous memory. A controller without it (macOS) leaves that to pki_restore.
+    is_pair = KubeadmHost().is_key_pair if hasattr(os, "memfd_create") else lambda _cert, _key: True
+    pki_archive.check_files(files, is_pair, path, etcd_ca=etcd_ca)
+    return files
+
+
+def read_backup(snapshot: str, pki: Mapping[str, str], *, custom_encryption: bool) -> BackupFiles:
+    """custom_encryption: the API servers get an encryption configuration that the user provides."""
+    contents = SnapshotStore(os.path.dirname(snapshot)).read(require_file("snapshot", snapshot))
+    defect = find_defect(contents)
+    if defect:
+        raise RefusedError(
+            "This is not a complete snapshot of etcd", where=snapshot, found=defect, next_step="Use another snapshot"
+        )
+    cas = snapshot_cas(snapshot)
+    with open_database(snapshot) as database:
+        return BackupFiles(
+            sha256=contents.sha256,
+            revision=database.revision(),
+            etcd_version=database.storage_version(),
+            needed_keys=database.encryption_keys(),
+            keys=HostKeys(None) if custom_encryption else pki_archive.archive_keys(pki),
+            is_same_ca=not cas or fingerprint(pki[pki_archive.CLUSTER_CA].encode()) in cas,
+        )

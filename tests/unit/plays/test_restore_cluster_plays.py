@@ -1,0 +1,71 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""restore_cluster with an external etcd as Ansible runs it, with doubles for the modules that touch hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+import pytest
+
+from tests.unit.plays.rehearsal import Rehearsal
+from tests.unit.preflight_world import MACHINES, PLANES, World
+from tests.unit.released_backup import PKI, RETIRED, ROTATED, without, write_archive, write_snapshot
+
+# Ansible's own modules would write to the machine that runs the tests.
+FILE_MODULES = ("copy", "file", "slurp")
+
+
+@pytest.fixture
+def plays(tmp_path: Path) -> Rehearsal:
+    """Every machine is fresh, as after the reset of a rollback."""
+    world = World().with_etcd()
+    made = Rehearsal(tmp_path / "rehearsal", world, variables={"kube_control_plane_encryption_at_rest": True})
+    made.settle(*MACHINES)
+    made.answers["etcd_restore"] = {"*": {"etcd": {"data": False}}}
+    # The run stops at `kubeadm init`: what follows is `site`.
+    made.answers["kubeadm"] = {"*": {"steps": []}, "cp1": {"failed": True, "msg": "the rehearsal stops here"}}
+    collection = made.folder / "ansible_collections" / "quorum" / "kubeadm"
+    double = (collection / "plugins" / "action" / "kubeadm.py").read_text()
+    for name in FILE_MODULES:
+        (collection / "plugins" / "action" / f"{name}.py").write_text(double)
+        for path in (collection / "playbooks" / "restore_cluster.yml", collection / "roles/etcd/tasks/pki.yml"):
+            path.write_text(path.read_text().replace(f"ansible.builtin.{name}:", f"quorum.kubeadm.{name}:"))
+    made.answers["slurp"] = {"*": {"content": "Q0E="}}
+    return made
+
+
+def restore(plays: Rehearsal, pki: Mapping[str, str], *more: str) -> int:
+    files = f"snapshot={write_snapshot(plays.folder)} pki_archive={write_archive(plays.folder, pki)}"
+    return plays.play("restore_cluster", "-e", files, "-e", f"restore_acknowledge=lost-{','.join(PLANES)}", *more)
+
+
+def test_external_etcd_is_restored_before_the_first_control_plane_starts(plays: Rehearsal) -> None:
+    restore(plays, without(ROTATED, "pki/etcd/ca.key"))
+    assert "the rehearsal stops here" in plays.output, plays.output[-3000:]
+    prepared = [call for call in plays.of("etcd_restore") if call.arguments["state"] == "prepared"]
+    assert sorted(call.host for call in prepared) == list(MACHINES)
+    assert len({call.arguments["token"] for call in prepared}) == 1
+    states = [call.arguments["state"] for call in plays.of("etcd_restore")]
+    assert states[-6:] == ["prepared"] * 3 + ["activated"] * 3
+    assert not plays.of("etcd_bootstrap")
+    assert [call.host for call in plays.of("copy") if call.arguments["src"].endswith(".tar.gz")] == ["cp1"]
+    (pki,) = plays.of("pki_restore")
+    assert (pki.host, pki.arguments["etcd_ca"], pki.arguments["retired_keys"]) == ("cp1", False, ["key1"])
+
+
+@pytest.mark.parametrize("mode", [(), ("--check",)])
+def test_missing_key_is_refused_before_any_change(plays: Rehearsal, mode: tuple[str, ...]) -> None:
+    assert restore(plays, without(ROTATED, RETIRED), *mode) != 0
+    assert "secretbox:key1, which is missing" in plays.output
+    assert {call.module for call in plays.calls} == {"api_route", "run_lock", "etcd_restore"}
+
+
+def test_worker_of_another_cluster_is_refused_before_keys_are_copied(plays: Rehearsal) -> None:
+    plays.world.node_of("w1", ca_pem=PKI["pki/front-proxy-ca.crt"])
+    plays.settle(*MACHINES)
+    assert restore(plays, PKI) != 0
+    assert "is not this cluster's" in plays.output, plays.output[-3000:]
+    assert not plays.of("copy")
