@@ -195,8 +195,8 @@
         name: quorum.kubeadm.etcd
         tasks_from: recover
         rolespec_validate: false
-      # After an interrupted init the data is there already.
-      when: __node_info.kubernetes.marker is none
+      # After an interrupted init the data is there already. restore_cluster itself restores an external etcd.
+      when: __node_info.kubernetes.marker is none and __plan.topology == 'stacked'
 
 # The first control plane has its images already. The others need them later, for the join.
 - name: First control plane | Start the cluster, while the other nodes import their images

@@ -19,6 +19,7 @@ LOOKS = {
     "encryption_plan", "encryption_stored", "etcd_gate", "etcd_info", "kubeconfig", "node_info",
     "pod_network_info", "pod_network_plan",
     "recover_plan", "removal_plan", "renewal_plan", "reset_plan", "reset_report", "restore_plan", "run_lock",
+    "restore_cluster_plan",
     "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
 }  # fmt: skip
 # They change no cluster, are parts of those that do, or only refuse before they import one (add_nodes).

@@ -44,6 +44,7 @@ from tests.faults import (
     previews,
     queries,
     recover_other,
+    recovery_paths,
     released,
     renewal,
     report,
@@ -227,6 +228,12 @@ CAMPAIGNS: dict[str, Campaign] = {
     "etcd-truth": etcd_rows,
     "snapshot-flips": damaged_snapshots,
     "restore": in_parts(restore.MACHINES, restore.CPUS, lambda site, only: restore.RestoreCampaign(site, only).steps()),
+    "retired-key": on_lab(
+        recovery_paths.ROTATED, recovery_paths.CPUS, lambda site: recovery_paths.RetiredKeyCampaign(site).steps()
+    ),
+    "rollback": on_lab(
+        recovery_paths.ROLLED_BACK, recovery_paths.CPUS, lambda site: recovery_paths.RollbackCampaign(site).steps()
+    ),
     "rotate-key": on_lab(rotate_key.MACHINES, upgrades.CPUS, lambda site: rotate_key.RotationCampaign(site).steps()),
     "upgrade": upgraded(upgrades.UpgradeCampaign.alone, compared=False),
     "upgrades-killed": upgraded(upgrades.UpgradeCampaign.killed),

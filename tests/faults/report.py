@@ -409,6 +409,8 @@ SECTIONS: dict[str, Section] = {
     "etcd-truth": truth,
     "snapshot-flips": flips,
     "restore": restore,
+    "retired-key": report_runs.retired_key,
+    "rollback": report_runs.rollback,
     "rotate-key": rotated,
     "upgrade": alone,
     "upgrades-killed": killed,

@@ -219,6 +219,20 @@ def reset(data: Run) -> list[str]:
     ]
 
 
+def retired_key(data: Run) -> list[str]:
+    """Restores of a snapshot from before a key rotation."""
+    intro = (
+        "1 load balancer, 2 control planes. A Secret from before the rotation has to be readable after each restore."
+    )
+    return ["## A snapshot that is older than a key rotation", "", *source_line(data), intro, "", *steps(data)]
+
+
+def rollback(data: Run) -> list[str]:
+    """The documented rollback of an upgrade."""
+    intro = "1 load balancer, 1 control plane, 3 etcd machines, 1 worker."
+    return ["## Rollback of an upgrade with an external etcd", "", *source_line(data), intro, "", *steps(data)]
+
+
 def recover_other(data: Run) -> list[str]:
     """A majority of etcd lost, and brought back in the other ways."""
     return [

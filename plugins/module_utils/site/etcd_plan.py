@@ -61,6 +61,8 @@ class SiteEtcdPlan:
     cleanup_host: str = ""
     # Hosts on which an operation of an earlier run is still running, or a join is continued.
     joining: tuple[str, ...] = ()
+    # restore_cluster starts the new members on a snapshot, so `site` does not start them.
+    restored: bool = False
     findings: tuple[Finding, ...] = ()
 
     def describe(self, hosts: Mapping[str, str]) -> dict[str, str]:
@@ -89,7 +91,7 @@ class SiteEtcdPlan:
     def groups(self) -> dict[str, list[str]]:
         """The groups of each host for the plays on etcd."""
         found: dict[str, list[str]] = {}
-        for name, action in self.actions.items():
+        for name, action in () if self.restored else self.actions.items():
             begins = ["begin"] if action in NEW_MEMBER else []
             makes_ca = ["ca"] if name == self.ca_host and set(NEW_MEMBER) & set(self.actions.values()) else []
             # Of those that leave, some are lost.
@@ -248,6 +250,9 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
         new: list[Finding] = []
         if host.name in inputs.etcd_remove:
             actions[host.name], new = removal_action(host, node, status, ca_pem)
+        elif inputs.rules.restores and node:
+            # The plan of the restore has checked that any data is from an interrupted run of it.
+            actions[host.name] = KEEP if node.etcd else BOOTSTRAP
         elif host.in_play:
             actions[host.name], new = member_action(host, node, status, can_bootstrap) if node else (UNREACHABLE, [])
         findings += new
@@ -279,6 +284,7 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
         # Without any etcd machine in the play, the inventory is all that is known about the members.
         endpoints=endpoints or tuple(client_url(host.node_ip) for host in sorted(staying, key=lambda host: host.name)),
         outdated=_outdated(inputs, nodes, endpoints),
+        restored=bool(inputs.rules.restores),
         findings=tuple(findings),
     )
 

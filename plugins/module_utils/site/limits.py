@@ -34,6 +34,8 @@ class PreflightRules:
     etcd_remove: list[str] = field(default_factory=list)
     # After the loss of all control planes: the one on which the cluster is restored first.
     restores: str = ""
+    # The certificate of that cluster's CA, which is not on the host yet.
+    restore_ca: str = ""
 
 
 RULES: dict[str, read.Reader] = {
@@ -52,4 +54,5 @@ RULES: dict[str, read.Reader] = {
     "allow_unsupported_os": read.truth,
     "etcd_remove": read.names,
     "restores": read.optional(read.text(read.DNS, "a host of kube_control_plane")),
+    "restore_ca": str,
 }

@@ -31,6 +31,7 @@ etcd_snapshot_directory: /var/backups/etcd
 etcd_snapshot_verify: restore
 etcd_snapshot_keep: 3
 etcd_recover_snapshot: ""
+etcd_recover_token: ""
 etcd_recover_service: true
 etcd_restore_sha256: ""
 etcd_restore_service: true

@@ -223,6 +223,10 @@ argument_specs:
         description: Path of a snapshot on this host. If empty, the host's own data is used.
         type: str
         default: ""
+      etcd_recover_token:
+        description: Token of the new cluster, as quorum-UNIXTIME-RANDOM. If empty, it is made from the host's clock.
+        type: str
+        default: ""
       etcd_recover_service:
         description: Whether etcd runs as a service on this host. On a control plane it is a static pod.
         type: bool

@@ -10,6 +10,7 @@
     name: "{{ inventory_hostname }}"
     peer_url: "{{ __etcd_peer_url }}"
     snapshot: "{{ etcd_recover_snapshot }}"
+    token: "{{ etcd_recover_token }}"
   register: __etcd_restored
 
 - name: recover | Activate the restored data

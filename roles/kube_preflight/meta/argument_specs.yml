@@ -114,6 +114,10 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_preflight_restore_ca:
+        description: Certificate (PEM) of the CA of the cluster that is restored. The playbook C(restore_cluster) sets it.
+        type: str
+        default: ""
       kube_preflight_restores:
         description: The control plane on which a lost cluster is restored first. The playbook C(restore_cluster) sets it.
         type: str

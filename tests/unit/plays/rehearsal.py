@@ -38,6 +38,7 @@ REAL = (
     "recover_plan",
     "removal_plan",
     "renewal_plan",
+    "restore_cluster_plan",
     "restore_plan",
     "site_plan",
     "upgrade_plan",
