@@ -39,6 +39,7 @@ from lab.shell import run, say
 Command = Callable[[Settings, argparse.Namespace], int]
 DEFAULT_TOPOLOGY = "lb=2,cp=3,w=2"
 MONITORS_HELP = "the load balancers watch the cluster with Prometheus; default: nobody does"
+VM_HELP = "create virtual machines, with KVM if it works and emulated otherwise"
 DELIVERED_HELP = "delivered: with what images and installers leave on machines; default: everything is prepared"
 
 
@@ -64,9 +65,9 @@ def parser() -> argparse.ArgumentParser:
     add("chart", _chart, "build or reuse helm, and pack Cilium's chart; without Cilium's programs")
     _suite(add("image", _image, "build or reuse the node image"))
     _machines(add("up", _up, "start nodes and wait until they answer"))
-    _suite(_node_names(add("add", _add, "start more nodes")))
+    _vm(_suite(_node_names(add("add", _add, "start more nodes"))))
     _node_names(add("rm", _rm, "remove nodes with their data"))
-    _suite(_node_names(add("recreate", _recreate, "replace nodes with blank ones")))
+    _vm(_suite(_node_names(add("recreate", _recreate, "replace nodes with blank ones"))))
     _suite(add("reset", _reset, "replace all nodes with blank ones"))
     add("down", _down, "remove the lab")
     add("status", _status, "show the nodes")
@@ -111,7 +112,11 @@ def _machines(create: argparse.ArgumentParser) -> None:
     create.add_argument("--monitors", action="store_true", help=MONITORS_HELP)
     families = ("ipv4", settings.IPV6, settings.DUAL)
     create.add_argument("--family", choices=families, default="ipv4", help="addresses of the cluster; dual: both")
-    _suite(create)
+    _vm(_suite(create), "create all nodes as virtual machines; needs KVM (untested)")
+
+
+def _vm(sub: argparse.ArgumentParser, text: str = VM_HELP) -> None:
+    sub.add_argument("--vm", action="store_true", help=text)
 
 
 def _kube_version(sub: argparse.ArgumentParser) -> None:
@@ -188,12 +193,13 @@ def _up(lab: Settings, args: argparse.Namespace) -> int:
     names = wanted_nodes(args)
     if args.monitors and all(lab.node(name).role != inventory.MONITOR_ROLE for name in names):
         raise LabError("The load balancers are the monitors, and this lab has none.", "Add lb=2 to the topology")
-    nodes.up(replace(lab, machines=machines, monitored=args.monitors, family=family), names, args.suite)
+    wanted = replace(lab, machines=machines, monitored=args.monitors, family=family)
+    nodes.up(wanted, names, args.suite, names if args.vm else ())
     return 0
 
 
 def _add(lab: Settings, args: argparse.Namespace) -> int:
-    nodes.up(like_existing(lab), args.nodes, args.suite)
+    nodes.up(like_existing(lab), args.nodes, args.suite, args.nodes if args.vm else ())
     return 0
 
 
@@ -203,7 +209,7 @@ def _rm(lab: Settings, args: argparse.Namespace) -> int:
 
 
 def _recreate(lab: Settings, args: argparse.Namespace) -> int:
-    nodes.recreate(like_existing(lab), args.nodes, args.suite)
+    nodes.recreate(like_existing(lab), args.nodes, args.suite, args.nodes if args.vm else ())
     return 0
 
 

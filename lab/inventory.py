@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from types import MappingProxyType
 
-from lab import delivered, sshkey
+from lab import delivered, sshkey, vmvars
 from lab.errors import LabError
-from lab.podman import containers, like_existing
+from lab.podman import Container, containers, like_existing
 from lab.settings import CHECKOUT, DUAL, IPV6, ROLES, LabNode, Settings
 
 MONITOR_ROLE = "lb"
@@ -36,15 +36,21 @@ def inventory(
     nodes: Iterable[LabNode],
     key: Path,
     more: Mapping[str, object] = MappingProxyType({}),
+    machines: Collection[Container] = (),
 ) -> Inventory:
     """The inventory with the nodes in their groups, and this lab's variables for all of them.
 
-    more: for each host.
+    more: for each host. machines: the nodes' containers, which show whether a node is a VM.
     """
     members = list(nodes)
+    of_vms = vmvars.host_variables(machines)
     children: dict[str, object] = {}
     for group, _first in ROLES.values():
-        hosts = {node.name: {**_host(settings, node), **more} for node in members if group and node.group == group}
+        hosts = {
+            node.name: {**_host(settings, node), **more, **of_vms.get(node.name, {})}
+            for node in members
+            if group and node.group == group
+        }
         if hosts:
             children[group] = {"hosts": hosts}
     monitors = [node.name for node in members if node.role == MONITOR_ROLE]
@@ -59,6 +65,7 @@ def inventory(
                 "kube_vip": settings.vip,
                 "lab_name": settings.name,
                 **NETWORKS.get(settings.family, {}),
+                **vmvars.lab_variables(machines),
             },
             "children": children,
         }
@@ -83,7 +90,7 @@ def render(content: Inventory) -> str:
 def _lines(value: Mapping[str, object], indent: str) -> list[str]:
     lines: list[str] = []
     for name, item in value.items():
-        if isinstance(item, dict):
+        if isinstance(item, dict) and item:
             lines += [f"{indent}{name}:", *_lines(item, f"{indent}  ")]
         else:
             lines.append(f"{indent}{name}: {json.dumps(item)}")
@@ -97,7 +104,7 @@ def current(settings: Settings) -> str:
     if not nodes:
         raise LabError(f"The lab {settings.name!r} has no nodes.", "python3 -m lab up")
     more = delivered.variables(settings) if any(one.machines == delivered.KIND for one in existing) else {}
-    return render(inventory(like_existing(settings), nodes, sshkey.ensure(settings), more))
+    return render(inventory(like_existing(settings), nodes, sshkey.ensure(settings), more, existing))
 
 
 def write(settings: Settings, directory: Path) -> Path:

@@ -18,17 +18,26 @@ from lab.shell import output, run, say
 LABEL = "quorum.lab"
 # The second number of the second network's addresses, below that of the first one's: it is free in every lab.
 SECOND_BELOW = 50
+# The MAC addresses of VMs start with QEMU's prefix, by which the rules below recognize them.
+VM_MAC_PREFIX = "52:54:00"
 # A node sends what it has no rule or route for to its gateway: packets to a Service before kube-proxy runs, or to a pod
 # of a lost node. Around this machine, the same addresses may belong to somebody else.
+# A VM reaches nothing outside the lab, not even through the gateway's DNS forwarder.
 KEEP_INSIDE = """
 table inet {table} {{
   chain forward {{
     type filter hook forward priority -10;
     iifname {bridge} oifname != {bridge} ip daddr {{ 10.96.0.0/12, 10.244.0.0/15 }} counter drop
     iifname {bridge} oifname != {bridge} ip6 daddr {{ fd00:10:96::/112, fd00:10:244::/56 }} counter drop
+    iifname {bridge} oifname != {bridge} {from_vm} counter reject
+  }}
+  chain input {{
+    type filter hook input priority -10;
+    iifname {bridge} {from_vm} meta l4proto {{ tcp, udp }} th dport 53 counter reject
   }}
 }}
 """
+FROM_VM = f"ether saddr & ff:ff:ff:00:00:00 == {VM_MAC_PREFIX}:00:00:00"
 # nft deletes only a table that exists.
 NO_TABLE = "table inet {table}\ndelete table inet {table}\n"
 
@@ -54,13 +63,14 @@ def ensure(settings: Settings) -> str:
 
 
 def keep_inside(settings: Settings, name: str) -> None:
-    """Let no packet for a Service or a pod leave this network. The rules last until this machine restarts."""
+    """Keep packets for Services and pods, and all packets of VMs, in this network. The rules last until a reboot."""
     (bridge,) = (one["network_interface"] for one in _networks() if one["name"] == name)
     _nft(settings, NO_TABLE + KEEP_INSIDE, bridge)
 
 
 def _nft(settings: Settings, rules: str, bridge: str = "") -> None:
-    run(["nft", "-f", "-"], stdin=rules.format(table=f"{LABEL}.{settings.name}", bridge=bridge).encode())
+    text = rules.format(table=f"{LABEL}.{settings.name}", bridge=bridge, from_vm=FROM_VM)
+    run(["nft", "-f", "-"], stdin=text.encode())
 
 
 def wanted(settings: Settings) -> list[str]:

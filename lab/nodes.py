@@ -1,22 +1,33 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes: containers that boot like machines, come up together, and go away without a trace."""
+"""Nodes: containers or VMs that boot like machines, start in parallel, and leave nothing behind."""
 
 from __future__ import annotations
 
 import contextlib
+import shutil
 import socket
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from lab import delivered, network, nodeimage, packages, sshkey
+from lab import delivered, network, nodeimage, packages, sshkey, vm
 from lab.debian import SUITES
 from lab.errors import LabError
 from lab.network import LABEL
-from lab.podman import FAMILY_LABEL, IMAGE_LABEL, MACHINES_LABEL, MONITORED_LABEL, RUN, Container, containers
+from lab.podman import (
+    FAMILY_LABEL,
+    IMAGE_LABEL,
+    MACHINES_LABEL,
+    MONITORED_LABEL,
+    RUN,
+    VM_LABEL,
+    Container,
+    containers,
+    exec_argv,
+)
 from lab.settings import LabNode, Settings
 from lab.shell import parallel, run, say, step, wait_for
 
@@ -35,48 +46,102 @@ TMPFS = ("/run", "/tmp:exec")  # noqa: S108 - mount points in a node, not files 
 
 
 class Blank(NamedTuple):
-    """What a new node is made of. repository: packages that it may install later."""
+    """What a new node is made of. repository: packages that it may install later. template: only for a VM."""
 
     image: str
     network: str
     repository: Path | None
+    template: vm.Template | None = None
 
 
-def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0]) -> None:
-    """Start nodes and wait until they answer over SSH. Running nodes are not changed."""
+def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0], vms: Collection[str] = ()) -> None:
+    """Start nodes and wait until they answer over SSH. Running nodes are not changed.
+
+    vms: the nodes to create as virtual machines. An existing VM stays a VM.
+    """
     nodes = [settings.node(name) for name in names]
-    image = nodeimage.ensure(settings, suite)
+    existing = containers(settings)
+    blanks = _blanks(settings, nodes, suite, virtual_nodes(names, vms, existing))
+    with step(f"nodes {' '.join(names)}"):
+        parallel(lambda node: _start_node(settings, node, existing.get(node.name), blanks[node.name]), nodes)
+        if settings.cpus:
+            _set_cpu_weight(len(containers(settings)))
+        _wait_until_booted(settings, nodes, blanks)
+    if settings.machines == delivered.KIND:
+        delivered.deliver(settings, names)
+    if settings.monitored:
+        packages.offer(settings, names)
+
+
+def virtual_nodes(names: Sequence[str], vms: Collection[str], existing: Mapping[str, Container]) -> set[str]:
+    """Which of these nodes are VMs. An existing container is never replaced, because it has data."""
+    plain = " ".join(name for name in vms if name in existing and not existing[name].vm)
+    if plain:
+        raise LabError(
+            f"These nodes already exist as containers: {plain}.",
+            f"To replace them and delete their data: python3 -m lab recreate --vm {plain}",
+        )
+    return {*vms, *(name for name in names if name in existing and existing[name].vm)}
+
+
+def _blanks(settings: Settings, nodes: Sequence[LabNode], suite: str, vms: Collection[str]) -> dict[str, Blank]:
+    """Build or reuse what each node is created from, and the network."""
+    if vms:
+        vm.check_supported(settings, [settings.node(name) for name in vms], suite)
+    template = vm.template(settings) if vms else None
+    image = nodeimage.ensure(settings, suite) if len(vms) < len(nodes) else ""
     repository = packages.repository(settings, suite) if settings.monitored else None
     sshkey.ensure(settings)
     (settings.cache / "bundles").mkdir(parents=True, exist_ok=True)
     blank = Blank(image, network.ensure(settings), repository)
     network.keep_inside(settings, blank.network)
-    existing = containers(settings)
-    with step(f"nodes {' '.join(names)}"):
-        parallel(lambda node: _start_node(settings, node, existing.get(node.name), blank), nodes)
-        if settings.cpus:
-            _set_cpu_weight(len(containers(settings)))
-        # If a container is running but does not answer over SSH, it is broken. It is created again, once.
-        silent = [node for node in nodes if not _answers(settings, node, BOOT_TIMEOUT)]
-        for node in silent:
-            say(f"{node.name} does not answer, so it is created again ...")
-            _create(settings, node, blank)
-        for node in silent:
-            if not _answers(settings, node, BOOT_TIMEOUT):
-                raise LabError(
-                    f"{node.name} ({node.address}) does not answer over SSH.",
-                    f"python3 -m lab exec {node.name} journalctl -b",
-                )
-    if settings.machines == delivered.KIND:
-        delivered.deliver(settings, names)
-    if repository:
-        packages.offer(settings, names)
+    if template and template.accelerator == vm.EMULATED:
+        say("KVM is not available, so VMs are emulated. They boot in minutes, and are too slow for control planes.")
+    return {node.name: blank._replace(template=template if node.name in vms else None) for node in nodes}
 
 
-def recreate(settings: Settings, names: Sequence[str], suite: str = SUITES[0]) -> None:
-    """Replace nodes with blank ones, all in parallel."""
+def _wait_until_booted(settings: Settings, nodes: Sequence[LabNode], blanks: Mapping[str, Blank]) -> None:
+    # If a container is running but does not answer over SSH, it is broken. It is created again, once.
+    plain = [node for node in nodes if not blanks[node.name].template]
+    silent = [node for node in plain if not _answers(settings, node, BOOT_TIMEOUT)]
+    for node in silent:
+        say(f"{node.name} does not answer, so it is created again ...")
+        _create(settings, node, blanks[node.name])
+    for node in silent:
+        if not _answers(settings, node, BOOT_TIMEOUT):
+            raise LabError(
+                f"{node.name} ({node.address}) does not answer over SSH.",
+                f"python3 -m lab exec {node.name} journalctl -b",
+            )
+    for node in nodes:
+        if blanks[node.name].template:
+            wait_for_vm(settings, node.name)
+
+
+def wait_for_vm(settings: Settings, name: str) -> None:
+    """Wait until a VM runs commands. Fails at once if QEMU has exited."""
+    console = f"Read its console: podman logs {settings.container(name)}"
+
+    def booted() -> bool:
+        container = containers(settings).get(name)
+        if container is None or not container.running:
+            raise LabError(f"The VM {name} stopped while it was booting.")
+        # ssh would wait long for a guest whose network is not up yet.
+        return _listens(container.node) and run(exec_argv(settings, name, ["true"]), check=False).returncode == 0
+
+    try:
+        wait_for(f"The VM {name}", booted, vm.BOOT_TIMEOUT, pause=3)
+    except LabError as exc:
+        raise LabError(str(exc), console) from exc
+
+
+def recreate(settings: Settings, names: Sequence[str], suite: str = SUITES[0], vms: Collection[str] = ()) -> None:
+    """Replace nodes with blank ones, all in parallel. A VM is replaced with a VM."""
+    virtual = [name for name in names if name in vms or settings.is_vm(name)]
+    if virtual:
+        vm.check_supported(settings, [settings.node(name) for name in virtual], suite)
     remove(settings, names)
-    up(settings, names, suite)
+    up(settings, names, suite, virtual)
 
 
 def remove(settings: Settings, names: Sequence[str]) -> None:
@@ -94,8 +159,10 @@ def power_on(settings: Settings, names: Sequence[str]) -> None:
     """Start nodes that were killed. Their disks are unchanged."""
     parallel(lambda name: run(["podman", "start", settings.container(name)]), names)
     for name in names:
-        node = settings.node(name)
-        wait_for(f"{name} over SSH", partial(ssh_answers, node), BOOT_TIMEOUT)
+        if settings.is_vm(name):
+            wait_for_vm(settings, name)
+        else:
+            wait_for(f"{name} over SSH", partial(ssh_answers, settings.node(name)), BOOT_TIMEOUT)
 
 
 def limit_cpus(settings: Settings, names: Sequence[str]) -> None:
@@ -128,27 +195,33 @@ def _start_node(settings: Settings, node: LabNode, container: Container | None, 
 
 def _create(settings: Settings, node: LabNode, blank: Blank) -> None:
     _remove(settings, node)
-    mounts = [f"{settings.cache / 'bundles'}:{BUNDLES}:ro", f"{sshkey.public(settings)}:{AUTHORIZED_KEYS}:ro"]
-    mounts += [f"{blank.repository}:{packages.PLACE}:ro"] if blank.repository else []
-    command: list[str | Path] = [*RUN, "--detach", "--privileged", "--systemd=always"]
-    command += ["--cgroupns=private", "--name", settings.container(node.name), "--hostname", node.name]
-    command += [
-        "--label",
-        f"{LABEL}={settings.name}",
-        "--label",
-        f"{IMAGE_LABEL}={blank.image}",
-        "--log-driver",
-        "none",
-    ]
-    command += ["--label", f"{MACHINES_LABEL}={settings.machines}"] if settings.machines else []
-    command += ["--label", f"{MONITORED_LABEL}=yes"] if settings.monitored else []
-    command += ["--label", f"{FAMILY_LABEL}={settings.family}"] if settings.family else []
+    labels = {
+        LABEL: settings.name,
+        IMAGE_LABEL: blank.template.guest_image.name if blank.template else blank.image,
+        MACHINES_LABEL: settings.machines,
+        MONITORED_LABEL: "yes" if settings.monitored else "",
+        FAMILY_LABEL: settings.family,
+        VM_LABEL: blank.template.accelerator if blank.template else "",
+    }
+    command = [*RUN, "--detach", "--name", settings.container(node.name), "--hostname", node.name]
+    command += [word for name, value in labels.items() if value for word in ("--label", f"{name}={value}")]
     command += ["--network", blank.network, "--ip", node.address]
     command += ["--ip6", settings.ipv6(node.address)] if settings.family else []
     command += ["--cpus", str(settings.cpus)] if settings.cpus else []
-    command += [word for path in TMPFS for word in ("--tmpfs", path)]
-    command += [word for path in (*STATE_DIRS, *mounts) for word in ("--volume", path)]
-    run([*command, blank.image])
+    if blank.template:
+        settings.vm_directory(node.name).mkdir(parents=True, mode=0o700)
+        run([*command, *vm.container_arguments(settings, node, blank.template)])
+    else:
+        run([*command, *_container_arguments(settings, blank)])
+
+
+def _container_arguments(settings: Settings, blank: Blank) -> list[str]:
+    mounts = [f"{settings.cache / 'bundles'}:{BUNDLES}:ro", f"{sshkey.public(settings)}:{AUTHORIZED_KEYS}:ro"]
+    mounts += [f"{blank.repository}:{packages.PLACE}:ro"] if blank.repository else []
+    arguments = ["--privileged", "--systemd=always", "--cgroupns=private", "--log-driver", "none"]
+    arguments += [word for path in TMPFS for word in ("--tmpfs", path)]
+    arguments += [word for path in (*STATE_DIRS, *mounts) for word in ("--volume", path)]
+    return [*arguments, blank.image]
 
 
 def _remove(settings: Settings, node: LabNode) -> None:
@@ -159,7 +232,9 @@ def _remove(settings: Settings, node: LabNode) -> None:
     # On a busy machine podman may give up before the processes have ended. Then the next attempt works.
     for last in (False, False, True):
         if not run(argv, check=last).returncode:
-            return
+            break
+    if settings.is_vm(node.name):
+        shutil.rmtree(settings.vm_directory(node.name))
 
 
 def ssh_answers(node: LabNode) -> bool:
@@ -170,6 +245,14 @@ def ssh_answers(node: LabNode) -> bool:
             return connection.recv(4) == b"SSH-"
     except OSError:
         return False
+
+
+def _listens(node: LabNode) -> bool:
+    try:
+        socket.create_connection((node.address, 22), timeout=2).close()
+    except OSError:
+        return False
+    return True
 
 
 def _answers(settings: Settings, node: LabNode, timeout: float) -> bool:

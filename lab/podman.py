@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import json
+import shlex
 from dataclasses import dataclass, replace
 
+from lab import sshkey
 from lab.network import LABEL
 from lab.settings import LabNode, Settings
 from lab.shell import output, run
@@ -16,6 +18,8 @@ IMAGE_LABEL = "quorum.image"
 MACHINES_LABEL = "quorum.machines"
 MONITORED_LABEL = "quorum.monitored"
 FAMILY_LABEL = "quorum.family"
+VM_LABEL = "quorum.vm"
+VM_CONNECT_SECONDS = 60
 # These limits also work when this machine itself does not have CAP_SYS_RESOURCE.
 LIMITS = ("nofile=20000:20000", "nproc=32768:32768")
 RUN = ("podman", "run", "--runtime", "runc", *(word for limit in LIMITS for word in ("--ulimit", limit)))
@@ -34,6 +38,8 @@ class Container:
     machines: str = ""
     monitored: bool = False
     family: str = ""
+    # For a VM, how it runs: "kvm" or "emulated". Empty for a plain container.
+    vm: str = ""
 
     @property
     def running(self) -> bool:
@@ -50,6 +56,7 @@ def containers(settings: Settings) -> dict[str, Container]:
         labels = entry["Labels"]
         image, *like = (labels.get(name, "") for name in (IMAGE_LABEL, MACHINES_LABEL))
         more = {"monitored": MONITORED_LABEL in labels, "family": labels.get(FAMILY_LABEL, "")}
+        more["vm"] = labels.get(VM_LABEL, "")
         found.append(Container(node, entry["Id"], entry["State"], image, entry["StartedAt"], *like, **more))
     return {one.node.name: one for one in sorted(found, key=lambda one: int(one.node.address.rpartition(".")[2]))}
 
@@ -63,6 +70,10 @@ def like_existing(settings: Settings) -> Settings:
 
 def exec_argv(settings: Settings, node: str, command: list[str], interactive: bool = False) -> list[str]:
     """The command line that runs a program in a node."""
+    if settings.is_vm(node):
+        target = f"root@{settings.node(node).address}"
+        options = sshkey.options(settings, connect_seconds=VM_CONNECT_SECONDS)
+        return ["ssh", "-t" if interactive else "-n", *options, target, shlex.join(command)]
     return ["podman", "exec", *(["-it"] if interactive else []), settings.container(node), *command]
 
 

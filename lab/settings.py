@@ -103,6 +103,13 @@ class Settings:
         """The name of a node's container."""
         return f"{self.name}-{node}"
 
+    def vm_directory(self, node: str) -> Path:
+        """Where a VM's disk is stored. It exists only for nodes that are VMs."""
+        return self.cache / "vms" / self.container(node)
+
+    def is_vm(self, node: str) -> bool:
+        return self.vm_directory(node).is_dir()
+
     def node(self, name: str) -> LabNode:
         """Look up a node by its name."""
         match = NODE_NAME.fullmatch(name)

@@ -32,7 +32,7 @@ def public(settings: Settings) -> Path:
     return settings.cache / "ssh" / "id_ed25519.pub"
 
 
-def options(settings: Settings) -> list[str]:
+def options(settings: Settings, connect_seconds: int = 5) -> list[str]:
     """Options for ssh. Host keys are not checked, because nodes are often created again."""
     return [
         "-i", str(ensure(settings)),
@@ -40,5 +40,5 @@ def options(settings: Settings) -> list[str]:
         "-o", "UserKnownHostsFile=/dev/null",
         "-o", "LogLevel=ERROR",
         "-o", "BatchMode=yes",
-        "-o", "ConnectTimeout=5",
+        "-o", f"ConnectTimeout={connect_seconds}",
     ]  # fmt: skip

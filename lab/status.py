@@ -14,7 +14,7 @@ from lab.shell import run
 
 # podman's states for containers that are not running.
 STOPPED = {"created", "exited", "stopped"}
-HEADER = ("NODE", "GROUP", "ADDRESS", "STATE", "UP", "MEMORY")
+HEADER = ("NODE", "GROUP", "ADDRESS", "STATE", "KIND", "UP", "MEMORY")
 
 
 def table(settings: Settings) -> str:
@@ -27,7 +27,8 @@ def table(settings: Settings) -> str:
         up = f"{int(now - container.started)} s" if container.running else "-"
         node = container.node
         state = "stopped" if container.state in STOPPED else container.state
-        rows.append((name, node.group, node.address, state, up, memory.get(name, "-")))
+        kind = f"vm/{container.vm}" if container.vm else "container"
+        rows.append((name, node.group, node.address, state, kind, up, memory.get(name, "-")))
     widths = [max(len(row[column]) for row in rows) for column in range(len(HEADER))]
     return "\n".join("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows)
 

@@ -55,6 +55,6 @@ def test_machines_are_prepared_unless_others_are_wanted(
     monkeypatch: pytest.MonkeyPatch, words: list[str], machines: str
 ) -> None:
     started: list[str] = []
-    monkeypatch.setattr(cli.nodes, "up", lambda lab, _names, _suite: started.append(lab.machines))
+    monkeypatch.setattr(cli.nodes, "up", lambda lab, *_: started.append(lab.machines))
     assert cli.main(["up", *words]) == 0
     assert started == [machines]

@@ -48,7 +48,7 @@ def rows(podman: PodmanWithContainers, monkeypatch: pytest.MonkeyPatch) -> dict[
 def test_a_stopped_container_is_called_so_and_not_measured(state: str, monkeypatch: pytest.MonkeyPatch) -> None:
     podman = PodmanWithContainers({"cp1": "running", "w1": state})
     found = rows(podman, monkeypatch)
-    assert found["w1"][2:] == ["stopped", "-", "-"]
+    assert found["w1"][2:] == ["stopped", "container", "-", "-"]
     assert found["cp1"][2] == "running"
     assert found["cp1"][-1] == "1.5GB"
     assert [argv[-1] for argv in podman.asked] == ["some-cp1"]
@@ -56,7 +56,7 @@ def test_a_stopped_container_is_called_so_and_not_measured(state: str, monkeypat
 
 def test_nothing_is_measured_when_nothing_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     podman = PodmanWithContainers({"cp1": "exited"})
-    assert rows(podman, monkeypatch)["cp1"][2:] == ["stopped", "-", "-"]
+    assert rows(podman, monkeypatch)["cp1"][2:] == ["stopped", "container", "-", "-"]
     assert podman.asked == []
 
 

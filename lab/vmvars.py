@@ -1,0 +1,53 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Inventory variables for VMs. They undo what inventories/lab/group_vars/all.yml sets only because of containers."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from lab.podman import Container
+from lab.vm import EMULATED
+
+# The collection's defaults. Host variables take precedence over the lab's group variables.
+PER_HOST: dict[str, object] = {
+    "kube_ignore_preflight_errors": [],
+    "kube_host_swap": "off",
+    "containerd_limit_nofile": 1048576,
+    "containerd_oom_score_adjust": -999,
+    "containerd_restrict_oom_score_adj": False,
+    "kubelet_limit_nofile": 1048576,
+    "kubelet_oom_score_adjust": -999,
+    "etcd_limit_nofile": 65536,
+    "etcd_oom_score_adjust": -999,
+}
+# A cluster has one value for each of these, so they can only be undone if it has no container.
+CLUSTER_WIDE: dict[str, object] = {
+    "kube_preflight_allow_cgroup_v1": False,
+    "kube_control_plane_kubelet_config": {},
+    "kube_control_plane_kube_proxy_config": {},
+    "kube_cni_cilium_values": {},
+}
+# The kubelet's defaults. Its flags take precedence over the cluster's KubeletConfiguration.
+KUBELET_FLAGS = (
+    "--fail-cgroupv1=true",
+    "--fail-swap-on=true",
+    "--eviction-hard=memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,"
+    "imagefs.available<15%,imagefs.inodesFree<5%",
+    "--image-gc-high-threshold=85",
+)
+# Emulation is about ten times slower than the host. The timeouts have some margin already.
+EMULATED_LAB: dict[str, object] = {"kube_timeout_factor": 5, "ansible_ssh_timeout": 60}
+
+
+def host_variables(machines: Collection[Container]) -> dict[str, dict[str, object]]:
+    """The additional variables of each VM, by its name."""
+    only_vms = all(machine.vm for machine in machines)
+    rest = CLUSTER_WIDE if only_vms else {"kubelet_extra_args": list(KUBELET_FLAGS)}
+    return {machine.node.name: {**PER_HOST, **rest} for machine in machines if machine.vm}
+
+
+def lab_variables(machines: Collection[Container]) -> dict[str, object]:
+    """The additional variables of all hosts."""
+    return dict(EMULATED_LAB) if any(machine.vm == EMULATED for machine in machines) else {}
