@@ -108,6 +108,7 @@ class Site:
         # For all runs: extra variables, and a directory with programs that the controller needs.
         self.variables: dict[str, Any] = {}
         self.programs = ""
+        self.minutes = MINUTES
 
     @property
     def inventory(self) -> Path:
@@ -140,7 +141,7 @@ class Site:
             argv += ["-e", f"kube_version={self.version}"] if self.version else []
             argv += ["-e", json.dumps(self.variables)] if self.variables else []
             argv += arguments
-            ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * MINUTES)
+            ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * self.minutes)
             return Run(ended.returncode, ended.stdout, _read(budget), _read(verify).get("verify", {}))
 
     def on(self, node: str, *argv: str) -> str:

@@ -55,6 +55,7 @@ from tests.faults import (
     secret_search,
     snapshot_flips,
     upgrades,
+    vm,
     worker,
     zones,
 )
@@ -216,6 +217,12 @@ def drilled(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
     yield from map(asdict, drills.DrillCampaign(site, args.points or (), built=built).rows())
 
 
+def virtual(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Join a VM as a worker. A lab from `make lab` will do."""
+    site = vm.MadeLab(settings, vm.MACHINES, work)
+    yield from map(asdict, vm.VmCampaign(site, args.points or (), reuse=kept(settings, args)).steps())
+
+
 CAMPAIGNS: dict[str, Campaign] = {
     "interrupted": interrupted,
     "colocated": together,
@@ -263,6 +270,7 @@ CAMPAIGNS: dict[str, Campaign] = {
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()
     ),
     "conformance": conformant,
+    "vm": virtual,
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(
         ordinary_cases.MACHINES, ordinary.CPUS, lambda site, only: ordinary.OrdinaryCampaign(site, only).rows(), KIND
@@ -327,7 +335,7 @@ def main() -> int:
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="keep the lab afterwards; alerts, anywhere-*, conformance and drills also start with a kept one",
+        help="keep the lab afterwards; alerts, anywhere-*, conformance, drills and vm also start with a kept one",
     )
     parser.add_argument(
         "--focus",

@@ -13,7 +13,7 @@ from bench.document import Section, compose, sections_of
 from bench.store import RESULTS_DIR, load
 from bench.tables import source_line, table, upgrade_of
 from lab.debian import SUITES
-from tests.faults import report_alerts, report_conformance, report_networks, report_runs
+from tests.faults import report_alerts, report_conformance, report_networks, report_runs, vm
 from tests.faults.anywhere import PLANS
 from tests.faults.final_state import unsettled
 from tests.faults.report_rows import Run, numbered, steps, verdict
@@ -436,6 +436,7 @@ SECTIONS: dict[str, Section] = {
     "addons": report_runs.addons,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,
+    "vm": vm.section,
     "zones": report_runs.zones,
     "ordinary": report_runs.ordinary,
     "secrets": report_runs.secrets,
