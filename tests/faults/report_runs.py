@@ -254,7 +254,7 @@ def reset_keys(data: Run) -> list[str]:
         "## Reset lists the keys that it leaves",
         "",
         *source_line(data),
-        "1 load balancer that is also the monitor, 2 control planes, 1 etcd machine and 1 worker, with backups. After "
+        "1 load balancer, 2 control planes, 1 etcd machine, 1 worker and 1 dedicated monitor, with backups. After "
         "`remove_node` and `reset`, all files except binaries and images are searched for keys, passwords and etcd "
         "data. Each hit must be in the playbook's report.",
         "",
