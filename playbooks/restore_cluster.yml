@@ -15,6 +15,9 @@
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    # Without kube_version, the cluster gets the version of the backup.
+    version_snapshot: "{{ snapshot | default('') }}"
   tasks:
     - name: Lost | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
