@@ -24,6 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     check_vip,
     has_failed,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import check_backends, fail_removed
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
@@ -63,6 +64,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
         rows += fail_removed(check_etcd(etcd["etcd"], args["etcd_members"]), args.get("absent") or ())
     else:
         rows.append(_failed_call("etcd", etcd, "Check the logs of the etcd members"))
+    rows += check_etcd_start(hosts.results, args["etcd_members"], etcd.get("etcd") or {})
     if "rows" not in cluster:
         rows.append(_failed_call("api", cluster, "Check the API servers and the load balancers"))
     rows += backup_status.check_backups(args.get("backups") or {}, time.time())

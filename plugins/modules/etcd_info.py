@@ -19,6 +19,8 @@ description:
   - A voter is healthy when it answers a linearizable read, raises no alarm and is at most 5000 log entries behind.
   - When no endpoint reaches a majority, the result contains the members as one endpoint knows them, with
     RV(etcd.linearizable=false) and a fatal finding. So the state of a broken cluster can be read, too.
+  - A member that serves another cluster (split brain) is unhealthy, and a fatal finding describes both clusters. If the
+    first endpoint that responds is such a member, the module fails with the same description.
   - With O(hashes) the members' data is compared by hashes at one revision. A member whose data differs from the
     majority's is unhealthy, and a fatal finding names it.
 options:

@@ -15,6 +15,7 @@ description:
     On machines of an external etcd it creates etcd's CA and certificates.
   - Does nothing when the action is done already, and continues one that was interrupted. If the node of an interrupted
     join is ready, its kubelet is stopped first, for about a minute, because kubeadm joins no node that is ready.
+  - After V(init) and V(join), a stacked etcd member gets the guard of M(quorum.kubeadm.etcd_guard).
   - kubeadm reads its configuration from anonymous memory. So the token and the certificate key are never in a file or
     on a command line, not even after an interruption.
 author:
@@ -146,6 +147,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.etcd_certif
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet import KubeletService
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import KUBELET_CONF, stopped_kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
     COMMANDS,
@@ -154,6 +156,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import 
     plan_kubeadm,
     run_plan,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
 KUBERNETES_ACTIONS = tuple(COMMANDS)
 CA_FILE = "/etc/kubernetes/pki/ca.crt"
@@ -205,7 +208,10 @@ def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
         output = run_plan(host, executed, documents, secrets, params["timeout"])
     if params["action"] == "api_server" and not module.check_mode:
         wait_for_new_etcd(host, params["config"], params["timeout"])
-    return plan, [command.purpose for command in plan.commands], output
+    steps = [command.purpose for command in plan.commands]
+    if plan.action in ("init", "join"):
+        steps += guard_member(host, StaticPodHost(), effects=not module.check_mode).steps()
+    return plan, steps, output
 
 
 def run_etcd_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPlan, list[str], list[str]]:

@@ -130,7 +130,8 @@ node:
     - C(kubernetes) (versions, public certificates, server of kubelet.conf, static pods by name with their image,
       C(marker) of an unfinished operation, C(busy) while it runs, C(etcd_data), C(etcd_servers) of the API server,
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
-      C(node_name) by its kubelet's certificate,
+      C(node_name) by its kubelet's certificate, C(etcd_start) (C(without_data), whether the member then V(refuses),
+      V(bootstraps) or V(rejoins), C(has_log), and C(pending_flags) of its manifest; null without a member),
       C(etcd_initial), V(new) or V(existing) while the first start of an external etcd's member is unfinished).
     - C(receipts) (the digest and inputs of every receipt that is still valid).
     - C(firewall) (C(chains) with the rules that decide on connections to the host and through it, C(client), the

@@ -17,6 +17,7 @@ description:
     ended, and waits until every component is healthy.
   - If they do not become healthy, restores the previous manifests and fails with the last lines of the logs. Continues
     an interrupted call.
+  - etcd's manifest keeps or gets the guard of M(quorum.kubeadm.etcd_guard), which alone restarts nothing.
   - Makes no safety check. Use M(quorum.kubeadm.etcd_gate) before, so that another control plane serves meanwhile.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -98,7 +99,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import with_member_flags
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
     format_documents,
     read_marker,
@@ -153,6 +154,8 @@ def renew_certificates(host: KubeadmHost, kubeadm: str, documents: list[dict[str
 
 def carry_out(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     params, pods = module.params, StaticPodHost()
+    # First, so that a rollback also returns to a guarded manifest.
+    guard = guard_member(host, pods, effects=not module.check_mode)
     current = pods.manifests()
     # A call that was interrupted at the very end has left only its marker.
     resumed = bool(pods.saved_manifests()) or (read_marker(host) or {}).get("action") == ACTION
@@ -172,15 +175,15 @@ def carry_out(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
         seconds = runner.seconds
     components = plan.start
     return {
-        "changed": bool(components),
-        "steps": plan.steps(),
+        "changed": bool(components or guard.after),
+        "steps": guard.steps() + plan.steps(),
         "components": list(components),
         "touches_etcd": plan.touches_etcd,
         "resumed": resumed,
         "seconds": seconds,
         "diff": {
-            "before": "".join(current.get(name, "") for name in components),
-            "after": "".join(plan.manifests[name] for name in components),
+            "before": guard.before + "".join(current.get(name, "") for name in components),
+            "after": guard.after + "".join(plan.manifests[name] for name in components),
         },
     }
 

@@ -62,7 +62,7 @@ rm /run/ballast
 """
 SMALL_QUOTA = f"""
 size=$(curl -sSf http://127.0.0.1:2381/metrics | awk '/^etcd_mvcc_db_total_size_in_bytes / {{printf "%d", $2}}')
-sed "s/^    - etcd$/&\\n    - --quota-backend-bytes=$((size / 97 * 100))/" $kept >/etc/kubernetes/etcd.new
+sed "/^  uid:/d; s/^    - etcd$/&\\n    - --quota-backend-bytes=$((size / 97 * 100))/" $kept >/etc/kubernetes/etcd.new
 grep -q quota /etc/kubernetes/etcd.new
 mv /etc/kubernetes/etcd.new {MANIFESTS}/etcd.yaml
 """

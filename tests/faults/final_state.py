@@ -9,7 +9,6 @@ The state of each machine comes from statusstatus.py; `api` has what the Kuberne
 from __future__ import annotations
 
 import hashlib
-import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -17,6 +16,8 @@ from typing import Any
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import without_guard
 
 MachineStatuses = Mapping[str, Mapping[str, Any]]
 PKI = "/etc/kubernetes/pki"
@@ -26,8 +27,6 @@ AUTHORITIES = (CA, ETCD_CA, FRONT_CA, LB_CA)
 ISSUERS = {f"{PKI}/apiserver-etcd-client.crt": ETCD_CA, f"{PKI}/front-proxy-client.crt": FRONT_CA}
 API_SERVER = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 ETCD_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
-# The members at the time when this one joined; etcd does not read it afterwards.
-INITIAL = re.compile(r"^\s*- --initial-cluster(-state)?=.*\n", re.MULTILINE)
 CORDONED = "quorum.kubeadm/cordoned"
 # The kubelet sets these by the load of the moment, and with a delay.
 PASSING_TAINTS = ("node.kubernetes.io/",)
@@ -151,9 +150,7 @@ def is_signed_by(pem: str, authority: str) -> bool:
 
 def machine_state(status: Mapping[str, Any]) -> dict[str, Any]:
     """What must be equal on a machine after every such run."""
-    configs = {
-        path: INITIAL.sub("", text) if path == ETCD_MANIFEST else text for path, text in status["configs"].items()
-    }
+    configs = {path: without_guard(text) if path == ETCD_MANIFEST else text for path, text in status["configs"].items()}
     return {
         "certificates": {
             path: identity(pem) for path, pem in status["certificates"].items() if path not in AUTHORITIES

@@ -4,7 +4,7 @@
 """The current state of an etcd cluster: its members, which of them are healthy, and what needs attention.
 
 A voter is healthy when it answers a linearizable read, raises no alarm, is not far behind and, if hashes are compared,
-has the same data as the majority. A member that does not answer counts as unhealthy.
+has the same data as the majority. A member that does not answer, or serves another cluster, counts as unhealthy.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from .member_probe import (
     readable_members,
 )
 from .quorum import LAG_LIMIT, Cluster, Member, quorum, tolerance
+from .split_probe import require_one_cluster, without_strays
 
 
 @dataclass(frozen=True)
@@ -106,10 +107,11 @@ def observe(endpoints: Sequence[str], connect: Connect, *, hashes: bool = False)
     hashes: also compare the members' data. Every member reads all of its keys for that, so only do it when needed.
     """
     listed = list_members(endpoints, connect)
-    probes = probe_all(listed.response, connect)
+    require_one_cluster(endpoints, listed, connect)
+    probes, split = without_strays(listed, probe_all(listed.response, connect), connect)
     apis = readable_members(probes, connect)
     unreachable = dict.fromkeys((*listed.unreachable, *(url for probe in probes.values() for url in probe.unreachable)))
-    return build_sample(
+    sample = build_sample(
         listed.response,
         probes,
         read_alarms(apis.values()),
@@ -118,6 +120,7 @@ def observe(endpoints: Sequence[str], connect: Connect, *, hashes: bool = False)
         hashes=read_hashes(apis) if hashes else None,
         registry_empty=is_registry_empty(apis.values()),
     )
+    return replace(sample, findings=(*split, *sample.findings))
 
 
 def build_sample(

@@ -44,6 +44,7 @@ class MemberList:
     response: JsonResponse
     linearizable: bool = True  # whether a majority confirmed the list
     unreachable: tuple[str, ...] = ()  # endpoints
+    endpoint: str = ""  # the one that listed them
 
 
 def list_members(endpoints: Sequence[str], connect: Connect) -> MemberList:
@@ -51,10 +52,10 @@ def list_members(endpoints: Sequence[str], connect: Connect) -> MemberList:
     errors: dict[str, KubeadmError] = {}
     for endpoint in endpoints:
         try:
-            return MemberList(connect(endpoint).members(), unreachable=_unreachable(errors))
+            return MemberList(connect(endpoint).members(), unreachable=_unreachable(errors), endpoint=endpoint)
         except (ApiError, UnreachableError) as exc:
             errors[endpoint] = exc
-    unconfirmed: JsonResponse | None = None
+    unconfirmed: tuple[JsonResponse, str] | None = None
     for endpoint in endpoints:
         try:
             response = connect(endpoint).members(linearizable=False)
@@ -62,9 +63,9 @@ def list_members(endpoints: Sequence[str], connect: Connect) -> MemberList:
             errors[endpoint] = exc
         else:
             errors.pop(endpoint, None)
-            unconfirmed = unconfirmed or response
+            unconfirmed = unconfirmed or (response, endpoint)
     if unconfirmed is not None:
-        return MemberList(unconfirmed, False, _unreachable(errors))
+        return MemberList(unconfirmed[0], False, _unreachable(errors), unconfirmed[1])
     raise UnreachableError(
         "No etcd endpoint answers",
         where=", ".join(endpoints),

@@ -12,6 +12,7 @@ from typing import Any
 
 from ..common.x509 import certificates, common_name
 from ..errors import InputError
+from .etcd_start import read_etcd_start
 from .file_cache import FileCache
 from .host import Host
 
@@ -167,6 +168,7 @@ def read_versions(host: Host) -> dict[str, str | None]:
 def read_kubernetes(host: Host) -> dict[str, Any]:
     etc = "/etc/kubernetes"
     kubelet_conf = host.read_text(f"{etc}/kubelet.conf")
+    marker, initial = read_marker(host), etcd_initial(host)
     return {
         **read_versions(host),
         "ca_pem": public_pem(host.read_text(f"{etc}/pki/ca.crt")),
@@ -178,8 +180,9 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "manifests": read_manifests(host),
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
-        "marker": read_marker(host),
+        "marker": marker,
         "etcd_data": directory_state(host, "/var/lib/etcd"),
-        "etcd_initial": etcd_initial(host),
+        "etcd_initial": initial,
+        "etcd_start": read_etcd_start(host, marker["action"] if marker else "", initial),
         "pods_dir": directory_state(host, "/var/lib/kubelet/pods"),
     }

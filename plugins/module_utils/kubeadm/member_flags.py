@@ -1,28 +1,88 @@
+#!/usr/bin/python
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep what an etcd manifest says of the member's first start. Pure.
-
-kubeadm writes it when a control plane joins: all members, and that the cluster exists. When it makes the manifest of a
-running member again, it names that member alone. etcd would restart for nothing, and a member that has lost its data
-would start a cluster of its own instead of refusing to start.
-"""
+"""Put the guard of host/etcd_manifest into the manifest of a running etcd member, and keep it there."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 
-from .static_pods import ETCD
+from ..errors import RefusedError
+from ..host.etcd_manifest import REFUSES, has_uid, joined_with, start_without_data, with_guard, with_uid, without_guard
+from ..host.etcd_start import FIRST_START_ACTIONS, MANIFEST, EtcdProcess, find_process
+from ..host.host import Host
+from ..host.kubernetes import read_marker
+from .static_pods import ETCD, StaticPodIo, StaticPodRunner
 
-FLAGS = re.compile(r"^ *- --initial-cluster(?:-state)?=.*\n", re.MULTILINE)
+STEP = "guard etcd's manifest against a start without data (no restart)"
+# The kubelet notices a changed manifest at once, and an etcd that is told to stop closes its ports at once.
+WATCH_SECONDS = 5.0
+
+
+@dataclass(frozen=True)
+class GuardPlan:
+    """The manifest before and after. Both are empty if there is nothing to do."""
+
+    before: str = ""
+    after: str = ""
+
+    def steps(self) -> list[str]:
+        return [STEP] if self.after else []
+
+
+def plan_guard(manifest: str, process: EtcdProcess | None) -> GuardPlan:
+    """Raises RefusedError if the guard cannot be added without restarting the member."""
+    if start_without_data(manifest) == REFUSES:
+        return GuardPlan()
+    guarded = with_guard(manifest)
+    if process and process.pod_uid:
+        guarded = with_uid(guarded, process.pod_uid)
+    if start_without_data(guarded) != REFUSES:
+        found = "it does not have --name and --initial-advertise-peer-urls on separate lines, as kubeadm writes them"
+    elif process and not has_uid(guarded):
+        found = f"the UID of the pod of process {process.pid} is unknown, or the manifest has no metadata block"
+    else:
+        return GuardPlan(manifest, guarded)
+    raise RefusedError(
+        "Cannot guard etcd against a start without its data; the manifest was not changed",
+        where=MANIFEST,
+        found=found,
+        next_step="Add --initial-cluster-state=existing to etcd's command, and list only this member in "
+        "--initial-cluster. This restarts the member. Then run the same playbook again",
+    )
+
+
+def guard_member(host: Host, pods: StaticPodIo, *, effects: bool) -> GuardPlan:
+    """Guard this host's member, unless there is none or its init or join has not finished."""
+    manifest = host.read_text(MANIFEST)
+    if manifest is None or (read_marker(host) or {}).get("action") in FIRST_START_ACTIONS:
+        return GuardPlan()
+    plan = plan_guard(manifest, find_process(host, manifest))
+    if effects and plan.after:
+        pods.write_manifest(ETCD, plan.after)
+    return plan
+
+
+def guard_and_watch(host: Host, runner: StaticPodRunner) -> GuardPlan:
+    """Guard the member. If it was healthy, return only when it still is, so that the next host's turn is safe."""
+    manifest = host.read_text(MANIFEST)
+    was_healthy = manifest is not None and not runner.pods.health_problem(ETCD, manifest)
+    plan = guard_member(host, runner.pods, effects=True)
+    if plan.after and was_healthy:
+        runner.sleep(WATCH_SECONDS)
+        runner.wait_until_healthy({ETCD: plan.after})
+    return plan
 
 
 def with_member_flags(desired: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:
-    """The desired manifests by component, with the flags of the etcd manifest that this host has."""
-    kept = "".join(FLAGS.findall(current.get(ETCD, "")))
+    """The desired manifests by component. kubeadm always generates etcd's as that of a new cluster with one member.
+
+    If nothing else differs, the current manifest stays, so that etcd keeps running. A new one is guarded.
+    """
     manifests = dict(desired)
-    if kept and ETCD in manifests:
-        before, *rest = FLAGS.split(manifests[ETCD])
-        manifests[ETCD] = before + kept + "".join(rest) if rest else before
+    if ETCD in desired:
+        existing = current.get(ETCD, "")
+        same = without_guard(existing) == without_guard(desired[ETCD])
+        manifests[ETCD] = existing if same else with_guard(desired[ETCD], joined_with(existing))
     return manifests

@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import glob
 import os
-import re
 import shutil
 import signal
 import tempfile
@@ -18,6 +17,7 @@ from ..common.http_client import probe
 from ..common.urls import https_url
 from ..errors import CommandError
 from ..host.atomic_write import copy_file, new_file
+from ..host.etcd_manifest import flag
 from ..host.host import Host
 from ..host.network_probes import API_TIMEOUT
 from .host import KubeadmHost
@@ -36,12 +36,6 @@ HEALTH_ENDPOINTS = {
     "kube-controller-manager": ("10257", "/healthz"),
     "kube-scheduler": ("10259", "/livez"),
 }
-
-
-def flag(manifest: str, name: str) -> str:
-    """The value of a flag in the command of a manifest; empty when it is not set."""
-    found = re.search(rf"^\s*- ['\"]?--{re.escape(name)}=([^'\"\n]*)['\"]?\s*$", manifest, re.MULTILINE)
-    return found.group(1).strip() if found else ""
 
 
 def health_url(component: str, manifest: str) -> str:

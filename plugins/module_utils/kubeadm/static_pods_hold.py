@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from ..common.commands import playbook_command
 from ..errors import RefusedError
+from ..host.etcd_manifest import with_guard
 from .static_pods import COMPONENTS, ETCD, KUBELET_SECONDS, StaticPodIo, StaticPodRunner
 
 # When etcd is stopped on all hosts, the last API servers wait for the other members until the kubelet kills them.
@@ -81,7 +82,8 @@ def start_pods(runner: StaticPodRunner, names: Sequence[str], *, wait: bool = Tr
     selected = [name for name in COMPONENTS if name in names and name in status.saved_manifests]
     for name in selected:
         if name in status.stopped:
-            pods.write_manifest(name, status.saved_manifests[name])
+            saved = status.saved_manifests[name]
+            pods.write_manifest(name, with_guard(saved) if name == ETCD else saved)
         if wait:
             runner.wait_until_healthy({name: status.saved_manifests[name]})
     if wait and not read_status(pods).stopped:

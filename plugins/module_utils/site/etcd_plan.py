@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from ..common.findings import Finding, fatal
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus, client_url, peer_url
+from ..etcd.split_brain import split_findings
 from .etcd_actions import (
     BOOTSTRAP,
     DATA,
@@ -226,6 +227,7 @@ def plan_stacked_etcd(
         fatal(name, "etcd-remove", "etcd runs on the control planes", "Remove the control plane with remove_node")
         for name in inputs.etcd_remove
     ]
+    findings += split_findings({name: nodes[name].etcd for name in inputs.names(CONTROL_PLANE) if name in nodes})
     unfinished = status.unfinished if status else ()
     return SiteEtcdPlan(
         members=tuple(

@@ -6,6 +6,7 @@ __etcd_directories:
   - path: /etc/kubernetes/pki
   - path: /etc/kubernetes/pki/etcd
   - path: /etc/etcd
+  - path: /etc/systemd/system/etcd.service.d
   - path: /var/lib/etcd
     mode: "0700"
     owner: etcd
@@ -24,6 +25,12 @@ __etcd_environment:
 __etcd_files:
   - path: /etc/systemd/system/etcd.service
     content: "{{ lookup('ansible.builtin.template', 'etcd.service.j2') }}"
+  # Not in `reads` below: systemd applies it without a restart.
+  - path: /etc/systemd/system/etcd.service.d/20-quorum-kubeadm-mounts.conf
+    content: |
+      # Kept by quorum.kubeadm.
+      [Unit]
+      RequiresMountsFor=/etc/kubernetes /var/lib/etcd
   - path: /etc/etcd/etcd.env
     content: "{{ __etcd_environment | quorum.kubeadm.etcd_environment }}"
 __etcd_unit:

@@ -19,6 +19,13 @@
       - path: /etc/systemd/system/kubelet.service.d/10-kubeadm.conf
         mode: "0600"
         content: "# Kept by quorum.kubeadm.\n"
+      # Not in `reads` below: systemd applies it without a restart.
+      - path: /etc/systemd/system/kubelet.service.d/20-quorum-kubeadm-mounts.conf
+        mode: "0600"
+        content: |
+          # Kept by quorum.kubeadm.
+          [Unit]
+          RequiresMountsFor=/etc/kubernetes /var/lib/kubelet /var/lib/containerd /var/lib/etcd /var/log/pods
       - path: "{{ __kubelet_os.kubelet_environment_file }}"
         content: "KUBELET_EXTRA_ARGS={{ kubelet_extra_args | quorum.kubeadm.as_list | join(' ') }}\n"
     kubelet_labels: "{{ kube_node_labels | quorum.kubeadm.as_dict }}"

@@ -27,7 +27,8 @@ KEYS = {
 KUBERNETES = {
     "proxied_pods",
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
-    "bootstrap_conf", "manifests", "marker", "etcd_data", "etcd_initial", "etcd_servers", "pods_dir", "api", "busy",
+    "bootstrap_conf", "manifests", "marker", "etcd_data", "etcd_initial", "etcd_start",
+    "etcd_servers", "pods_dir", "api", "busy",
     "node_name",
 }  # fmt: skip
 

@@ -99,6 +99,9 @@ class FakeKubeadmHost:
     def exists(self, path: str) -> bool:
         return path in self.files
 
+    def read_text(self, path: str) -> str | None:
+        return self.files.get(path)
+
     def read(self, path: str) -> str:
         return self.files[path]
 

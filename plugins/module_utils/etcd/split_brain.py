@@ -1,0 +1,71 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Detect etcd members that should be one cluster, but serve different ones. Pure.
+
+The cluster ID is not enough. etcd derives it from the initial members' peer URLs, so a first control plane that
+bootstraps again gets the ID of the original cluster. Its member list gives it away.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+
+from ..common.commands import playbook_command
+from ..common.findings import Finding, fatal
+from .client import JsonResponse, member_id
+from .cluster_status import EtcdStatus
+
+NEXT_STEP = (
+    "Change nothing else. Find the cluster that has your data, stop etcd and the API server on every host of the "
+    f"other one, then replace each of these hosts: {playbook_command('replace_node', node='HOST')}. "
+    "The commands are in docs/troubleshooting.md#split-brain"
+)
+
+
+@dataclass(frozen=True)
+class ClusterView:
+    """A cluster as one of its members describes it."""
+
+    cluster_id: str
+    members: Mapping[str, str]  # names by ID
+
+    def is_separate_from(self, other: ClusterView) -> bool:
+        """Two answers of one cluster may differ by a member that joined or left in between, but not by half."""
+        shared = len(self.members.keys() & other.members.keys())
+        return self.cluster_id != other.cluster_id or 2 * shared <= max(len(self.members), len(other.members))
+
+    def __str__(self) -> str:
+        names = sorted(name or identity for identity, name in self.members.items())
+        return f"cluster {self.cluster_id} (members: {', '.join(names)})"
+
+
+def parse_view(response: JsonResponse) -> ClusterView:
+    """Parse etcd's list of members."""
+    members = {member_id(raw.get("ID")): str(raw.get("name", "")) for raw in response.get("members") or []}
+    return ClusterView(member_id((response.get("header") or {}).get("cluster_id")), members)
+
+
+def describe_split(views: Iterable[tuple[str, ClusterView]]) -> str:
+    """Which host serves which cluster; empty if all serve the same one. views: host or URL, and its answer."""
+    clusters: list[tuple[ClusterView, list[str]]] = []
+    for host, view in views:
+        hosts = next((hosts for known, hosts in clusters if not known.is_separate_from(view)), None)
+        if hosts is None:
+            clusters.append((view, [host]))
+        else:
+            hosts.append(host)
+    if len(clusters) < 2:
+        return ""
+    return "split brain: " + "; ".join(f"{view} answers on {', '.join(hosts)}" for view, hosts in clusters)
+
+
+def split_findings(statuses: Mapping[str, EtcdStatus | None]) -> list[Finding]:
+    """For a plan, from what each host's member reported. A list without a quorum may just be outdated."""
+    found = describe_split(
+        (host, ClusterView(status.cluster_id, {member.id: member.name for member in status.members}))
+        for host, status in sorted(statuses.items())
+        if status and (status.linearizable or len(status.members) == 1)
+    )
+    return [fatal("", "etcd", found, NEXT_STEP)] if found else []

@@ -1,0 +1,60 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""How the etcd member on this host runs now, and what it would do at its next start."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import Any
+
+from ..common.paths import ETCD_MEMBER
+from .etcd_manifest import BOOTSTRAPS, PEER_FLAG, REFUSES, flag, has_uid, pending_flags, start_without_data
+from .host import Host
+
+MANIFEST, ENVIRONMENT = "/etc/kubernetes/manifests/etcd.yaml", "/etc/etcd/etcd.env"
+DATA_DIR = "/var/lib/etcd"
+# During these operations the member may not have started yet, and needs the flags that kubeadm wrote.
+FIRST_START_ACTIONS = ("init", "join", "unknown")
+# The kubelet mounts this file into every container, from a directory that is named after the pod's UID.
+POD_UID = re.compile(r"/([\w-]+)/containers/etcd/\S+ /dev/termination-log ")
+
+
+@dataclass(frozen=True)
+class EtcdProcess:
+    pid: int
+    arguments: tuple[str, ...]
+    pod_uid: str  # empty if the kubelet did not start it
+
+
+def find_process(host: Host, manifest: str) -> EtcdProcess | None:
+    """The process of this manifest's member. Workloads and backup checks may run an etcd on the same host."""
+    own = f"--{PEER_FLAG}={flag(manifest, PEER_FLAG)}"
+    for pid in filter(str.isdigit, host.names("/proc")):
+        program, *arguments = (host.read_text(f"/proc/{pid}/cmdline") or "").split("\0")
+        if program.rpartition("/")[2] == "etcd" and own in arguments:
+            found = POD_UID.search(host.read_text(f"/proc/{pid}/mountinfo") or "")
+            return EtcdProcess(int(pid), tuple(arguments), found.group(1) if found else "")
+    return None
+
+
+def read_etcd_start(host: Host, unfinished_action: str, initial_state: str) -> dict[str, Any] | None:
+    """node_info's `etcd_start`. None without a member, and during the first start of a stacked one.
+
+    initial_state: that of an external member's unfinished first start.
+    """
+    manifest = host.read_text(MANIFEST)
+    if manifest is None and host.exists(ENVIRONMENT):
+        return _facts(host, BOOTSTRAPS if initial_state == "new" else REFUSES, DATA_DIR, [])
+    if manifest is None or unfinished_action in FIRST_START_ACTIONS:
+        return None
+    process = find_process(host, manifest) if has_uid(manifest) else None
+    pending = pending_flags(manifest, process.arguments) if process else []
+    return _facts(host, start_without_data(manifest), flag(manifest, "data-dir") or DATA_DIR, pending)
+
+
+def _facts(host: Host, without_data: str, data_dir: str, pending: list[str]) -> dict[str, Any]:
+    # An etcd that refuses to start still creates its directory and an empty database, but no log.
+    has_log = any(name.endswith(".wal") for name in host.names(f"{data_dir}/{ETCD_MEMBER}/wal"))
+    return {"without_data": without_data, "has_log": has_log, "pending_flags": pending}

@@ -1,0 +1,46 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""etcd manifests as kubeadm writes them, and a host that runs one."""
+
+from __future__ import annotations
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_start import MANIFEST
+from tests.unit.plugins.module_utils.fake_host import FakeHost
+
+PEER = "https://192.0.2.{}:2380"
+MEMBERS = f"cp1={PEER.format(21)},cp2={PEER.format(22)}"
+ALONE = (f"--initial-cluster=cp2={PEER.format(22)}",)
+JOINED = (f"--initial-cluster={MEMBERS}", "--initial-cluster-state=existing")
+GUARDED = (*ALONE, "--initial-cluster-state=existing")
+# All digits, which YAML reads as a number unless it is quoted.
+UID = "01234567890123456789012345678901"
+MOUNT = "812 790 254:1 /var/lib/kubelet/pods/{}/containers/etcd/5f1c09aa /dev/termination-log rw - ext4 /dev/vda1 rw\n"
+
+
+def command(flags: tuple[str, ...]) -> list[str]:
+    return [
+        "etcd",
+        "--data-dir=/var/lib/etcd",
+        f"--initial-advertise-peer-urls={PEER.format(22)}",
+        *flags,
+        "--name=cp2",
+    ]
+
+
+def manifest(flags: tuple[str, ...], version: str = "3.6.16") -> str:
+    arguments = "".join(f"    - {argument}\n" for argument in command(flags))
+    return (
+        "apiVersion: v1\nkind: Pod\nmetadata:\n  labels:\n    component: etcd\n  name: etcd\n  namespace: kube-system\n"
+        f"spec:\n  containers:\n  - command:\n{arguments}    image: registry.k8s.io/etcd:{version}-0\n    name: etcd\n"
+    )
+
+
+def run_member(host: FakeHost, flags: tuple[str, ...], mounts: str = MOUNT.format(UID)) -> FakeHost:
+    """The member, and a workload's etcd with a lower process ID."""
+    host.write(MANIFEST, manifest(flags))
+    host.write("/proc/100/cmdline", "etcd\0--initial-advertise-peer-urls=http://10.244.0.7:2380\0")
+    host.write("/proc/100/mountinfo", MOUNT.format("7c9e6679-7425-40de-944b-e07fc1f90ae7"))
+    host.write("/proc/200/cmdline", "\0".join(command(flags)) + "\0")
+    host.write("/proc/200/mountinfo", mounts)
+    return host
