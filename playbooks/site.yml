@@ -10,6 +10,22 @@
 - name: Site | Plan and prepare
   ansible.builtin.import_playbook: site_prepare.yml
 
+# Members that an earlier release has set up. New ones are guarded by their init or join.
+- name: Etcd | Keep stacked members from starting without their data
+  hosts: >-
+    {{ groups['kube_site_present'] | default([]) | intersect(groups['kube_control_plane'] | default([]))
+       | map('extract', hostvars | default({}))
+       | selectattr('__kube_preflight_node.node.kubernetes.etcd_start.without_data', 'defined')
+       | rejectattr('__kube_preflight_node.node.kubernetes.etcd_start.without_data', 'equalto', 'refuses')
+       | map(attribute='inventory_hostname') | sort }}
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Etcd | Guard the manifest, without a restart
+      quorum.kubeadm.etcd_guard:
+      register: __etcd_guard
+
 - name: Etcd | Remove the leftovers of interrupted joins
   hosts: "{{ groups['kube_site_etcd_sweep'] | default([]) }}"
   gather_facts: false
@@ -480,7 +496,7 @@
     verify_hosts: >-
       {{ groups['kube_site_present'] | default([]) | quorum.kubeadm.changed_hosts(hostvars | default({}), '__kube_preflight_plan',
          ['__kube_host_config', '__kube_bundle_packages', '__kube_bundle_files', '__containerd_config', '__kube_bundle_images',
-          '__kube_bundle_pulls', '__kubelet_config', '__kube_lb_config', '__etcd_config']) }}
+          '__kube_bundle_pulls', '__kubelet_config', '__kube_lb_config', '__etcd_config', '__etcd_guard']) }}
     verify_probe_pods: "{{ __plan.joined | length > 0 }}"
     verify_joined: "{{ __plan.joined }}"
 

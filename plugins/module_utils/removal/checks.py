@@ -12,6 +12,7 @@ from ..common.findings import Finding, fatal, warning
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
+from ..etcd.split_brain import split_findings
 from ..site.facts import NodeInfo
 from ..site.identity import CHECK, check_identity
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
@@ -116,6 +117,11 @@ def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
             found = "its HAProxy does not respond, so its configuration is not changed"
             step = f"Repair it, then write its configuration: {playbook_command('site')}"
             yield warning(name, "load-balancers", found, step)
+
+
+def _split_brain(request: RemovalRequest) -> Iterator[Finding]:
+    """By the member list of the wrong cluster, a machine with the real data would be wiped."""
+    yield from split_findings({name: host.facts.etcd for name, host in request.cluster.hosts.items() if host.facts})
 
 
 def _etcd(request: RemovalRequest) -> Iterator[Finding]:
@@ -232,6 +238,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _api_via,
     _control_planes,
     _load_balancers,
+    _split_brain,
     _etcd,
     _workers,
     _unreachable,

@@ -18,9 +18,9 @@ PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 READS = {"control_plane_info", "encryption_stored", "endpoint_check", "etcd_gate", "etcd_info"}
 # Change their host. Refused in a run that has lost the cluster lock.
 CHANGES = {
-    "certificate_renewal", "encryption_config", "encryption_key", "etcd_backup", "etcd_bootstrap", "etcd_maintenance",
-    "etcd_member", "etcd_restore", "etcd_snapshot", "host_firewall", "image_pins", "kubeadm", "lb_backend",
-    "monitor_certificate", "node_reset", "node_settled", "pki_restore", "static_pods", "static_pods_hold",
+    "certificate_renewal", "encryption_config", "encryption_key", "etcd_backup", "etcd_bootstrap", "etcd_guard",
+    "etcd_maintenance", "etcd_member", "etcd_restore", "etcd_snapshot", "host_firewall", "image_pins", "kubeadm",
+    "lb_backend", "monitor_certificate", "node_reset", "node_settled", "pki_restore", "static_pods", "static_pods_hold",
 }  # fmt: skip
 # Use the Kubernetes API, if possible in the controller's process. True: they change something.
 API = {
