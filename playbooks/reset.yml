@@ -1,6 +1,6 @@
 ---
-# Removes the cluster from hosts: the services, configuration and credentials of this collection, kubeadm, the kubelet and
-# the pod network. Packages, binaries, images and backups stay. Needs no API. Lists the keys and cluster data that remain.
+# Removes the cluster from hosts. Deletes the services, configuration and credentials of this collection, kubeadm, the kubelet
+# and the pod network. Packages, binaries, images and backups stay. Needs no API. Lists the keys and cluster data that remain.
 # Changes: the hosts that you name, and the monitors if you name all hosts.
 #   --check                           print what would be done
 #   -e reset_hosts=w1,w2              their exact names; all for every host of the cluster (required)
