@@ -21,7 +21,7 @@ from tests.faults.cases import save_output
 from tests.faults.reset import CONFIRM, RESET
 from tests.faults.steps import StepResult, problem_of, refused, run_steps
 
-MACHINES = ("lb1", "cp1", "cp2", "etcd1", "w1")
+MACHINES = ("lb1", "cp1", "cp2", "etcd1", "w1", "w2")
 CPUS = 0.0
 BACKUP = "playbooks/backup_etcd.yml"
 RECEIVED = "/var/lib/etcd-backup/sets"
@@ -47,6 +47,11 @@ find /var/lib -maxdepth 3 -nouser
 """
 
 
+def dedicated_monitor(groups: dict[str, Any]) -> None:
+    """w2 is the second monitor, and no node."""
+    groups["kube_monitor"]["hosts"]["w2"] = groups["kube_node"]["hosts"].pop("w2")
+
+
 def unlisted(found: Sequence[str], report: str) -> list[str]:
     """The files that are neither named in the report nor inside a directory that it names."""
     listed = re.findall(r"(/[\w./-]+): ", report)
@@ -62,7 +67,7 @@ class ResetKeysCampaign:
         self.fresh: dict[str, Any] = {}
 
     def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        done = self.site.play(playbook, *arguments)
+        done = self.site.play(playbook, *arguments, inventory=self.site.edit(dedicated_monitor))
         save_output(f"reset-keys-{name}", done)
         return done
 

@@ -138,7 +138,7 @@ def test_a_package_repository_goes_only_with_a_login(
     host = control_plane(tmp_path)
     repository = Repository("https://mirror.example/k8s/", "key", "1.36.3", ("kubelet",), login)
     for spec in MANAGERS[manager].files(repository):
-        host.write(spec.path, spec.content.decode())
+        host.write(spec.path, (spec.content or b"").decode())
     reset(host)
     left = "".join(host.read_text(path) or "" for path in files(host))
     assert "hush" not in left
