@@ -103,7 +103,7 @@ def test_restore_cluster_stops_before_any_change_if_the_backup_has_no_version(tm
 def test_restore_cluster_uses_the_version_of_the_backup(tmp_path: Path) -> None:
     plays = blank(tmp_path)
     plays.answers["node_info"]["cp3"] = DOWN
-    # Without the confirmation, the run stops before it copies files to the machine that runs the tests.
+    # Without the PKI archive, the run stops before it copies files to the machine that runs the tests.
     assert plays.play("restore_cluster", "-e", f"snapshot={snapshot_of(tmp_path, '1.35.4')}") != 0
     assert "kube_version is not set: using 1.35.4, the version of the snapshot" in words(plays), plays.output
-    assert "To do it, add -e restore_acknowledge=" in words(plays)
+    assert "pki_archive is not a readable file" in words(plays)
