@@ -1,6 +1,7 @@
 #!/usr/bin/python
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Keep a stacked etcd member from starting without its data."""
 
 from __future__ import annotations

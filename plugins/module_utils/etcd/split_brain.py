@@ -1,6 +1,6 @@
-#!/usr/bin/python
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Detect etcd members that should be one cluster, but serve different ones. Pure.
 
 The cluster ID is not enough. etcd derives it from the initial members' peer URLs, so a first control plane that

@@ -1,6 +1,6 @@
-#!/usr/bin/python
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Guard the manifest of a stacked etcd member, so that the member never starts without its data. Pure.
 
 etcd reads its --initial-cluster flags only when it finds no write-ahead log. With the flags that kubeadm writes, the

@@ -1,6 +1,6 @@
-#!/usr/bin/python
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Put the guard of host/etcd_manifest into the manifest of a running etcd member, and keep it there."""
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-#!/usr/bin/python
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Check what each etcd member does at its next start, and whether it has its data. Pure."""
 
 from __future__ import annotations
