@@ -42,7 +42,9 @@ options:
     description:
       - What to do with pods whose eviction is refused. V(fail) gives up after O(drain_seconds), V(wait) after
         O(drain_wait_seconds).
-      - V(force) deletes them after O(drain_seconds), ignoring their PDB, and lists them in RV(forced).
+      - V(force) deletes them after O(drain_seconds), ignoring their PDB, and lists them in RV(forced). It waits like
+        V(wait) if admission control denies the eviction.
+      - Every policy waits O(drain_wait_seconds) for pods of Rook and Longhorn, and never deletes them.
     type: str
     choices: [fail, wait, force]
     default: fail
@@ -53,7 +55,7 @@ options:
     type: int
     default: 300
   drain_wait_seconds:
-    description: As O(drain_seconds), for O(policy=wait).
+    description: As O(drain_seconds), for O(policy=wait) and for pods of storage operators.
     type: int
     default: 3600
   grace_period:
@@ -66,6 +68,11 @@ options:
     type: str
     choices: [fail, delete]
     default: fail
+  variable_prefix:
+    description:
+      - For playbooks that set the options from variables. With V(drain_), messages name C(drain_policy),
+        C(drain_seconds), C(drain_wait_seconds) and C(drain_unmanaged). If empty, they name no option.
+    type: str
 attributes:
   check_mode:
     description:
@@ -141,6 +148,13 @@ blocked:
     next:
       description: What to do.
       type: str
+    reason:
+      description: V(budget), V(several_budgets), V(unmanaged), V(admission), V(api_error), V(undeletable) or
+        V(terminating).
+      type: str
+    storage:
+      description: V(Rook) or V(Longhorn) for a pod of that storage operator, otherwise empty.
+      type: str
   sample:
     - node: w1
       pod: shop/web-7d9f-x2k4q
@@ -166,7 +180,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import drain_node, find_blocked, set_cordon
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import DrainOptions, EvictionClock
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import EvictionClock
 
 SPEC: dict[str, Any] = dict(
     ARGUMENTS,
@@ -178,6 +193,7 @@ SPEC: dict[str, Any] = dict(
     drain_wait_seconds={"type": "int", "default": 3600},
     grace_period={"type": "int"},
     unmanaged={"type": "str", "choices": ["fail", "delete"], "default": "fail"},
+    variable_prefix={"type": "str"},
 )
 RULES: dict[str, Any] = {
     "required_if": [("state", state, ["node"]) for state in ("drained", "cordoned", "uncordoned")],
@@ -186,7 +202,8 @@ RULES: dict[str, Any] = {
 
 def options(params: dict[str, Any]) -> DrainOptions:
     seconds = params["drain_wait_seconds"] if params["policy"] == "wait" else params["drain_seconds"]
-    return DrainOptions(params["policy"], seconds, params["grace_period"], params["unmanaged"])
+    others = (params[name] for name in ("grace_period", "unmanaged", "drain_wait_seconds", "variable_prefix"))
+    return DrainOptions(params["policy"], seconds, *others)
 
 
 def run(api: KubeApi, params: dict[str, Any], clock: EvictionClock) -> dict[str, Any]:

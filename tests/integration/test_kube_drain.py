@@ -211,7 +211,10 @@ def test_a_replica_that_is_not_ready_is_the_cause_and_is_said_with_numbers(prepa
             "pdb": pdb,
             "found": f"PDB {pdb} allows 0 disruptions: 2 of 3 pods healthy, 2 needed; 1 not ready. "
             "With all pods ready it allows 1",
-            "next": f"Repair the app's other pods, or wait for them: kubectl -n {prepared.namespace} get pods",
+            "next": f"Repair the app's other pods, or wait for them: kubectl -n {prepared.namespace} get pods. "
+            "To cordon the node and wait until the pod is released, set policy=wait",
+            "reason": "budget",
+            "storage": "",
         }
     ]
     assert (prepared.seen(), prepared.pods()) == ((False, False), ["web-1"])

@@ -6,15 +6,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from datetime import timedelta
 from typing import Any
 
 from ..errors import ApiError, KubeadmError, RefusedError
 from . import drain_plan as drain
+from .bootstrap_tokens import format_time
 from .client import KubeApi, node_path
-from .drain_plan import BlockedPod, DrainError, NodePods
-from .eviction import DrainContext, DrainOptions, EvictionClock, NodeEviction, evict_pod
+from .drain_obstacles import blocked_eviction, known_obstacles, still_terminating, undeletable
+from .drain_plan import BlockedPod, DrainError, NodePods, Pod
+from .drain_policy import Action, DrainOptions
+from .eviction import DrainContext, EvictionClock, NodeEviction, delete_pod, evict_pod
 
 TRIES = 5
+# A pod that is still there this long after its grace period is stuck, and would fail the drain.
+STUCK_AFTER = timedelta(minutes=5)
 Object = dict[str, Any]
 
 
@@ -43,13 +49,14 @@ def patch_node(api: KubeApi, name: str, plan: Callable[[Mapping[str, Any]], Obje
     raise AssertionError("unreachable")
 
 
+def _refused_at_once(node: str, pods: NodePods, context: DrainContext, options: DrainOptions) -> list[BlockedPod]:
+    known = known_obstacles(node, pods, context.budgets, options)
+    return [row for row in known if row.action(options.policy) is Action.REFUSE]
+
+
 def refuse_blocked(node: str, pods: NodePods, context: DrainContext, options: DrainOptions) -> None:
     """Refuse pods that are known to be blocked before anything changes."""
-    unmanaged = pods.unmanaged if options.unmanaged == "fail" else ()
-    rows = [drain.blocked_unmanaged(node, pod) for pod in unmanaged]
-    if options.policy != "force":
-        moving = pods.evictable + (pods.unmanaged if options.unmanaged == "delete" else ())
-        rows += [row for pod in moving if (row := drain.blocked_by_two_budgets(node, pod, context.budgets))]
+    rows = _refused_at_once(node, pods, context, options)
     if rows:
         raise DrainError(f"{node} cannot be drained; no pod was evicted", where=f"node {node}", blocked=rows)
 
@@ -99,18 +106,32 @@ def uncordon_after_failure(api: KubeApi, node: str, error: KubeadmError) -> bool
 
 def find_blocked(api: KubeApi, names: Sequence[str], options: DrainOptions) -> list[BlockedPod]:
     """The pods of these nodes that could not be evicted now. The client has to be in dry run."""
+    if not api.dry_run:
+        raise AssertionError("checking with this client would evict and delete pods")
     for name in names:
         get_node(api, name)
     context, rows = DrainContext.read(api), []
     for name in names:
         pods = context.pods_of(api, name)
-        moving = pods.evictable
-        if options.unmanaged == "delete":
-            moving += pods.unmanaged
-        else:
-            rows += [drain.blocked_unmanaged(name, pod) for pod in pods.unmanaged]
-        for pod in moving:
-            refusal = evict_pod(api, pod, options.grace)
-            if refusal:
-                rows.append(drain.blocked_by_budget(name, pod, context.budgets, refusal))
+        refused = _refused_at_once(name, pods, context, options)
+        rows += refused
+        for pod in pods.moving(options.unmanaged):
+            if all(row.pod != pod.title for row in refused):
+                rows += _try_eviction(api, name, pod, context, options)
+        stuck = [pod for pod in pods.terminating if pod.deletion_timestamp < format_time(api.now() - STUCK_AFTER)]
+        rows += [still_terminating(name, pod) for pod in stuck]
     return rows
+
+
+def _try_eviction(api: KubeApi, node: str, pod: Pod, context: DrainContext, options: DrainOptions) -> list[BlockedPod]:
+    """Send the requests that the drain would send for this pod, as dry runs."""
+    refusal = evict_pod(api, pod, options.grace)
+    if not refusal:
+        return []
+    row = blocked_eviction(node, pod, context.budgets, refusal, options)
+    if row.action(options.policy) is Action.DELETE:
+        try:
+            delete_pod(api, pod, options.grace)
+        except ApiError as exc:
+            return [undeletable(row, exc.found)]
+    return [row]

@@ -8,14 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..common.findings import Finding, fatal, warning
+from .drain_plan import BlockedPod
 
 
 def blocked(rows: Sequence[Mapping[str, str]], todo: Iterable[str], policy: str) -> list[Finding]:
-    """Pods that cannot be evicted from their nodes. Fatal if the drain would fail with this policy."""
-    level = fatal if policy == "fail" else warning
+    """Pods that cannot be evicted from their nodes. Fatal unless the drain deletes them or waits for them."""
     names = set(todo)
-    return [
-        level(str(row["node"]), "drain", f"{row['pod']}: {row['found']}", str(row["next"]))
-        for row in rows
-        if row["node"] in names
-    ]
+    findings = []
+    for row in map(BlockedPod.parse, rows):
+        if row.node in names:
+            level = fatal if row.action(policy).stops_the_plan else warning
+            findings.append(level(row.node, "drain", f"{row.pod}: {row.found}", row.next))
+    return findings

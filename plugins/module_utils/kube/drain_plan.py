@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which pods leave a node when it is drained, and why others cannot. Pure."""
+"""The pods and budgets that a drain works with, and the cordon. Pure."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from typing import Any
 
 from ..common.report_rows import counted
 from ..errors import KubeadmError
+from .drain_policy import BUDGET, Action, decide
+from .label_selectors import selects
 from .node import is_ready
 
 # Marks nodes that this collection has cordoned. A node that an administrator cordoned stays cordoned.
@@ -42,6 +44,8 @@ class Pod:
     grace: float = DEFAULT_GRACE
     tolerates_cordon: bool = False
     finalizers: tuple[str, ...] = ()
+    # When the grace period of a terminating pod expires, as the API writes it.
+    deletion_timestamp: str = ""
 
     @property
     def title(self) -> str:
@@ -74,6 +78,7 @@ class Pod:
             grace=DEFAULT_GRACE if grace is None else float(grace),
             tolerates_cordon=any(_tolerates_cordon(entry) for entry in spec.get("tolerations") or []),
             finalizers=tuple(meta.get("finalizers") or ()),
+            deletion_timestamp=meta.get("deletionTimestamp") or "",
         )
 
 
@@ -98,10 +103,17 @@ class Budget:
     # Whether the numbers are for the present specification.
     observed: bool = True
     sync_error: str = ""
+    # API groups of its owners, if an operator manages it.
+    owner_groups: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def never_allows(self) -> bool:
+        """Whether it allows no disruption even when all its pods are healthy."""
+        return self.expected <= self.desired
 
     @property
     def numbers(self) -> str:
@@ -125,27 +137,12 @@ class Budget:
             expected=status.get("expectedPods") or 0,
             observed=(status.get("observedGeneration") or 0) >= (meta.get("generation") or 0),
             sync_error=str(failed[0].get("message") or "SyncFailed") if failed else "",
+            owner_groups=tuple(ref["apiVersion"].partition("/")[0] for ref in meta.get("ownerReferences") or []),
         )
 
     def covers(self, pod: Pod) -> bool:
         """Whether the budget's selector matches the pod."""
-        if self.selector is None or pod.namespace != self.namespace:
-            return False
-        exact = self.selector.get("matchLabels") or {}
-        rules = self.selector.get("matchExpressions") or []
-        return all(pod.labels.get(key) == value for key, value in exact.items()) and all(
-            _matches(rule, pod.labels) for rule in rules
-        )
-
-
-def _matches(rule: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
-    key, values = rule["key"], rule.get("values") or []
-    return {
-        "In": key in labels and labels[key] in values,
-        "NotIn": key not in labels or labels[key] not in values,
-        "Exists": key in labels,
-        "DoesNotExist": key not in labels,
-    }[rule["operator"]]
+        return self.selector is not None and pod.namespace == self.namespace and selects(self.selector, pod.labels)
 
 
 @dataclass(frozen=True)
@@ -157,6 +154,19 @@ class BlockedPod:
     pdb: str
     found: str
     next: str
+    # One of the reasons in drain_policy.
+    reason: str = BUDGET
+    # The storage operator that the pod belongs to, if any.
+    storage: str = ""
+
+    @staticmethod
+    def parse(row: Mapping[str, str]) -> BlockedPod:
+        """Parse an entry of `blocked` in the result of kube_drain."""
+        rest = (row["found"], row["next"], row.get("reason", BUDGET), row.get("storage", ""))
+        return BlockedPod(row["node"], row["pod"], row.get("pdb", ""), *rest)
+
+    def action(self, policy: str) -> Action:
+        return decide(self.reason, policy, is_storage=bool(self.storage))
 
     def as_dict(self) -> dict[str, str]:
         return asdict(self)
@@ -187,6 +197,10 @@ class NodePods:
     # No controller would replace them.
     unmanaged: tuple[Pod, ...]
 
+    def moving(self, unmanaged: str) -> tuple[Pod, ...]:
+        """The pods to evict, given the drain's option `unmanaged`."""
+        return self.evictable + (self.unmanaged if unmanaged == "delete" else ())
+
 
 def sort_pods(pods: Collection[Pod], daemon_sets: Collection[str]) -> NodePods:
     """Pods of existing DaemonSets (given by UID), mirror pods and finished pods stay on the node."""
@@ -202,65 +216,6 @@ def sort_pods(pods: Collection[Pod], daemon_sets: Collection[str]) -> NodePods:
         terminating=tuple(pod for pod in leaving if pod.terminating),
         unmanaged=tuple(unmanaged),
     )
-
-
-def blocked_unmanaged(node: str, pod: Pod) -> BlockedPod:
-    """A pod that no controller would replace is evicted only when the user has allowed its loss."""
-    found = "its DaemonSet does not exist any more" if pod.daemon_set else "no controller would replace it"
-    step = "Delete it, or create it through a controller. To let the drain delete it, set unmanaged to delete"
-    return BlockedPod(node, pod.title, "", found, step)
-
-
-def blocked_by_two_budgets(node: str, pod: Pod, budgets: Sequence[Budget]) -> BlockedPod | None:
-    """The API never evicts a running pod with two budgets. Budgets do not protect a pending pod."""
-    covering = [budget for budget in budgets if budget.covers(pod)]
-    return blocked_by_budget(node, pod, budgets) if len(covering) > 1 and pod.phase != "Pending" else None
-
-
-def blocked_by_budget(node: str, pod: Pod, budgets: Sequence[Budget], refusal: str = "") -> BlockedPod:
-    """Why the eviction of a pod was refused. refusal: the API server's message."""
-    covering = [budget for budget in budgets if budget.covers(pod)]
-    names = ", ".join(budget.title for budget in covering)
-    if len(covering) > 1:
-        found = f"more than one PDB selects it ({names}), and the API never evicts such a pod"
-        return BlockedPod(node, pod.title, names, found, "Change the selectors so that one PDB selects each pod")
-    if not covering:
-        return BlockedPod(
-            node,
-            pod.title,
-            "",
-            f"the API server refused: {refusal}",
-            "Fix the cause of the refusal, then run this again",
-        )
-    (budget,) = covering
-    reason, step = _why(budget, pod)
-    return BlockedPod(node, pod.title, names, f"PDB {names} {budget.numbers}{reason}", step)
-
-
-def _why(budget: Budget, pod: Pod) -> tuple[str, str]:
-    missing = budget.expected - budget.healthy
-    spare = budget.expected - budget.desired
-    if budget.sync_error:
-        return f"; its controller reports an error: {budget.sync_error}", "Correct the PDB or the owner of its pods"
-    if not budget.observed:
-        return "; its status is older than its last change", "Check that kube-controller-manager is running"
-    if budget.allowed > 0:
-        return "", "Run this again: the PDB allows a disruption now"
-    if spare < 1:
-        step = f"Add a replica to the app, or let PDB {budget.title} allow a disruption (policy force ignores the PDB)"
-        return "; it never allows one", step
-    if missing > 0:
-        own = ", including this pod" if not pod.ready else ""
-        step = f"Repair the app's other pods, or wait for them: kubectl -n {budget.namespace} get pods"
-        return f"; {missing} not ready{own}. With all pods ready it allows {spare}", step
-    return "", "Run this again: its pods are healthy now"
-
-
-def still_terminating(node: str, pod: Pod) -> BlockedPod:
-    """A pod that was deleted and has not ended in time."""
-    blocked = f", blocked by the finalizers {', '.join(pod.finalizers)}" if pod.finalizers else ""
-    step = f"Check the kubelet on {node} and the pod: kubectl -n {pod.namespace} describe pod {pod.name}"
-    return BlockedPod(node, pod.title, "", f"it was deleted, but has not ended{blocked}", step)
 
 
 def is_cordon_owned(node: Mapping[str, Any]) -> bool:

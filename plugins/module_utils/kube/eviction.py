@@ -14,26 +14,17 @@ from urllib.parse import quote
 from ..errors import ApiError
 from . import drain_plan as drain
 from .client import KubeApi
+from .drain_obstacles import DENIED, SEVERAL_BUDGETS_MESSAGE, blocked_eviction, still_terminating
 from .drain_plan import BlockedPod, Budget, DrainError, NodePods, Pod
+from .drain_policy import Action, DrainOptions
 
 FIRST_PAUSE, LONGEST_PAUSE = 0.25, 2.0
 # Time that a kubelet may need after a pod's grace period, to unmount volumes and to report.
 EXIT_MARGIN_SECONDS = 60.0
 # Conflict, blocked by a budget or an overloaded server, server errors.
 RETRIED = frozenset({409, 429, 500, 502, 503, 504})
-SEVERAL_BUDGETS = "more than one PodDisruptionBudget"
 NAMESPACE_TERMINATING = "NamespaceTerminating"
 Object = dict[str, Any]
-
-
-@dataclass(frozen=True)
-class DrainOptions:
-    """How a node is drained. seconds: how long refused evictions are retried."""
-
-    policy: str = "fail"
-    seconds: float = 300.0
-    grace: int | None = None
-    unmanaged: str = "fail"
 
 
 @dataclass(frozen=True)
@@ -61,8 +52,9 @@ class DrainContext:
         return drain.sort_pods([Pod.parse(raw) for raw in found], self.daemon_sets)
 
 
-def budgets_of(api: KubeApi) -> list[Budget]:
-    return [Budget.parse(raw) for raw in api.list("/apis/policy/v1/poddisruptionbudgets")]
+def budgets_of(api: KubeApi, namespace: str = "") -> list[Budget]:
+    scope = f"/namespaces/{quote(namespace, safe='')}" if namespace else ""
+    return [Budget.parse(raw) for raw in api.list(f"/apis/policy/v1{scope}/poddisruptionbudgets")]
 
 
 def evict_pod(api: KubeApi, pod: Pod, grace: int | None) -> str:
@@ -76,9 +68,11 @@ def evict_pod(api: KubeApi, pod: Pod, grace: int | None) -> str:
     }
     path = f"{_pod_path(pod)}/eviction"
     response = api.raw("POST", path, body, retry=False)
+    message, causes = _parse_status(response.body)
+    if response.status >= 300 and DENIED.search(message):
+        return message
     if response.status < 300 or response.status == 404:
         return ""
-    message, causes = _parse_status(response.body)
     ends_with_namespace = response.status == 403 and NAMESPACE_TERMINATING in causes
     if ends_with_namespace and api.dry_run:
         # Nothing holds it: it is deleted with its namespace, and a drain asks again until then.
@@ -90,7 +84,7 @@ def evict_pod(api: KubeApi, pod: Pod, grace: int | None) -> str:
         status=response.status,
         where=api.endpoint,
         found=message,
-        next_step="Use the admin.conf of a control plane, and check the webhooks for evictions",
+        next_step="Use the admin.conf of a control plane, and check the log of the API server",
     )
 
 
@@ -139,7 +133,8 @@ class NodeEviction:
         self.context = context
         self.options = options
         self.clock = clock
-        self.until = clock.now() + options.seconds
+        self.started = clock.now()
+        self.until = self.started + options.seconds
         self.evicted: dict[str, str] = {}
         self.forced: dict[str, BlockedPod] = {}
         self.refusals: dict[str, str] = {}
@@ -170,8 +165,7 @@ class NodeEviction:
 
     def _remaining(self) -> list[Pod]:
         found = self.context.pods_of(self.api, self.node)
-        pods = [*found.evictable, *found.terminating]
-        pods += found.unmanaged if self.options.unmanaged == "delete" else ()
+        pods = [*found.moving(self.options.unmanaged), *found.terminating]
         if self._first_seen is None:
             self._first_seen = {pod.uid for pod in pods}
         # Pods that were being scheduled to the node leave it, too. Those that tolerate the cordon would keep coming.
@@ -207,27 +201,40 @@ class NodeEviction:
             self._leave_by[pod.uid] = max(self.until, self.clock.now() + grace + EXIT_MARGIN_SECONDS)
 
     def _check_deadlines(self, pods: list[Pod]) -> None:
-        """Give up on evictions that are refused for too long and on pods that do not end, or delete them by force."""
-        refused = [pod for pod in pods if pod.uid in self.refusals and pod.uid not in self._leave_by]
+        """Give up on evictions that are refused for too long and on pods that do not stop, or delete them by force."""
         now = self.clock.now()
-        timed_out = now >= self.until
-        given_up = [pod for pod in refused if timed_out or SEVERAL_BUDGETS in self.refusals[pod.uid]]
-        if given_up and self.options.policy != "force":
-            seconds = f" for {self.options.seconds:g} s" if timed_out else ""
-            raise self._error(f"{self.node} was not drained: evictions were refused{seconds}", self._blocked(given_up))
-        if timed_out:
-            for pod, row in zip(refused, self._blocked(refused)):
-                delete_pod(self.api, pod, self.options.grace)
-                self.forced[pod.uid] = row
-                self._set_deadline(pod)
+        refused = [pod for pod in pods if pod.uid in self.refusals and pod.uid not in self._leave_by]
+        # Until the first deadline only overlapping budgets can stop the drain, so the others need no diagnosis yet.
+        refused = [pod for pod in refused if now >= self.until or SEVERAL_BUDGETS_MESSAGE in self.refusals[pod.uid]]
+        due = {
+            pod.uid: row
+            for pod, row in zip(refused, self._blocked(refused))
+            if now >= self.started + self._patience(row)
+        }
+        given_up = [row for row in due.values() if row.action(self.options.policy) is not Action.DELETE]
+        if given_up:
+            waited = max(map(self._patience, given_up))
+            seconds = f" for {waited:g} s" if waited else ""
+            raise self._error(f"{self.node} was not drained: evictions were refused{seconds}", given_up)
+        for pod in (pod for pod in refused if pod.uid in due):
+            delete_pod(self.api, pod, self.options.grace)
+            self.forced[pod.uid] = due[pod.uid]
+            self._set_deadline(pod)
         stuck = [pod for pod in pods if self._leave_by.get(pod.uid, now) < now]
         if stuck:
-            rows = [drain.still_terminating(self.node, pod) for pod in stuck]
-            raise self._error(f"{self.node} was not drained: deleted pods have not ended in time", rows)
+            rows = [still_terminating(self.node, pod) for pod in stuck]
+            raise self._error(f"{self.node} was not drained: deleted pods have not stopped in time", rows)
+
+    def _patience(self, row: BlockedPod) -> float:
+        return self.options.patience(row.action(self.options.policy))
 
     def _blocked(self, pods: list[Pod]) -> list[BlockedPod]:
-        budgets = budgets_of(self.api) if pods else []
-        return [drain.blocked_by_budget(self.node, pod, budgets, self.refusals[pod.uid]) for pod in pods]
+        """Diagnose with the present budgets: storage operators replace theirs during a drain."""
+        budgets = {namespace: budgets_of(self.api, namespace) for namespace in {pod.namespace for pod in pods}}
+        return [
+            blocked_eviction(self.node, pod, budgets[pod.namespace], self.refusals[pod.uid], self.options)
+            for pod in pods
+        ]
 
     def _error(self, what: str, rows: list[BlockedPod]) -> DrainError:
         return DrainError(what, where=f"node {self.node}", blocked=rows)

@@ -12,20 +12,24 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_obstacles import (
+    blocked_eviction,
+    blocked_unmanaged,
+    known_obstacles,
+    still_terminating,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import (
     CORDON_ANNOTATION,
     PODS_SHOWN,
+    BlockedPod,
     Budget,
     DrainError,
     Pod,
-    blocked_by_budget,
-    blocked_by_two_budgets,
-    blocked_unmanaged,
     cordon_patch,
     sort_pods,
-    still_terminating,
     uncordon_patch,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import pod_object
 
 WEB = Pod("shop", "web-1", "u1", {"app": "web"}, "ReplicaSet web")
@@ -163,6 +167,15 @@ def test_what_is_read_from_a_budget() -> None:
     assert Budget.parse(raw) == Budget("shop", "web", None, 1, 3, 2, 4, sync_error="no scale")
 
 
+def blocked_by_budget(node: str, pod: Pod, budgets: list[Budget]) -> BlockedPod:
+    refusal = "Cannot evict pod as it would violate the pod's disruption budget."
+    return blocked_eviction(node, pod, budgets, refusal, DrainOptions())
+
+
+def known(pod: Pod, budgets: list[Budget]) -> list[BlockedPod]:
+    return known_obstacles("w1", sort_pods([replace(pod, controller="ReplicaSet web")], ()), budgets, DrainOptions())
+
+
 @pytest.mark.parametrize(
     ("changes", "found", "step"),
     [
@@ -172,7 +185,7 @@ def test_what_is_read_from_a_budget() -> None:
             "Repair the app's other pods, or wait",
         ),
         ({"expected": 2}, "2 of 2 pods healthy, 2 needed; it never allows one", "Add a replica"),
-        ({"healthy": 1, "expected": 2}, "it never allows one", "policy force"),
+        ({"healthy": 1, "expected": 2}, "it never allows one", "set policy=force"),
         ({"observed": False}, "its status is older than its last change", "kube-controller-manager"),
         ({"sync_error": "no scale"}, "its controller reports an error: no scale", "Correct the PDB"),
         ({"allowed": 1}, "allows 1 disruption: 2 of 3", "Run this again"),
@@ -202,21 +215,20 @@ def test_never_is_said_exactly_when_all_pods_together_would_not_do(budget: Budge
 
 def test_two_budgets_are_a_mistake_unless_the_pod_has_not_started() -> None:
     both = [BUDGET, replace(BUDGET, name="all", selector={})]
-    row = blocked_by_two_budgets("w1", WEB, both)
-    assert row is not None
+    (row,) = known(WEB, both)
     assert (row.pdb, "more than one PDB" in row.found) == ("shop/web, shop/all", True)
-    assert blocked_by_two_budgets("w1", WEB, [BUDGET]) is None
-    assert blocked_by_two_budgets("w1", replace(WEB, phase="Pending"), both) is None
+    assert known(WEB, [BUDGET]) == []
+    assert known(replace(WEB, phase="Pending"), both) == []
 
 
 def test_a_refusal_without_a_budget_is_the_servers_own_word() -> None:
-    row = blocked_by_budget("w1", WEB, [], "a webhook said no")
+    row = blocked_eviction("w1", WEB, [], "a webhook said no", DrainOptions())
     assert (row.pdb, row.found) == ("", "the API server refused: a webhook said no")
 
 
 def test_other_reasons() -> None:
-    assert "no controller" in blocked_unmanaged("w1", WEB).found
-    assert "its DaemonSet does not exist any more" in blocked_unmanaged("w1", replace(WEB, daemon_set="x")).found
+    assert "no controller" in blocked_unmanaged("w1", WEB, DrainOptions()).found
+    assert "no longer exists" in blocked_unmanaged("w1", replace(WEB, daemon_set="x"), DrainOptions()).found
     assert "finalizers a, b" in still_terminating("w1", replace(WEB, finalizers=("a", "b"))).found
 
 

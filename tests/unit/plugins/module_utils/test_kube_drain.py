@@ -15,12 +15,10 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import drain_node, find_blocked, set_cordon
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_obstacles import SEVERAL_BUDGETS_MESSAGE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import CORDON_ANNOTATION, DrainError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import (
-    SEVERAL_BUDGETS,
-    DrainOptions,
-    EvictionClock,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import EvictionClock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
 
 Object = dict[str, Any]
@@ -49,6 +47,7 @@ class DrainedCluster:
         self.events: list[tuple[float, Callable[[], object]]] = []
         self.conflicts = 0
         self.broken = ""
+        self.undeletable: set[str] = set()
         for name in pods:
             self.add(name)
 
@@ -83,11 +82,14 @@ class DrainedCluster:
         lists = {
             "GET /apis/apps/v1/daemonsets": [],
             "GET /apis/policy/v1/poddisruptionbudgets": self.budgets,
+            "GET /apis/policy/v1/namespaces/shop/poddisruptionbudgets": self.budgets,
             "GET /api/v1/pods": list(self.pods.values()),
         }
         if words in lists:
             assert words != "GET /api/v1/pods" or parse_qs(query)["fieldSelector"] == ["spec.nodeName=w1"]
             return say(200, {"items": lists[words]})
+        if words == "GET /version":
+            return say(200, {})
         if words == "GET /api/v1/nodes/w1":
             return say(200, self.node)
         if words == "PATCH /api/v1/nodes/w1":
@@ -114,6 +116,8 @@ class DrainedCluster:
         options = body.get("deleteOptions", body)
         assert options["preconditions"]["uid"] == f"uid-{name}"
         refusal = self.refuse(name) if words.startswith("POST") else None
+        if words.startswith("DELETE") and name in self.undeletable:
+            refusal = 400, 'admission webhook "guard.example.org" denied the request: protected', ""
         if refusal:
             status, message, cause = refusal
             return say(status, {"message": message, "details": {"causes": [{"reason": cause}]}})
@@ -187,11 +191,16 @@ def test_given_up_after_the_time_and_not_before() -> None:
 @pytest.mark.parametrize("policy", ["fail", "wait"])
 def test_two_budgets_that_appear_meanwhile_are_not_waited_for(policy: str) -> None:
     cluster = DrainedCluster("a")
-    cluster.refuse = lambda _name: (
-        500,
-        f"This pod has {SEVERAL_BUDGETS}, which the eviction subresource does not support",
-        "",
-    )
+
+    def refuse(_name: str) -> tuple[int, str, str]:
+        cluster.budgets = [{"metadata": {"namespace": "shop", "name": one}, "spec": {"selector": {}}} for one in "xy"]
+        return (
+            500,
+            f"This pod has {SEVERAL_BUDGETS_MESSAGE}, which the eviction subresource does not support",
+            "",
+        )
+
+    cluster.refuse = refuse
     with pytest.raises(DrainError):
         cluster.drain(policy=policy)
     assert cluster.time < 1

@@ -1,0 +1,119 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Why a pod cannot leave its node, and what the user can do about it. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+
+from . import drain_policy as policy
+from .drain_plan import BlockedPod, Budget, NodePods, Pod
+from .drain_policy import Action, DrainOptions
+from .drain_storage import ADVICE, is_handover, storage_operator
+
+# The API server passes on any status code that a webhook or policy chooses, so only the message identifies a denial.
+DENIED = re.compile(r"admission webhook \".*?\" denied the request|ValidatingAdmissionPolicy '.*?'.* denied request")
+BUDGET_MESSAGE = "disruption budget"
+SEVERAL_BUDGETS_MESSAGE = "more than one PodDisruptionBudget"
+
+
+def known_obstacles(node: str, pods: NodePods, budgets: Sequence[Budget], options: DrainOptions) -> list[BlockedPod]:
+    """The pods that are known to be blocked without requesting an eviction."""
+    rows = [blocked_unmanaged(node, pod, options) for pod in pods.unmanaged if options.unmanaged != "delete"]
+    for pod in pods.moving(options.unmanaged):
+        # The API never evicts a running pod with two budgets. Budgets do not protect a pending pod.
+        if pod.phase != "Pending" and sum(budget.covers(pod) for budget in budgets) > 1:
+            rows.append(blocked_eviction(node, pod, budgets, SEVERAL_BUDGETS_MESSAGE, options))
+    return rows
+
+
+def blocked_unmanaged(node: str, pod: Pod, options: DrainOptions) -> BlockedPod:
+    """A pod that no controller would replace is evicted only when the user has allowed its loss."""
+    found = "its DaemonSet no longer exists" if pod.daemon_set else "no controller would replace it"
+    allow = options.hint("To let the drain delete it", "unmanaged", "delete")
+    step = _sentences("Delete it, or create it through a controller", allow)
+    return BlockedPod(node, pod.title, "", found, step, policy.UNMANAGED)
+
+
+def blocked_eviction(node: str, pod: Pod, budgets: Sequence[Budget], refusal: str, options: DrainOptions) -> BlockedPod:
+    """Explain a refused eviction. refusal: the API server's message."""
+    covering = [budget for budget in budgets if budget.covers(pod)]
+    operator = storage_operator(pod, covering)
+    reason, found, step = _diagnose(pod, covering, refusal)
+    if operator and reason == policy.BUDGET:
+        found = f"{operator} protects it, with PDB {', '.join(f'{one.title} ({one.numbers})' for one in covering)}"
+        step = ADVICE[operator].format(namespace=pod.namespace)
+    row = BlockedPod(node, pod.title, ", ".join(budget.title for budget in covering), found, step, reason, operator)
+    # Overriding a budget is suggested only if nothing else can help: not if an operator may lift it.
+    is_final = reason == policy.BUDGET and all(one.never_allows and not one.owner_groups for one in covering)
+    return _with_options(row, options, suggest_force=is_final)
+
+
+def _diagnose(pod: Pod, covering: Sequence[Budget], refusal: str) -> tuple[str, str, str]:
+    """The reason, what was found, and the next step."""
+    if DENIED.search(refusal):
+        return policy.ADMISSION, refusal, "Find out why it is denied: some operators move such a pod themselves"
+    if SEVERAL_BUDGETS_MESSAGE in refusal and len(covering) > 1 and not is_handover(covering):
+        names = ", ".join(budget.title for budget in covering)
+        found = f"more than one PDB selects it ({names}), and the API never evicts such a pod"
+        return policy.SEVERAL_BUDGETS, found, "Change the selectors so that one PDB selects each pod"
+    if covering and (BUDGET_MESSAGE in refusal or SEVERAL_BUDGETS_MESSAGE in refusal):
+        detail, step = _explain_budget(covering[0], pod)
+        return policy.BUDGET, f"PDB {covering[0].title} {covering[0].numbers}{detail}", step
+    return policy.API_ERROR, f"the API server refused: {refusal}", "Fix the cause of the refusal, then run this again"
+
+
+def _explain_budget(budget: Budget, pod: Pod) -> tuple[str, str]:
+    missing = budget.expected - budget.healthy
+    if budget.sync_error:
+        return f"; its controller reports an error: {budget.sync_error}", "Correct the PDB or the owner of its pods"
+    if not budget.observed:
+        return "; its status is older than its last change", "Check that kube-controller-manager is running"
+    if budget.allowed > 0:
+        return "", "Run this again: the PDB allows a disruption now"
+    if budget.never_allows:
+        return "; it never allows one", f"Add a replica to the app, or let PDB {budget.title} allow a disruption"
+    if missing > 0:
+        own = ", including this pod" if not pod.ready else ""
+        step = f"Repair the app's other pods, or wait for them: kubectl -n {budget.namespace} get pods"
+        return f"; {missing} not ready{own}. With all pods ready it allows {budget.expected - budget.desired}", step
+    return "", "Run this again: its pods are healthy now"
+
+
+def undeletable(row: BlockedPod, refusal: str) -> BlockedPod:
+    """A pod that the policy `force` would delete, if the API server allowed it."""
+    found = f"{row.found}; it cannot be deleted either: {refusal}"
+    step = "Allow its eviction or its deletion, then run this again"
+    return replace(row, found=found, next=step, reason=policy.UNDELETABLE)
+
+
+def still_terminating(node: str, pod: Pod) -> BlockedPod:
+    """A pod that was deleted and has not stopped in time."""
+    blocked = f", blocked by the finalizers {', '.join(pod.finalizers)}" if pod.finalizers else ""
+    step = f"Check the kubelet on {node} and the pod: kubectl -n {pod.namespace} describe pod {pod.name}"
+    return BlockedPod(
+        node, pod.title, "", f"it was deleted, but is still terminating{blocked}", step, policy.TERMINATING
+    )
+
+
+def _with_options(row: BlockedPod, options: DrainOptions, *, suggest_force: bool) -> BlockedPod:
+    """Add what the drain does under the present options, and which options would change that."""
+    action = row.action(options.policy)
+    seconds = f"{options.patience(action):g} s"
+    if action is Action.WAIT:
+        more = [f"The drain waits up to {seconds}", options.hint("To wait longer", "wait_seconds", "SECONDS")]
+    elif action is Action.DELETE:
+        more = [f"Otherwise the drain deletes the pod after {seconds}"]
+    elif action is Action.RETRY:
+        more = [options.hint("To cordon the node and wait until the pod is released", "policy", "wait")]
+        more += [options.hint("To delete the pod despite its PDB", "policy", "force")] if suggest_force else []
+    else:
+        more = []
+    return replace(row, next=_sentences(row.next, *more))
+
+
+def _sentences(*sentences: str) -> str:
+    return ". ".join(filter(None, sentences))
