@@ -6,9 +6,10 @@
 #   -e node=cp2,cp3                           their exact names (required)
 #   -e remove_confirm_even=true               allow it to leave an even number of etcd voters (false)
 #   -e remove_confirm_no_tolerance=true       allow it even if no further etcd member may fail (false)
+#   -e remove_confirm_local_volumes=true      allow it although node-local PersistentVolumes are left behind (false)
 #   -e drain_policy=POLICY                    pods that a PodDisruptionBudget holds: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS                  how long a drain may take (300)
-#   -e drain_wait_seconds=SECONDS             the same with drain_policy=wait (3600)
+#   -e drain_wait_seconds=SECONDS             the same with drain_policy=wait, and for pods of Rook and Longhorn (3600)
 #   -e drain_unmanaged=delete                 delete pods that no controller would start again (fail)
 # Afterwards take the machines out of the inventory: site would let them join again.
 

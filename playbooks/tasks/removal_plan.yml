@@ -36,6 +36,7 @@
     leases: true
     # Wait for the nodes of machines that were lost or reset a moment ago: the cluster does not know it yet.
     settle_leases: "{{ removal_names | split(',') | map('trim') | difference(groups['kube_removal_kubelet'] | default([])) }}"
+    volumes_of: "{{ removal_names | split(',') | map('trim') | select | list }}"
   register: __removal_cluster
   delegate_to: "{{ kube_api_via }}"
   run_once: true
@@ -47,7 +48,11 @@
     endpoints: "{{ __cluster.api_urls }}"
     state: checked
     nodes: "{{ __nodes }}"
+    policy: "{{ drain_policy | default(omit) }}"
+    drain_seconds: "{{ drain_seconds | default(omit) }}"
+    drain_wait_seconds: "{{ drain_wait_seconds | default(omit) }}"
     unmanaged: "{{ drain_unmanaged | default(omit) }}"
+    variable_prefix: drain_
   register: __removal_drains
   delegate_to: "{{ kube_api_via }}"
   run_once: true
@@ -75,6 +80,7 @@
     policy: "{{ drain_policy | default(omit) }}"
     confirm_even: "{{ remove_confirm_even | default(omit) }}"
     confirm_no_tolerance: "{{ remove_confirm_no_tolerance | default(omit) }}"
+    confirm_local_volumes: "{{ remove_confirm_local_volumes | default(omit) }}"
     replace_working: "{{ replace_anew | default(omit) }}"
   register: __removal
   run_once: true

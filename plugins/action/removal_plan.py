@@ -68,6 +68,7 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
         api_via=options["api_via"],
         confirm_even=options["confirm_even"],
         confirm_no_tolerance=options["confirm_no_tolerance"],
+        confirm_local_volumes=options["confirm_local_volumes"],
         replace_working=options["replace_working"],
     )
 

@@ -22,7 +22,8 @@ options:
     default: false
   upgrade:
     description:
-      - Also read what an upgrade needs, C(control_plane_pods), C(addons) and C(deprecated_apis).
+      - Also read what an upgrade needs, C(control_plane_pods), C(addons), C(blocking_webhooks) and
+        C(deprecated_apis).
         The latter come from C(/metrics) of every endpoint, which are several megabytes from each API server. Do not use
         this in a loop.
     type: bool
@@ -33,6 +34,14 @@ options:
     default: false
   settle_leases:
     description: Nodes that may be dead. Waits until their Leases are renewed or older than 50 seconds.
+    type: list
+    elements: str
+  webhooks:
+    description: Also read C(blocking_webhooks).
+    type: bool
+    default: false
+  volumes_of:
+    description: Names of nodes that are to be removed together. Also read their C(local_volumes).
     type: list
     elements: str
 attributes:
@@ -126,6 +135,14 @@ cluster:
     silent_nodes:
       description: Nodes whose Lease was not renewed for 50 seconds; null if not requested.
       type: list
+    blocking_webhooks:
+      description: Fail-closed admission webhooks that could block a cold start, each with C(name), C(found), C(next)
+        and C(bypass), a command that makes it fail open. Null if not requested.
+      type: list
+    local_volumes:
+      description: Bound PersistentVolumes whose data is only on the nodes in O(volumes_of), each with C(name),
+        C(claim), C(capacity), C(source) and C(nodes). Null if not requested.
+      type: list
     metrics_errors:
       description: Endpoints whose C(/metrics) could not be read, with the reason. Their deprecated APIs are missing.
       type: dict
@@ -133,46 +150,20 @@ cluster:
 
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509 as pki
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import bootstrap_tokens as tokens
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import cluster_info, node_heartbeat
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import (
-    ARGUMENTS,
-    KubeApi,
-    node_path,
-    open_api,
-    secret_path,
-    token_secrets,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import local_volumes, node_heartbeat, webhooks
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_reader import ask_all, read, version_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
 
 STATIC_PODS = {"labelSelector": "tier=control-plane"}
 SYSTEM_PODS = "/api/v1/namespaces/kube-system/pods"
-MOST_AT_ONCE = 16
-
-
-def version_of(api: KubeApi) -> dict[str, Any]:
-    """The version of one endpoint, or why it could not be read."""
-    try:
-        return {"version": str(api.get("/version").get("gitVersion", "")).lstrip("v"), "error": ""}
-    except KubeadmError as exc:
-        return {"version": "", "error": exc.found or str(exc)}
-
-
-def ask_all(
-    ask: Callable[[KubeApi], dict[str, Any]], urls: list[str], single: Callable[[str], KubeApi]
-) -> dict[str, dict[str, Any]]:
-    """Query all endpoints in parallel, each once."""
-    with ThreadPoolExecutor(max_workers=min(MOST_AT_ONCE, len(urls))) as pool:
-        return dict(zip(urls, pool.map(lambda url: ask(single(url)), urls)))
 
 
 def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]) -> dict[str, Any]:
@@ -186,29 +177,17 @@ def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]
     }
 
 
-def read(api: KubeApi, ca_pem: str) -> dict[str, Any]:
-    """Read everything that one endpoint is enough for."""
-    nodes = sorted(map(cluster_info.node, api.list(node_path())), key=lambda node: str(node["name"]))
-    return {
-        "nodes": nodes,
-        "endpoint": api.endpoint,
-        "cluster_configuration": cluster_info.cluster_configuration(api.find(cluster_info.KUBEADM_CONFIG)),
-        "tokens": cluster_info.bootstrap_tokens(token_secrets(api), api.now()),
-        "certs_secret": api.find(secret_path(pki.CERTS_SECRET)) is not None,
-        "ca_sha256": pki.ca_hash(ca_pem) if ca_pem else "",
-        "server_time": tokens.format_time(api.now()),
-    }
-
-
 NOT_ASKED = dict.fromkeys(
     ("control_plane_pods", "addons", "deprecated_apis", "metrics_errors", "leases", "silent_nodes")
-)
+) | {"blocking_webhooks": None, "local_volumes": None}
 SPEC: dict[str, Any] = {
     **ARGUMENTS,
     "addons": {"type": "bool", "default": False},
     "upgrade": {"type": "bool", "default": False},
     "leases": {"type": "bool", "default": False},
     "settle_leases": {"type": "list", "elements": "str"},
+    "webhooks": {"type": "bool", "default": False},
+    "volumes_of": {"type": "list", "elements": "str"},
 }
 
 
@@ -227,6 +206,11 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
         cluster.update(read_upgrade(api, urls, single))
     elif params["addons"]:
         cluster["addons"] = upgrade_cluster.addons(api.find)
+    if params["upgrade"] or params["webhooks"]:
+        cluster["blocking_webhooks"] = webhooks.read_blocking_webhooks(api.get)
+    if params["volumes_of"]:
+        labels = {one["name"]: one["labels"] for one in cluster["nodes"]}
+        cluster["local_volumes"] = local_volumes.read_local_volumes(api.list, labels, params["volumes_of"])
     if params["leases"]:
         ages = partial(node_heartbeat.read_ages, api.list, api.now)
         cluster["leases"] = node_heartbeat.settled_ages(ages, params["settle_leases"] or (), time.sleep)

@@ -60,7 +60,7 @@ options:
     elements: dict
     default: []
   policy:
-    description: Policy of the drain. With V(fail), a pod that cannot be evicted now is a fatal finding.
+    description: Policy of the drain. A blocked pod is a fatal finding unless the drain would wait for it or delete it.
     type: str
     choices: [fail, wait, force]
     default: fail
@@ -70,6 +70,10 @@ options:
     default: false
   confirm_no_tolerance:
     description: Allow the removal of a healthy voter even if etcd then tolerates no failure.
+    type: bool
+    default: false
+  confirm_local_volumes:
+    description: Allow the removal of nodes that hold the C(local_volumes) in O(cluster).
     type: bool
     default: false
   replace_working:
@@ -195,6 +199,7 @@ SPEC: dict[str, Any] = {
     "policy": {"type": "str", "choices": ["fail", "wait", "force"], "default": "fail"},
     "confirm_even": {"type": "bool", "default": False},
     "confirm_no_tolerance": {"type": "bool", "default": False},
+    "confirm_local_volumes": {"type": "bool", "default": False},
     "replace_working": {"type": "bool", "default": False},
     "node_register": {"type": "str", "default": "__kube_preflight_node"},
     "balancer_register": {"type": "str", "default": "__kube_lb_seen"},

@@ -29,6 +29,7 @@ from .machines import (
 )
 from .request import RemovalRequest, etcd_reader, joins_first, plan_etcd_removal
 from .steps import FIRST, LAST, MIDDLE, RemovalStep, make_steps, play_groups, tolerances
+from .volumes import check_volumes
 
 
 @dataclass(frozen=True)
@@ -41,7 +42,7 @@ class RemovalInputs:
     hosts: Mapping[str, Mapping[str, Any]]
     unreachable: Mapping[str, str]
     unreadable: Mapping[str, str]
-    # `cluster` of cluster_info, with leases.
+    # `cluster` of cluster_info, with leases and local volumes.
     cluster: Mapping[str, Any]
     # Control planes whose own API server responds.
     live_apis: frozenset[str]
@@ -55,6 +56,7 @@ class RemovalInputs:
     api_via: str = "localhost"
     confirm_even: bool = False
     confirm_no_tolerance: bool = False
+    confirm_local_volumes: bool = False
     replace_working: bool = False
 
 
@@ -223,10 +225,11 @@ def plan_removal(inputs: RemovalInputs) -> RemovalPlan:
     turn = choose_turn(request)
     etcd_plan = plan_etcd_removal(request)
     draining = [machine.name for machine in request.machines if machine.can_drain]
+    volumes = check_volumes(request, inputs.cluster.get("local_volumes") or (), confirmed=inputs.confirm_local_volumes)
     return RemovalPlan(
         request=request,
         turn=turn,
-        findings=tuple(sorted([*check(request), *blocked(inputs.drains, draining, inputs.policy)])),
+        findings=tuple(sorted([*check(request), *volumes, *blocked(inputs.drains, draining, inputs.policy)])),
         etcd_plan=etcd_plan,
         steps=tuple(make_steps(request, etcd_plan, turn)),
         tolerance=tolerances(request, etcd_plan, turn),

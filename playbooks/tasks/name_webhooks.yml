@@ -1,0 +1,32 @@
+---
+# Warn about fail-closed admission webhooks, which can block a restored cluster. Never fails: the API may be down.
+#   webhooks_timeout  seconds to wait for the API
+- name: name_webhooks | Load the cluster's inputs
+  ansible.builtin.import_role:
+    name: quorum.kubeadm.kube
+    tasks_from: inputs
+    rolespec_validate: false
+
+- name: name_webhooks | Read the admission webhooks
+  quorum.kubeadm.cluster_info:
+    kubeconfig: "{{ __api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    timeout: "{{ webhooks_timeout | default(omit) }}"
+    webhooks: true
+  register: __webhooks
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true
+  ignore_unreachable: true
+  failed_when: false # a restore must not depend on this warning
+
+- name: name_webhooks | Warn about webhooks that can block the start
+  ansible.builtin.debug:
+    msg:
+      - "WARNING: admission webhook {{ __webhook.name }} {{ __webhook.found }}."
+      - "If nodes or pods do not come back after the restore, bypass it, and set failurePolicy back to Fail once its pods run:"
+      - "{{ __webhook.bypass }}"
+  loop: "{{ __webhooks.cluster.blocking_webhooks | default([], true) }}"
+  loop_control:
+    loop_var: __webhook
+    label: "{{ __webhook.name }}"
+  run_once: true

@@ -1,0 +1,48 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The requests behind cluster_info."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from ..common import x509 as pki
+from ..errors import KubeadmError
+from . import bootstrap_tokens as tokens
+from . import cluster_info
+from .client import KubeApi, node_path, secret_path, token_secrets
+
+MOST_AT_ONCE = 16
+
+
+def version_of(api: KubeApi) -> dict[str, Any]:
+    """The version of one endpoint, or why it could not be read."""
+    try:
+        return {"version": str(api.get("/version").get("gitVersion", "")).lstrip("v"), "error": ""}
+    except KubeadmError as exc:
+        return {"version": "", "error": exc.found or str(exc)}
+
+
+def ask_all(
+    ask: Callable[[KubeApi], dict[str, Any]], urls: list[str], single: Callable[[str], KubeApi]
+) -> dict[str, dict[str, Any]]:
+    """Query all endpoints in parallel, each once."""
+    with ThreadPoolExecutor(max_workers=min(MOST_AT_ONCE, len(urls))) as pool:
+        return dict(zip(urls, pool.map(lambda url: ask(single(url)), urls)))
+
+
+def read(api: KubeApi, ca_pem: str) -> dict[str, Any]:
+    """Read everything that one endpoint is enough for."""
+    nodes = sorted(map(cluster_info.node, api.list(node_path())), key=lambda node: str(node["name"]))
+    return {
+        "nodes": nodes,
+        "endpoint": api.endpoint,
+        "cluster_configuration": cluster_info.cluster_configuration(api.find(cluster_info.KUBEADM_CONFIG)),
+        "tokens": cluster_info.bootstrap_tokens(token_secrets(api), api.now()),
+        "certs_secret": api.find(secret_path(pki.CERTS_SECRET)) is not None,
+        "ca_sha256": pki.ca_hash(ca_pem) if ca_pem else "",
+        "server_time": tokens.format_time(api.now()),
+    }

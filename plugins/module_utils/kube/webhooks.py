@@ -1,0 +1,176 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find fail-closed admission webhooks that could keep a cluster from starting.
+
+After a restore or a power cut no webhook pod is running. A webhook with `failurePolicy: Fail` then rejects every
+request that it intercepts, possibly those that its own pods need in order to start.
+"""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache
+from typing import Any
+from urllib.parse import urlsplit
+
+from ..common.findings import Finding, warning
+from ..common.report_rows import counted
+from ..errors import ApiError
+from .label_selectors import selects
+
+Object = Mapping[str, Any]
+Labels = Mapping[str, str]
+# A path of the API -> the object. Raises ApiError.
+Get = Callable[[str], Object]
+CHECK = "webhooks"
+KINDS = ("validatingwebhookconfiguration", "mutatingwebhookconfiguration")
+# The control plane's add-ons and the pod networks.
+SYSTEM_NAMESPACES = ("kube-system", "kube-flannel", "calico-system", "tigera-operator")
+CREATE, WRITE = ("CREATE",), ("CREATE", "UPDATE")
+
+
+@dataclass(frozen=True)
+class Write:
+    """A kind of request that passes through admission control."""
+
+    group: str
+    resource: str
+    operations: tuple[str, ...]
+    # Empty for a cluster-scoped resource.
+    namespaces: tuple[str, ...] = SYSTEM_NAMESPACES
+
+
+PODS = Write("", "pods", CREATE)
+# What kubelets, the control plane and kubeadm have to write before an ordinary pod can run.
+COLD_START = (
+    PODS,
+    Write("", "pods/binding", CREATE),
+    Write("", "pods/status", ("UPDATE",)),
+    Write("", "serviceaccounts/token", CREATE),
+    Write("", "configmaps", WRITE),
+    Write("", "secrets", WRITE, ("kube-system",)),
+    Write("apps", "daemonsets", WRITE),
+    Write("coordination.k8s.io", "leases", WRITE, ("kube-system", "kube-node-lease")),
+    Write("", "nodes", WRITE, ()),
+    Write("", "nodes/status", ("UPDATE",), ()),
+    Write("certificates.k8s.io", "certificatesigningrequests", CREATE, ()),
+)
+
+
+@dataclass(frozen=True)
+class Backend:
+    """The Service behind a webhook."""
+
+    namespace: str
+    name: str
+    ready: int
+    # The Service's selector: the labels that its pods are known to have.
+    pod_labels: Labels
+
+
+def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
+    """The webhooks to warn about. A cluster without fail-closed webhooks costs two requests."""
+    hooks = [
+        (kind, configuration["metadata"]["name"], index, hook)
+        for kind in KINDS
+        for configuration in _items(get, f"/apis/admissionregistration.k8s.io/v1/{kind}s")
+        for index, hook in enumerate(configuration.get("webhooks") or [])
+        if hook.get("failurePolicy") != "Ignore"
+    ]
+    listed = _items(get, "/api/v1/namespaces") if hooks else []
+    namespaces = {one["metadata"]["name"]: one["metadata"].get("labels") or {} for one in listed}
+    backend_of = cache(lambda namespace, name: _read_backend(get, namespace, name))
+    rows = []
+    for kind, configuration, index, hook in hooks:
+        service = hook["clientConfig"].get("service")
+        backend = backend_of(service["namespace"], service["name"]) if service else None
+        risk = assess(hook, backend, namespaces)
+        if risk:
+            patch = [{"op": "replace", "path": f"/webhooks/{index}/failurePolicy", "value": "Ignore"}]
+            bypass = f"kubectl patch {kind} {configuration} --type=json -p {shlex.quote(json.dumps(patch))}"
+            step = f"{risk[1]}: kubectl edit {kind} {configuration}"
+            rows.append({"name": hook["name"], "found": risk[0], "next": step, "bypass": bypass})
+    return rows
+
+
+def assess(hook: Object, backend: Backend | None, namespaces: Mapping[str, Labels]) -> tuple[str, str] | None:
+    """What a fail-closed webhook could block and how to prevent that; None if it is harmless. Pure."""
+    served = (
+        f"Service {backend.namespace}/{backend.name} has {counted(backend.ready, 'ready endpoint')}"
+        if backend
+        else f"served by {urlsplit(hook['clientConfig'].get('url') or '').hostname}"
+    )
+    unless = ", unless its matchConditions exclude them" if hook.get("matchConditions") else ""
+    needed = list(_cold_start_requests(hook, backend, namespaces))
+    if needed:
+        found = f"fails closed ({served}), and can block a cold start: it intercepts {', '.join(needed)}{unless}"
+        return found, "Exclude these requests, or set failurePolicy to Ignore"
+    if backend and backend.ready < 2 and _covers(hook, PODS) and _namespaces(hook, namespaces, namespaces):
+        found = f"fails closed ({served}): while it is down, the pods that it intercepts cannot be created{unless}"
+        return found, "Run at least two replicas of it, or set failurePolicy to Ignore"
+    return None
+
+
+def webhook_findings(rows: Iterable[Mapping[str, str]]) -> list[Finding]:
+    """Warnings for a plan, from the result of read_blocking_webhooks."""
+    return [warning("", CHECK, f"admission webhook {row['name']} {row['found']}", row["next"]) for row in rows]
+
+
+def _cold_start_requests(hook: Object, backend: Backend | None, namespaces: Mapping[str, Labels]) -> Iterator[str]:
+    objects = hook.get("objectSelector") or {}
+    # A selector that does not match an object without labels is an opt-in, which system objects do not have.
+    for write in COLD_START if selects(objects, {}) else ():
+        matched = _namespaces(hook, write.namespaces, namespaces)
+        if _covers(hook, write) and (matched or not write.namespaces):
+            yield f"{write.resource} in {' and '.join(matched)}" if matched else write.resource
+    in_own_namespace = backend is not None and _namespaces(hook, [backend.namespace], namespaces)
+    if backend and in_own_namespace and _covers(hook, PODS) and selects(objects, backend.pod_labels):
+        yield "its own pods"
+
+
+def _namespaces(hook: Object, names: Iterable[str], namespaces: Mapping[str, Labels]) -> list[str]:
+    selector = hook.get("namespaceSelector") or {}
+    return [name for name in names if name in namespaces and selects(selector, namespaces[name])]
+
+
+def _covers(hook: Object, write: Write) -> bool:
+    return any(
+        {"*", write.group} & set(rule.get("apiGroups") or ())
+        and {"*", *write.operations} & set(rule.get("operations") or ())
+        and rule.get("scope", "*") in ("*", "Namespaced" if write.namespaces else "Cluster")
+        and any(_matches_resource(pattern, write.resource) for pattern in rule.get("resources") or ())
+        for rule in hook.get("rules") or ()
+    )
+
+
+def _matches_resource(pattern: str, resource: str) -> bool:
+    """`*` matches every resource but no subresource; `*/*` matches both."""
+    return all(
+        wanted in ("*", actual) for wanted, actual in zip(pattern.partition("/")[::2], resource.partition("/")[::2])
+    )
+
+
+def _read_backend(get: Get, namespace: str, name: str) -> Backend:
+    try:
+        selector = get(f"/api/v1/namespaces/{namespace}/services/{name}")["spec"].get("selector") or {}
+    except ApiError as exc:
+        if exc.status != 404:
+            raise
+        selector = {}
+    path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
+    # A dual-stack Service lists each pod once for each address family.
+    ready = {
+        (endpoint.get("targetRef") or {}).get("name") or endpoint["addresses"][0]
+        for one in _items(get, f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{name}")
+        for endpoint in one.get("endpoints") or []
+        if (endpoint.get("conditions") or {}).get("ready") is not False
+    }
+    return Backend(namespace, name, len(ready), selector)
+
+
+def _items(get: Get, path: str) -> Sequence[Object]:
+    return get(path).get("items") or []

@@ -1,0 +1,43 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Ask for confirmation before a node with node-local volumes is removed or replaced. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ..common.findings import Finding, fatal, warning
+from ..common.report_rows import counted
+from .machines import ALIVE, GONE, MachineToRemove
+from .request import RemovalRequest
+
+CHECK = "local-volumes"
+CONFIRM = "-e remove_confirm_local_volumes=true"
+
+
+def check_volumes(
+    request: RemovalRequest, volumes: Sequence[Mapping[str, Any]], *, confirmed: bool
+) -> Iterator[Finding]:
+    """volumes: `local_volumes` of cluster_info."""
+    for machine in request.machines:
+        own = [volume for volume in volumes if machine.name in volume["nodes"]]
+        if not own or not machine.needs_node_deletion:
+            continue
+        listed = "; ".join(f"{one['claim']} ({one['name']}, {one['capacity']}, {one['source']})" for one in own)
+        found = f"it holds {counted(len(own), 'node-local volume')}: {listed}. {_consequence(request, machine)}"
+        if confirmed or (machine.state == GONE and not request.replacement):
+            step = "If a pod cannot start, delete its claim and restore the data from a backup or another replica"
+            yield warning(machine.name, CHECK, found, step)
+        else:
+            rescue = "Move or back up the data first" if machine.state == ALIVE else "Recover the disk if you need it"
+            yield fatal(machine.name, CHECK, found, f"{rescue}. To continue without these volumes, add {CONFIRM}")
+
+
+def _consequence(request: RemovalRequest, machine: MachineToRemove) -> str:
+    if not request.replaces_itself:
+        return "The data does not move to another node"
+    if machine.state == ALIVE:
+        return "The data does not move, and is usable again only if it survives the reset"
+    return "Unless the new machine has the old disks, pods may start there with empty volumes"

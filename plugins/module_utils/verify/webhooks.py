@@ -1,0 +1,18 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Warn about admission webhooks that could block a cold start."""
+
+from __future__ import annotations
+
+from ..common.report_rows import Row
+from ..errors import ApiError, UnreachableError
+from ..kube.webhooks import CHECK, Get, read_blocking_webhooks
+
+
+def check_webhooks(get: Get) -> list[Row]:
+    """Never a failure: the cluster works now, and the webhooks are the user's choice."""
+    try:
+        return [Row(CHECK, row["name"], "warn", row["found"], row["next"]) for row in read_blocking_webhooks(get)]
+    except (ApiError, UnreachableError) as exc:
+        return [Row(CHECK, "cluster", "warn", f"not checked: {exc.what}: {exc.found}", exc.next_step)]
