@@ -156,7 +156,7 @@
       until: >-
         __recover_etcd is success and __recover_etcd.etcd.voters == __restore.plan.members | length
         and __recover_etcd.etcd.healthy_voters == __recover_etcd.etcd.voters
-      retries: 90
+      retries: "{{ 90 * kube_timeout_factor | default(1) | int }}"
       delay: 1
 
     - name: External etcd | Clear the alarms that the snapshot contains

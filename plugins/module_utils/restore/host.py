@@ -18,11 +18,12 @@ from typing import Any
 from ..errors import KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.service import accepts_connections
+from ..host.etcd_manifest import flag
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
-from ..kubeadm.static_pod_host import StaticPodHost, flag
+from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods import API
 from ..kubeadm.static_pods_hold import read_status
 from ..snapshot import isolated_etcd
@@ -33,7 +34,7 @@ from ..snapshot.run import SnapshotIo
 from .data_dir import DataDir
 from .data_dir_run import RestoreIo, examine
 from .database import EtcdDatabase
-from .keys import HostKeys, KeyFile
+from .keys import EncryptionFile, HostKeys
 from .revisions import dated_token
 
 CLUSTER_CA, ETCD_UNIT = "/etc/kubernetes/pki/ca.crt", "/etc/systemd/system/etcd.service"
@@ -94,10 +95,10 @@ def member_revision(data: DataDir) -> int:
         return 0
 
 
-def _key_file(path: str) -> KeyFile | None:
+def _key_file(path: str) -> EncryptionFile | None:
     try:
         with open(path, encoding="utf-8") as stream:
-            return KeyFile.from_document(path, load_yaml(stream.read()))
+            return EncryptionFile.from_document(path, load_yaml(stream.read()))
     except (OSError, ValueError):
         return None
 
@@ -106,7 +107,7 @@ def read_host_keys(api_manifest: str, retired: str = RETIRED_KEYS) -> HostKeys:
     """The keys of this API server, and those that rotations have retired on this host."""
     path = flag(api_manifest, "encryption-provider-config")
     files = (_key_file(name) for name in sorted(glob.glob(retired)))
-    return HostKeys(_key_file(path) if path else KeyFile(""), tuple(file for file in files if file))
+    return HostKeys(_key_file(path) if path else EncryptionFile(""), tuple(file for file in files if file))
 
 
 def _answering(urls: Sequence[str]) -> list[str]:

@@ -25,7 +25,7 @@ FIND_ON_HOSTS = (
 
 
 @dataclass(frozen=True)
-class KeyFile:
+class EncryptionFile:
     """An EncryptionConfiguration, without its secrets."""
 
     path: str
@@ -33,7 +33,7 @@ class KeyFile:
     order: tuple[str, ...] = ()  # names of its keys; empty unless this collection can edit the file
 
     @classmethod
-    def from_document(cls, path: str, document: Any) -> KeyFile:
+    def from_document(cls, path: str, document: Any) -> EncryptionFile:
         try:
             order = tuple(parse(document, path).secrets)
         except (KubeadmError, AttributeError, KeyError, TypeError):
@@ -59,21 +59,21 @@ def _marks(document: Any) -> Iterator[tuple[str, str]]:
 class HostKeys:
     """The keys on one control plane."""
 
-    config: KeyFile | None  # of its API server; None if that file cannot be read
-    retired: tuple[KeyFile, ...] = ()
+    config: EncryptionFile | None  # of its API server; None if that file cannot be read
+    retired: tuple[EncryptionFile, ...] = ()
 
     @classmethod
     def from_result(cls, result: Mapping[str, Any]) -> HostKeys:
         """Parse the result `encryption` of the module etcd_restore."""
 
-        def key_file(raw: Mapping[str, Any]) -> KeyFile:
-            return KeyFile(str(raw["path"]), dict(raw["marks"]), tuple(raw["order"]))
+        def key_file(raw: Mapping[str, Any]) -> EncryptionFile:
+            return EncryptionFile(str(raw["path"]), dict(raw["marks"]), tuple(raw["order"]))
 
         config = result.get("config")
         return cls(key_file(config) if config else None, tuple(map(key_file, result.get("retired") or ())))
 
     @property
-    def files(self) -> tuple[KeyFile, ...]:
+    def files(self) -> tuple[EncryptionFile, ...]:
         return (*self.retired, *([self.config] if self.config else []))
 
 
@@ -109,11 +109,13 @@ class KeyPlan:
         return {host: [asdict(one) for one in additions] for host, additions in self.additions.items()}
 
 
-def _sources(key: str, hosts: Mapping[str, HostKeys]) -> list[tuple[str, KeyFile]]:
+def _sources(key: str, hosts: Mapping[str, HostKeys]) -> list[tuple[str, EncryptionFile]]:
     return [(name, file) for name in sorted(hosts) for file in hosts[name].files if key in file.marks]
 
 
-def _problem(key: str, count: int, lacking: Mapping[str, KeyFile], hosts: Mapping[str, HostKeys], hint: str) -> str:
+def _problem(
+    key: str, count: int, lacking: Mapping[str, EncryptionFile], hosts: Mapping[str, HostKeys], hint: str
+) -> str:
     """Why not every API server can get this key; empty if they can."""
     sources, needs = _sources(key, hosts), f"{count} objects in the snapshot are encrypted with the key {key}"
     if lacking and not sources:

@@ -17,7 +17,7 @@ from ..common.commands import playbook_command
 from ..encryption.config import parse
 from ..errors import InputError, RefusedError
 from ..kube.kubeconfig import load_yaml
-from .keys import SECRETBOX, HostKeys, KeyFile
+from .keys import SECRETBOX, EncryptionFile, HostKeys
 
 KUBERNETES_DIR = "/etc/kubernetes"
 KEY_PAIRS = tuple((f"pki/{name}.crt", f"pki/{name}.key") for name in ("ca", "front-proxy-ca", "etcd/ca"))
@@ -88,7 +88,7 @@ def _document(files: Mapping[str, str], name: str) -> Any:
 def archive_keys(files: Mapping[str, str]) -> HostKeys:
     """The archive's encryption keys, without their secrets."""
     names = [ENCRYPTION_CONFIG, *sorted(filter(RETIRED_KEYS.fullmatch, files))]
-    config, *retired = (KeyFile.from_document(name, _document(files, name)) for name in names)
+    config, *retired = (EncryptionFile.from_document(name, _document(files, name)) for name in names)
     return HostKeys(config, tuple(retired))
 
 
@@ -96,7 +96,8 @@ def with_retired_keys(files: Mapping[str, str], names: Sequence[str], where: str
     """The files, with these retired keys after the current ones in the encryption configuration."""
     if not names:
         return dict(files)
-    config, secrets = parse(_document(files, ENCRYPTION_CONFIG), where), {}
+    config = parse(_document(files, ENCRYPTION_CONFIG), where)
+    secrets: dict[str, str] = {}
     for file in archive_keys(files).retired:
         if file.order and any(SECRETBOX + name in file.marks for name in names):
             secrets.update(parse(_document(files, file.path), where).secrets)

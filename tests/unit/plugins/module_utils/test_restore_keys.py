@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import parse
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import open_database, read_host_keys
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys, KeyFile, plan_keys
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import EncryptionFile, HostKeys, plan_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import (
     ENCRYPTION_CONFIG,
     read_archive,
@@ -26,10 +26,10 @@ from tests.unit.released_backup import RETIRED, REVISION, ROTATED, SECRETS, with
 NEEDED = {"secretbox:key1": 3}
 
 
-def file(path: str, *names: str, kind: str = "secretbox", salt: str = "") -> KeyFile:
+def file(path: str, *names: str, kind: str = "secretbox", salt: str = "") -> EncryptionFile:
     providers = [{kind: {"keys": [{"name": name, "secret": salt + name} for name in names]}}, {"identity": {}}]
     document = {"kind": "EncryptionConfiguration", "resources": [{"resources": ["secrets"], "providers": providers}]}
-    return KeyFile.from_document(path, document)
+    return EncryptionFile.from_document(path, document)
 
 
 CURRENT, OLD = file("config", "key3"), file("retired", "key2", "key1")
@@ -74,7 +74,7 @@ def test_own_copy_is_preferred_and_the_current_key_stays_first() -> None:
         (HostKeys(CURRENT), "secretbox:key1, which is missing"),
         (HostKeys(CURRENT, (OLD, file("other", "key1", salt="x"))), "different keys have this name"),
         (HostKeys(file("config", "key1", kind="aescbc"), (OLD,)), "add the key from retired on cp1"),
-        (HostKeys(KeyFile(""), (OLD,)), "--encryption-provider-config"),
+        (HostKeys(EncryptionFile(""), (OLD,)), "--encryption-provider-config"),
     ],
 )
 def test_key_that_cannot_be_added_is_refused(keys: HostKeys, text: str) -> None:
@@ -84,7 +84,7 @@ def test_key_that_cannot_be_added_is_refused(keys: HostKeys, text: str) -> None:
 
 
 def test_keys_of_other_providers_are_recognized() -> None:
-    kms = KeyFile.from_document("config", {"resources": [{"providers": [{"kms": {"name": "vault"}}]}]})
+    kms = EncryptionFile.from_document("config", {"resources": [{"providers": [{"kms": {"name": "vault"}}]}]})
     for needed, config in (("kms:vault", kms), ("aescbc:a", file("config", "a", kind="aescbc"))):
         plan = plan_keys({needed: 1}, {"cp1": HostKeys(config)}, ["cp1"])
         assert (plan.refusals, plan.additions) == ((), {})
