@@ -208,6 +208,8 @@
             endpoints: "{{ __cluster.api_urls }}"
             node: "{{ inventory_hostname }}"
             drain_seconds: "{{ __drill_plan.seconds }}"
+            drain_wait_seconds: "{{ __drill_plan.seconds }}"
+            variable_prefix: ""
           delegate_to: "{{ __drill_plan.prober }}"
           when: __drill_plan.drained
           ignore_unreachable: true

@@ -186,6 +186,9 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
+    - name: Serve | Warn about webhooks that can block the start
+      ansible.builtin.import_tasks: tasks/name_webhooks.yml
+
 - name: Fenced | Prepare the machines of an external etcd to join again
   hosts: "{{ groups['kube_recover_aside'] | default([]) }}"
   gather_facts: false

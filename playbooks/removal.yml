@@ -26,6 +26,7 @@
         drain_seconds: "{{ drain_seconds | default(omit) }}"
         drain_wait_seconds: "{{ drain_wait_seconds | default(omit) }}"
         unmanaged: "{{ drain_unmanaged | default(omit) }}"
+        variable_prefix: drain_
       delegate_to: "{{ kube_api_via }}"
 
     - name: Nodes | Take the API server out of service in HAProxy

@@ -50,6 +50,14 @@
       ignore_unreachable: true
       failed_when: false # a member that does not respond is stopped like all others
 
+    # Without a quorum, requests to the API would only time out.
+    - name: Check | Warn about webhooks that can block the start
+      ansible.builtin.import_tasks: tasks/name_webhooks.yml
+      vars:
+        webhooks_timeout: 0
+      when: >-
+        ansible_play_hosts | map('extract', hostvars) | map(attribute='__recover_etcd.etcd.linearizable', default=false) is any
+
     - name: Check | Plan the run
       quorum.kubeadm.restore_plan:
         hosts: "{{ __cluster.etcd_hosts }}"
@@ -205,6 +213,9 @@
         name: quorum.kubeadm.kube_control_plane
         tasks_from: start_static_pods
         rolespec_validate: false
+
+    - name: Serve | Warn about webhooks that can block the start
+      ansible.builtin.import_tasks: tasks/name_webhooks.yml
 
     - name: Serve | Wait until the kubelets have renewed their Leases
       quorum.kubeadm.cluster_info:

@@ -257,6 +257,11 @@
       run_once: true
       no_log: true
 
+    - name: Cluster | Warn about webhooks that can block a restored cluster
+      ansible.builtin.include_tasks: tasks/name_webhooks.yml
+      when: site_restores | default('') | length > 0
+      run_once: true
+
     - name: Cluster | Apply the pod network
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_cni

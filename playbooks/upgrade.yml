@@ -9,7 +9,7 @@
 #   -e upgrade_stage_batch=N              workers that get the software at the same time (10)
 #   -e upgrade_drain_policy=POLICY        pods that a PodDisruptionBudget holds: fail, wait or force (fail)
 #   -e upgrade_drain_seconds=SECONDS      how long a drain may take (300)
-#   -e upgrade_drain_wait_seconds=SECONDS the same with upgrade_drain_policy=wait (3600)
+#   -e upgrade_drain_wait_seconds=SECONDS the same with upgrade_drain_policy=wait, and for pods of Rook and Longhorn (3600)
 #   -e upgrade_drain_unmanaged=delete     delete pods that no controller would start again (fail)
 #   -e upgrade_worker_stable_seconds=N    how long a worker has to stay well before the next one is taken (5)
 #   -e upgrade_allow_downtime=true        go on with one control plane, or two with stacked etcd (false)

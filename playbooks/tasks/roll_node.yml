@@ -21,6 +21,7 @@
         drain_seconds: "{{ upgrade_drain_seconds | default(omit) }}"
         drain_wait_seconds: "{{ upgrade_drain_wait_seconds | default(omit) }}"
         unmanaged: "{{ upgrade_drain_unmanaged | default(omit) }}"
+        variable_prefix: upgrade_drain_
       register: __upgrade_drain
       delegate_to: "{{ kube_api_via }}"
 

@@ -60,7 +60,11 @@
     state: checked
     nodes: >-
       {{ __upgrade_cluster.cluster.nodes | map(attribute='name') | intersect(__cluster.control_planes + __cluster.workers) }}
+    policy: "{{ upgrade_drain_policy | default(omit) }}"
+    drain_seconds: "{{ upgrade_drain_seconds | default(omit) }}"
+    drain_wait_seconds: "{{ upgrade_drain_wait_seconds | default(omit) }}"
     unmanaged: "{{ upgrade_drain_unmanaged | default(omit) }}"
+    variable_prefix: upgrade_drain_
   register: __upgrade_drains
   delegate_to: "{{ kube_api_via }}"
   run_once: true

@@ -133,7 +133,7 @@ rows:
   contains:
     check:
       description: Name of the check, one of C(nodes), C(zones), C(leases), C(api), C(probe pods), C(pod network),
-        C(service), C(dns), C(add-ons), C(drills), C(tokens), C(kubeadm-certs).
+        C(service), C(dns), C(add-ons), C(webhooks), C(drills), C(tokens), C(kubeadm-certs).
       type: str
     subject:
       description: The node or address that was checked, or all nodes if the check passed.

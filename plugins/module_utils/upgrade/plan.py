@@ -17,6 +17,7 @@ from ..errors import InputError
 from ..etcd.cluster_status import parse_etcd_status
 from ..etcd.quorum import Cluster
 from ..kube.drain_findings import blocked
+from ..kube.webhooks import webhook_findings
 from ..releases.versions import REGISTRY, component, images
 from ..site.facts import parse_kubernetes
 from .checks import BalancerStatus, ClusterUpgradeFacts, check
@@ -223,7 +224,8 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
     order = make_order(nodes, target, etcd, inputs.until)
     findings = [*_check_until(inputs, nodes), *_check_restarts(inputs, nodes), *check(cluster)]
     if order.todo or order.later:
-        findings += [*host_findings, *blocked(inputs.drains, order.todo, inputs.policy)]
+        findings += [*host_findings, *blocked(inputs.drains, (*order.control_planes, *order.workers), inputs.policy)]
+        findings += webhook_findings(inputs.cluster.get("blocking_webhooks") or ())
     addons = () if order.later else outdated_addons(inputs.cluster, inputs.version)
     helpers = tuple(choose_helpers(inputs, order, etcd, addons))
     return UpgradePlan(order, tuple(sorted(findings)), nodes, target, addons, helpers, inputs.image_repository)

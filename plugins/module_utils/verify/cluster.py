@@ -33,6 +33,7 @@ from .last_drill import CONFIG_MAP, check_last_drill, parse_history
 from .leftovers import check_leases, fail_removed
 from .nodes import check_nodes, check_zones, lacks_network
 from .probe_pods import ProbeApi, ProbePods, choose_nodes
+from .webhooks import check_webhooks
 
 NOT_FOUND = 404
 TOKENS = "/api/v1/namespaces/kube-system/secrets?fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"
@@ -82,6 +83,7 @@ class ClusterChecks:
         rows += self._probes(elapsed)
         rows += check_dns(dns, self.nodes)
         rows += check_addons(self.expected.addons, deployments, self._ask)
+        rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())
         return rows + check_tokens(tokens, self.now()) + check_certs_secret(certs)
 
