@@ -16,3 +16,17 @@
         lab_name: "{{ hostvars['cp1'].lab_name }}"
         __facts: "{{ lookup('ansible.builtin.env', 'SCENARIO_DIRECTORY') }}/publisher.json"
       changed_when: true
+
+- name: Leave a mirror that is no longer in the inventory, and one that the user configured
+  hosts: kube_control_plane:kube_node
+  gather_facts: false
+  tasks:
+    - name: Mirrors | Write their files
+      ansible.builtin.shell:
+        cmd: |
+          set -e
+          mkdir -p /etc/containerd/certs.d/stale.lab /etc/containerd/certs.d/own.lab
+          cd /etc/containerd/certs.d
+          printf '# Kept by quorum.kubeadm.\nserver = "https://stale.lab"\n' >stale.lab/hosts.toml
+          printf 'server = "https://own.lab"\n' >own.lab/hosts.toml
+      changed_when: true

@@ -80,6 +80,10 @@ def test_the_login_is_for_root_alone(host: Host, mirror: dict[str, Any]) -> None
         assert (host.file(path).mode, host.file(path).user) == (0o600, "root"), path
 
 
+def test_a_stale_mirror_is_removed_and_the_users_own_stays(host: Host) -> None:
+    assert sorted(host.file("/etc/containerd/certs.d").listdir()) == ["ghcr.io", "own.lab", "registry.k8s.io"]
+
+
 def test_nothing_tried_to_leave_the_lab(host: Host) -> None:
     table = json.loads(host.check_output("nft -j list table inet lab_fence"))["nftables"]
     rules = [entry["rule"]["expr"] for entry in table if "rule" in entry]
