@@ -12,7 +12,9 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import Backend, assess
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.webhooks import check_webhooks
+from tests.unit.plugins.module_utils.test_upgrade_plan import inputs
 
 NAME = "kubernetes.io/metadata.name"
 NAMESPACES = {name: {NAME: name} for name in ("kube-system", "kube-node-lease", "policy", "shop")}
@@ -69,3 +71,12 @@ def test_verify_only_warns_if_it_cannot_read_them() -> None:
         raise ApiError("Forbidden", status=403)
 
     assert [row.status for row in check_webhooks(forbidden)] == ["warn"]
+
+
+def test_an_upgrade_warns_and_continues() -> None:
+    given = inputs()
+    row = {"name": "guard.example.org", "found": "fails closed", "next": "Exclude"}
+    plan = plan_upgrade(replace(given, cluster={**given.cluster, "blocking_webhooks": [row]}))
+    assert [(one.level, one.found) for one in plan.findings if one.check == "webhooks"] == [
+        ("warning", "admission webhook guard.example.org fails closed")
+    ]
