@@ -18,8 +18,7 @@ description:
   - Does not restart services. Notify a handler for this.
 options:
   users:
-    description:
-      - System users for services, each with a group of the same name and without a login. They are created first.
+    description: System users for services, each with a group of the same name and no login. They are created first.
     type: list
     elements: str
     default: []
@@ -85,17 +84,14 @@ options:
     default: []
   prune:
     description:
-      - Settings to remove if this collection wrote them earlier. Other files are never removed.
-      - V(registry_mirrors) removes each C(/etc/containerd/certs.d/*/hosts.toml) that is not in O(files).
-      - V(package_repository) removes Kubernetes' package repository with its key and login.
+      - Files to remove if this collection wrote them. V(registry_mirrors) is each C(hosts.toml) of containerd that is
+        not in O(files). V(package_repository) is Kubernetes' package repository with its key and login.
     type: list
     elements: str
     choices: [registry_mirrors, package_repository]
     default: []
   kernel_modules:
-    description:
-      - Kernel modules to load if they are neither built in nor loaded.
-      - Fails if the kernel does not have one of them.
+    description: Kernel modules to load if they are neither built in nor loaded. Fails if the kernel lacks one.
     type: list
     elements: str
     default: []
@@ -184,14 +180,11 @@ EXAMPLES = r"""
 - name: Prepare the kernel
   quorum.kubeadm.host_config:
     files:
-      - {path: /etc/modules-load.d/kubernetes.conf, content: "overlay\nbr_netfilter\n"}
       - {path: /etc/sysctl.d/90-kubernetes.conf, content: "net.ipv4.ip_forward = 1\n"}
       - {path: /etc/kubernetes/encryption.yaml, secret_b64: "{{ __encryption | b64encode }}"}
-    kernel_modules: [overlay, br_netfilter]
     sysctls: {net.ipv4.ip_forward: "1"}
     swap: "off"
-    units:
-      - {name: containerd, enabled: true, state: started}
+    units: [{name: containerd, enabled: true, state: started}]
 """
 
 RETURN = r"""

@@ -14,7 +14,6 @@ import os
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from http import HTTPStatus
 from urllib.parse import urlsplit
 
 from ..errors import InputError, KubeadmError, UnreachableError
@@ -24,6 +23,7 @@ from .http_fetch import Opener
 from .openpgp import OpenPgpKey, armor, normal_fingerprint, read_keys, select_keys
 
 KEY_LIMIT = 1 << 20
+OK, NOT_FOUND = 200, 404
 # If the key expires sooner, newer releases are queried for a renewed copy.
 RENEW_BEFORE_SECONDS = 30 * 86400.0
 GIVEN = "kube_source_key"
@@ -173,12 +173,12 @@ def _download(source: KeySource, opener: Opener, now: float) -> KeyDownloads:
             silent.add(server)
             found.problems.append(f"{url} does not answer: {getattr(exc, 'reason', None) or exc}")
         else:
-            is_key = status == HTTPStatus.OK and b"BEGIN PGP PUBLIC KEY" in text
+            is_key = status == OK and b"BEGIN PGP PUBLIC KEY" in text
             if is_key:
                 found.copies.append(KeyCopy(text.decode("ascii", "replace"), url))
             else:
                 found.problems.append(f"{url} answers {status} without a key: {text[:60]!r}")
-            found.has_own |= url == source.urls[0] and (is_key or status == HTTPStatus.NOT_FOUND)
+            found.has_own |= url == source.urls[0] and (is_key or status == NOT_FOUND)
         if source.given or _lasts(_trusted(source, found.copies), now):
             break
     return found
