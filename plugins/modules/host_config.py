@@ -83,9 +83,8 @@ options:
     elements: str
     default: []
   prune:
-    description:
-      - Files to remove if this collection wrote them. V(registry_mirrors) is each C(hosts.toml) of containerd that is
-        not in O(files). V(package_repository) is Kubernetes' package repository with its key and login.
+    description: Files to remove if this collection wrote them. V(registry_mirrors) is each C(hosts.toml) of containerd
+      that is not in O(files). V(package_repository) is Kubernetes' package repository with its key and login.
     type: list
     elements: str
     choices: [registry_mirrors, package_repository]
