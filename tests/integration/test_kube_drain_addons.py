@@ -117,7 +117,7 @@ def denying(node: DrainTestNode) -> Iterator[dict[str, str]]:
 def test_a_webhook_that_denies_the_eviction_is_named_and_not_bypassed(node: DrainTestNode, denying: Any) -> None:
     node.pod("vm-1", node.controller("ReplicaSet", "vm"))
     with created(node, WEBHOOKS, node.node, webhooks=[webhook(node, "pods/eviction", denying)]):
-        wait_for("the webhook", lambda: checked(node), 120, 0.2)
+        wait_for("the webhook", lambda: bool(checked(node)), 120, 0.2)
         result = node.drain(policy="force", drain_seconds=0, drain_wait_seconds=1)
     assert [row["reason"] for row in result["blocked"]] == ["admission"]
     assert '"guard.example.org" denied the request: migrating' in result["msg"]
