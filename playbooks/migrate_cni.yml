@@ -93,6 +93,12 @@
         fail_msg: "{{ __kube_preflight_node.node | quorum.kubeadm.fixed_differences('migrate_cni') | join(' ') }}"
         quiet: true
 
+    - name: Plan | Check the rollout
+      ansible.builtin.import_tasks: tasks/cni_checks.yml
+      vars:
+        kube_cni_is_second: true
+      when: __migration.plan.works
+
     - name: Plan | Group the nodes if there is something to do
       ansible.builtin.group_by:
         key: kube_migration_works

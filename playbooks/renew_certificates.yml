@@ -40,6 +40,23 @@
     - name: Check | Read the certificates, and plan the renewal
       ansible.builtin.import_tasks: tasks/renewal_plan.yml
 
+    - name: Check | Check that it is safe to stop each control plane
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: gate
+        rolespec_validate: false
+      when: inventory_hostname in __renewal.plan.checked_first | intersect(__cluster.control_planes)
+
+    - name: Check | Check that it is safe to restart each member of an external etcd
+      quorum.kubeadm.etcd_gate:
+        action: restart
+        name: "{{ inventory_hostname }}"
+        endpoints: "{{ __cluster.etcd_urls }}"
+        allow_downtime: "{{ renew_allow_downtime | default(false) }}"
+        moves_leader: true
+        wait_seconds: "{{ __renewal.plan.gate_seconds }}"
+      when: inventory_hostname in __renewal.plan.checked_first | intersect(__cluster.etcd_machines)
+
 - name: Claim | Lock the hosts, since no API server responds
   hosts: "{{ (groups['kube_renew'] | default([])) if groups['kube_renew_dead'] is defined else [] }}"
   gather_facts: false

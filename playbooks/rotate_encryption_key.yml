@@ -81,6 +81,29 @@
       register: __rotate
       run_once: true
 
+    # Not after an interruption, because in check mode the stopped API server has not been started again.
+    - name: Check | Check that it is safe to stop each API server
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: gate
+        rolespec_validate: false
+      vars:
+        kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
+        kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
+        kube_control_plane_gate_host: "{{ __safety_check_host }}"
+        kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
+        kube_control_plane_allow_downtime: "{{ upgrade_allow_downtime | default(false) }}"
+      when: ansible_play_hosts | map('extract', hostvars) | map(attribute='__rotate_pods.held', default=[]) | select | length == 0
+
+    - name: Check | Check that no admission policy denies the rewrite
+      quorum.kubeadm.encryption_rewrite:
+        kubeconfig: "{{ __api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        resources: "{{ __encryption_seen.resources }}"
+      check_mode: true
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
     # In the order of the plan: a play runs on its hosts in the order in which they were added.
     - name: Check | Group the control planes by the plan
       ansible.builtin.add_host:

@@ -62,6 +62,9 @@
         kube_cni_nodes: "{{ (__cluster.control_planes + __cluster.workers) | unique | length }}"
       run_once: true
 
+    - name: Plan | Check the rollout
+      ansible.builtin.import_tasks: tasks/cni_checks.yml
+
 - name: Software | Install it on every node before the pod network is changed
   hosts: kube_control_plane:kube_node
   gather_facts: false

@@ -10,6 +10,7 @@
   vars:
     kube_preflight_upgrade: true
     kube_preflight_api_urls: "{{ __cluster.api_urls }}"
+    roll_runs_kubeadm: false
     roll_restart: >-
       {{ (__cluster.control_planes + __cluster.workers) | map('extract', hostvars) | selectattr('__kube_preflight_node.node', 'defined')
          | rejectattr('__kube_preflight_node.node.kubernetes.containerd_version', 'equalto',

@@ -77,7 +77,10 @@
         fail_msg: "{{ __failed | map(attribute='found') | join('; ') }}. Next: Correct it and run the same playbook again, or go back"
         quiet: true
       vars:
-        __failed: "{{ __migration_tested.rows | selectattr('status', 'equalto', 'fail') }}"
+        # verify only warns about probe pods that a policy denies. Here the node must not return to service untested.
+        __failed: >-
+          {{ __migration_tested.rows | selectattr('status', 'equalto', 'fail')
+             + __migration_tested.rows | selectattr('status', 'equalto', 'warn') | selectattr('check', 'equalto', 'probe pods') }}
 
     - name: migrate_node | Put the node back into service
       quorum.kubeadm.kube_drain:

@@ -1,5 +1,7 @@
 ---
 # Read what runs on all nodes, check it, and plan the order of the nodes. Changes nothing.
+#   roll_restart        the nodes to restart, in a run that changes no Kubernetes version
+#   roll_runs_kubeadm   false if the change of a node does not involve kubeadm
 - name: roll_plan | Take the run lock
   ansible.builtin.import_tasks: take_run_lock.yml
 
@@ -93,6 +95,34 @@
     restart: "{{ roll_restart | default(omit) }}"
   register: __upgrade
   run_once: true
+
+- name: roll_plan | Check the settings of the nodes
+  ansible.builtin.import_tasks: check_stages.yml
+  vars:
+    later_stages:
+      node_settings: "{{ __upgrade.plan.todo }}"
+
+- name: roll_plan | Check that no admission policy denies kubeadm's updates
+  quorum.kubeadm.kube_apply:
+    kubeconfig: "{{ __api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    objects: "{{ __upgrade.plan.updates }}"
+  check_mode: true
+  changed_when: false # a dry run
+  when: __upgrade.plan.updates | length > 0 and roll_runs_kubeadm | default(true)
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true
+
+# Only for a restart: the kubeadm of an upgrade is not installed yet.
+- name: roll_plan | Check that kubeadm accepts the configuration
+  quorum.kubeadm.static_pods:
+    config: "{{ __kube_control_plane_init_documents }}"
+  vars:
+    kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.etcd_machines else [] }}"
+  check_mode: true
+  changed_when: false # a dry run
+  when: roll_restart is defined and roll_runs_kubeadm | default(true) and inventory_hostname in __upgrade.plan.control_planes
+  any_errors_fatal: true
 
 - name: roll_plan | Start the record
   quorum.kubeadm.upgrade_record:

@@ -25,7 +25,9 @@ options:
     required: true
 attributes:
   check_mode:
-    description: Counts the objects. Only the API server knows which of them it would write.
+    description:
+      - Counts the objects, and fails if an admission policy would deny the update of one in a server-side dry run.
+      - Only the API server knows which of them it would write.
     support: full
 extends_documentation_fragment:
   - quorum.kubeadm.kube_api
@@ -55,7 +57,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.rewrite import find_resource, rewrite_objects
+from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.rewrite import (
+    check_rewrite,
+    find_resource,
+    rewrite_objects,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, open_api
 
@@ -66,7 +72,7 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Resolve all resources before the first object is written."""
     api = open_api(params, dry_run=check_mode)
     kinds = {name: find_resource(api, name) for name in params["resources"]}
-    counts = {name: rewrite_objects(api, kind, effects=not check_mode) for name, kind in kinds.items()}
+    counts = {name: (check_rewrite if check_mode else rewrite_objects)(api, kind) for name, kind in kinds.items()}
     return {
         "changed": any(one.rewritten for one in counts.values()),
         "counts": {name: asdict(one) for name, one in counts.items()},

@@ -80,7 +80,7 @@ options:
     type: int
     default: 0
   moves_leader:
-    description: For V(take_down), whether the leadership is moved away before the member restarts.
+    description: For V(take_down) and V(restart), whether the leadership is moved away before the member restarts.
     type: bool
     default: false
   wait_seconds:

@@ -23,6 +23,12 @@ options:
     description: Cilium's own network for pods, if it does not run yet.
     type: str
     default: ""
+  workload_image:
+    description:
+      - Also fail if an admission policy would deny the test pods with this image, which measure an upgrade or a
+        migration. Uses a server-side dry run in the namespaces C(default) and C(kube-public).
+    type: str
+    default: ""
 attributes:
   check_mode:
     description: Changes nothing in either mode.
@@ -58,6 +64,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.workload_admission import check_workload
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import read_networks
@@ -66,11 +73,14 @@ SPEC: dict[str, Any] = dict(
     ARGUMENTS,
     nodes={"type": "bool", "default": False},
     pool={"type": "str", "default": ""},
+    workload_image={"type": "str", "default": ""},
 )
 
 
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     api = open_api(params, dry_run=check_mode)
+    if params["workload_image"]:
+        check_workload(open_api(params, dry_run=True), params["workload_image"])
     return {"changed": False, "network": read_networks(api, params["pool"], nodes=params["nodes"])}
 
 

@@ -92,6 +92,7 @@ plan:
       restarted.
     - C(dead), whether no API server can be used; C(works), whether there is something to do and nothing is refused;
       C(report) and C(refusals), lists of lines for the user; C(groups), the hosts of each play in their order.
+    - C(checked_first), the hosts whose safety check also runs before the first change.
     - C(stages) for the control planes, as in M(quorum.kubeadm.certificate_renewal); C(gate_seconds), how long to wait
       until a safety check allows the next restart; C(etcd_source), a machine of an external etcd that signs the control
       planes' client certificates, or empty.

@@ -143,6 +143,7 @@ plan:
       snapshot and upgrade the addons.
     - C(works), whether there is anything to do. C(addons), CoreDNS and kube-proxy if they are not at the target.
       C(old_images), by role of a node, images that it does not need any more.
+    - C(updates), the objects that kubeadm will update, for a dry run with M(quorum.kubeadm.kube_apply).
   returned: when the cluster could be read
   type: dict
 findings:

@@ -67,6 +67,7 @@ class RenewalPlan:
     refusals: tuple[str, ...] = ()
     groups: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the hosts of each play, in their order
     etcd_source: str = ""  # machine of an external etcd that signs the control planes' client certificates
+    checked_first: tuple[str, ...] = ()  # hosts whose safety check also runs before the first change
 
     @property
     def stages(self) -> list[str]:
@@ -97,6 +98,7 @@ class RenewalPlan:
             "stages": self.stages,
             "gate_seconds": self.gate_seconds,
             "etcd_source": self.etcd_source,
+            "checked_first": list(self.checked_first),
         }
 
 
@@ -130,7 +132,17 @@ def plan_renewal(hosts: Sequence[HostRenewal], leader: str = "", api_error: str 
         groups |= {"kube_renew": affected} | ({"kube_renew_dead": affected} if api_down else {})
     checked = [host for host in hosts if host.plan is not None]
     source = next((host.name for host in checked if ETCD in host.roles and CONTROL_PLANE not in host.roles), "")
-    return RenewalPlan(mode, api_down, tuple(_report(ordered, mode, api_down)), tuple(refusals), groups, source)
+    report = tuple(_report(ordered, mode, api_down))
+    return RenewalPlan(mode, api_down, report, tuple(refusals), groups, source, _checked_first(ordered, mode))
+
+
+def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
+    """The hosts that restart something. None if the run repairs one of them, after which the others may be safe."""
+    restarting = [host for host in hosts if host.needs("restarts")]
+    is_repair = any(host.drained_on or host.needs("interrupted") for host in hosts) or any(
+        CONTROL_PLANE in host.roles and not host.api_ready for host in restarting
+    )
+    return tuple(host.name for host in restarting) if mode == ROLLING and not is_repair else ()
 
 
 def _other_causes(hosts: Sequence[HostRenewal], api_down: bool, expired: bool, api_error: str) -> list[str]:

@@ -126,14 +126,18 @@ def _fresh_token(response: Response) -> str:
         return ""
 
 
-def rewrite_objects(api: RewriteApi, kind: ResourceKind, *, effects: bool) -> RewriteCounts:
+def rewrite_objects(api: RewriteApi, kind: ResourceKind) -> RewriteCounts:
     """Rewrite all objects of a resource. After an interruption it can start again: finished objects need no write."""
     counts = RewriteCounts()
     for metadata in list_metadata(api, kind):
         counts.seen += 1
-        if effects:
-            _rewrite_object(api, kind.path(metadata), str(metadata["resourceVersion"]), counts)
+        _rewrite_object(api, kind.path(metadata), str(metadata["resourceVersion"]), counts)
     return counts
+
+
+def check_rewrite(api: RewriteApi, kind: ResourceKind) -> RewriteCounts:
+    """With a client in dry-run mode: count the objects, and raise if the API would refuse the update of one."""
+    return RewriteCounts(seen=rewrite_objects(api, kind).seen)
 
 
 def _rewrite_object(api: RewriteApi, path: str, version: str, counts: RewriteCounts) -> None:

@@ -18,6 +18,7 @@ from typing import Any, Protocol
 from urllib.parse import quote, urlencode, urlsplit
 
 from ..errors import ApiError, InputError, UnreachableError
+from . import admission
 from .discovery import Discovery, Resource
 from .https import HttpsTransport, Request, Response, SendError, tls_context
 from .kubeconfig import KubeConfig, load
@@ -232,12 +233,13 @@ class KubeApi:
             return value
         message = value.get("message") if isinstance(value, dict) else None
         status = response.status
+        next_step = _NEXT_TRANSIENT if status in TRANSIENT else _NEXT.get(status, "")
         raise ApiError(
             f"The Kubernetes API answered {status} {response.reason} to {method} {path}",
             status=status,
             where=self.endpoint,
             found=str(message or response.body[:200].decode("utf-8", "replace") or "an empty answer"),
-            next_step=_NEXT_TRANSIENT if status in TRANSIENT else _NEXT.get(status, ""),
+            next_step=admission.NEXT_STEP if admission.is_denial(str(message)) else next_step,
         )
 
 

@@ -28,6 +28,7 @@ from . import running_cluster as preflight_running_cluster
 from . import software as preflight_software
 from .addons import check_addons
 from .context import PreflightContext
+from .forecast import after_removal
 from .pod_network import check_pod_network
 
 CHECKS = (
@@ -77,6 +78,8 @@ def _check_backups(
 def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping[str, Any]]) -> PreflightResult:
     """raw_inputs: see parse_inputs. raw_nodes: `node` of node_info by host, of the hosts that have facts."""
     inputs, findings = parse_inputs(raw_inputs)
+    if inputs.rules.replaced:
+        raw_nodes = after_removal(raw_nodes, inputs.rules.replaced)
     nodes: dict[str, NodeInfo] = {
         name: parse_node_info(name, raw) for name, raw in raw_nodes.items() if name in inputs.hosts
     }

@@ -36,6 +36,8 @@ class PreflightRules:
     restores: str = ""
     # The certificate of that cluster's CA, which is not on the host yet.
     restore_ca: str = ""
+    # A machine that will be removed and reset before it joins again. The checks assume that this has happened.
+    replaced: str = ""
 
 
 RULES: dict[str, read.Reader] = {
@@ -55,4 +57,5 @@ RULES: dict[str, read.Reader] = {
     "etcd_remove": read.names,
     "restores": read.optional(read.text(read.DNS, "a host of kube_control_plane")),
     "restore_ca": str,
+    "replaced": str,
 }

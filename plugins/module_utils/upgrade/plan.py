@@ -18,10 +18,11 @@ from ..etcd.cluster_status import parse_etcd_status
 from ..etcd.quorum import Cluster
 from ..kube.drain_findings import blocked
 from ..kube.webhooks import webhook_findings
-from ..releases.versions import REGISTRY, component, images
+from ..releases.versions import REGISTRY, images
 from ..site.facts import parse_kubernetes
 from .checks import BalancerStatus, ClusterUpgradeFacts, check
-from .order import CONTROL_PLANE, WORKER, NodeToUpgrade, UpgradeOrder, UpgradeTarget, is_at, make_order
+from .kubeadm_checks import check_coredns, check_other_nodes, outdated_addons, updated_objects
+from .order import CONTROL_PLANE, WORKER, NodeToUpgrade, UpgradeOrder, UpgradeTarget, make_order
 
 INTERRUPTED = "upgrade"
 
@@ -67,6 +68,8 @@ class UpgradePlan:
     # Hosts that do something for the whole cluster, each with the group of its play.
     helpers: tuple[tuple[str, str], ...] = ()
     image_repository: str = REGISTRY
+    # What kubeadm will update in the cluster, for a dry run.
+    updates: tuple[Mapping[str, Any], ...] = ()
 
     @property
     def running(self) -> list[str]:
@@ -87,6 +90,7 @@ class UpgradePlan:
             "helpers": [{"name": name, "groups": [group]} for name, group in self.helpers],
             "works": bool(self.order.todo or self.addons),
             "addons": list(self.addons),
+            "updates": list(self.updates),
             "target": self.target.version,
             "etcd_target": self.target.etcd,
             "running": self.running,
@@ -132,17 +136,6 @@ def old_images(running: Sequence[str], target: str, role: str, repository: str) 
 
     found = dict.fromkeys(image for version in running if version != target for image in needed(version))
     return [image for image in found if image not in needed(target)]
-
-
-def outdated_addons(cluster: Mapping[str, Any], version: str) -> tuple[str, ...]:
-    """CoreDNS and kube-proxy, if the cluster has them with another version's image."""
-    wanted = {"coredns": component(version, "coredns"), "kube-proxy": version}
-    addons = cluster.get("addons") or {}
-    return tuple(
-        name
-        for name, addon in sorted(addons.items())
-        if name in wanted and addon and not is_at(str(addon.get("image") or ""), wanted[name])
-    )
 
 
 def versions(nodes: Sequence[NodeToUpgrade]) -> dict[str, dict[str, str]]:
@@ -227,8 +220,28 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
         findings += [*host_findings, *blocked(inputs.drains, (*order.control_planes, *order.workers), inputs.policy)]
         findings += webhook_findings(inputs.cluster.get("blocking_webhooks") or ())
     addons = () if order.later else outdated_addons(inputs.cluster, inputs.version)
+    findings += _check_for_kubeadm(inputs, order, addons)
+    updates = updated_objects(
+        inputs.cluster,
+        inputs.version,
+        () if inputs.settings_only else addons,
+        stores_configuration=bool(order.control_planes),
+    )
     helpers = tuple(choose_helpers(inputs, order, etcd, addons))
-    return UpgradePlan(order, tuple(sorted(findings)), nodes, target, addons, helpers, inputs.image_repository)
+    return UpgradePlan(
+        order, tuple(sorted(findings)), nodes, target, addons, helpers, inputs.image_repository, tuple(updates)
+    )
+
+
+def _check_for_kubeadm(inputs: UpgradeInputs, order: UpgradeOrder, addons: Sequence[str]) -> list[Finding]:
+    """A restart changes no version, so it needs neither check."""
+    if inputs.settings_only or not (order.todo or addons):
+        return []
+    inventory = {*inputs.control_planes, *inputs.workers}
+    return [
+        *check_coredns(inputs.cluster, inputs.version),
+        *check_other_nodes(inputs.cluster, inventory, inputs.version),
+    ]
 
 
 def _check_restarts(inputs: UpgradeInputs, nodes: Sequence[NodeToUpgrade]) -> list[Finding]:

@@ -117,12 +117,12 @@ def _shape_error(name: str, value: Any) -> str:
     return ""
 
 
-def read(variables: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, str]]:
+def read(variables: Mapping[str, Any], prefixes: tuple[str, ...] = ("",)) -> tuple[dict[str, Any], dict[str, str]]:
     """The values of the roles' variables, and the errors by variable. Errors never repeat a secret."""
     values: dict[str, Any] = {}
     errors: dict[str, str] = {}
     for name, option in all_options().items():
-        if name not in variables or name in OF_THE_PLAYS:
+        if not name.startswith(prefixes) or name not in variables or name in OF_THE_PLAYS:
             continue
         try:
             values[name] = plain(variables[name])

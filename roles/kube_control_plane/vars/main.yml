@@ -83,7 +83,8 @@ __kube_control_plane_secret_files: >-
 __kube_control_plane_renew_roles: "{{ ['control_plane'] + ([] if __kube_control_plane_etcd_external else ['etcd']) }}"
 __kube_control_plane_renew_touches_etcd: >-
   {{ 'pods' in kube_control_plane_renew_stages and 'etcd' in __kube_control_plane_renewal.plan.restarts }}
-# The static pods are upgraded before, and the addons after all control planes.
+# The static pods are upgraded before, and the addons after all control planes. kubeadm's preflight would run when the node
+# is already out of service, and needs to create a Job. The plan has made these checks before the first change.
 __kube_control_plane_upgrade_documents:
   - apiVersion: kubeadm.k8s.io/v1beta4
     kind: UpgradeConfiguration
@@ -99,10 +100,10 @@ __kube_control_plane_upgrade_documents:
       certificateRenewal: false
       ignorePreflightErrors: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
       imagePullPolicy: IfNotPresent
-      skipPhases: [control-plane, addon]
+      skipPhases: [preflight, control-plane, addon]
     node:
       etcdUpgrade: false
       certificateRenewal: false
       ignorePreflightErrors: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
       imagePullPolicy: IfNotPresent
-      skipPhases: [control-plane, addon]
+      skipPhases: [preflight, control-plane, addon]

@@ -118,6 +118,12 @@ argument_specs:
         description: Certificate (PEM) of the CA of the cluster that is restored. The playbook C(restore_cluster) sets it.
         type: str
         default: ""
+      kube_preflight_replaced:
+        description:
+          - A machine that will be removed and reset before it joins again. It is checked as if this had already
+            happened. The playbook C(replace_node) sets it.
+        type: str
+        default: ""
       kube_preflight_restores:
         description: The control plane on which a lost cluster is restored first. The playbook C(restore_cluster) sets it.
         type: str

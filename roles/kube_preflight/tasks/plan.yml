@@ -39,6 +39,7 @@
       allow_no_lb: "{{ kube_preflight_allow_no_lb }}"
       allow_unsupported_os: "{{ kube_preflight_allow_unsupported_os }}"
       etcd_remove: "{{ kube_preflight_etcd_remove }}"
+      replaced: "{{ kube_preflight_replaced }}"
       restores: "{{ kube_preflight_restores }}"
       restore_ca: "{{ kube_preflight_restore_ca }}"
   register: __kube_preflight_plan

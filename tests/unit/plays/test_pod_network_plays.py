@@ -33,6 +33,10 @@ def network(**nodes: dict[str, Any]) -> dict[str, Any]:
 
 @pytest.fixture
 def plays(tmp_path: Path) -> Rehearsal:
+    return flannel_cluster(tmp_path)
+
+
+def flannel_cluster(tmp_path: Path) -> Rehearsal:
     """A cluster with flannel, whose clients do not wait."""
     made = serving(tmp_path)
     chart = tmp_path / "cilium.tgz"
@@ -60,7 +64,7 @@ def steps(plays: Rehearsal) -> list[str]:
     found = []
     for call in plays.calls:
         given = call.arguments
-        if call.module == "kube_apply":
+        if call.module == "kube_apply" and not call.check:
             found.append(f"apply {given['objects'][0]['kind']}" if "objects" in given else "apply flannel")
         elif call.module in ("pod_network_node", "kube_drain") and given["state"] != "checked":
             found.append(f"{given['state']} {given['node']}")

@@ -198,6 +198,8 @@ def test_a_living_one_stays_until_the_new_one_has_joined(make: Make) -> None:
 def test_the_same_worker_again(make: Make) -> None:
     plays = make()
     plays.answers["node_info"]["w1"] = [
+        # For the plan of the removal, and for the check of the join.
+        plays.answers["node_info"]["w1"],
         plays.answers["node_info"]["w1"],
         {"node": {**World().nodes["w1"], "receipts": {}}},
         plays.answers["node_info"]["w1"],
@@ -207,6 +209,14 @@ def test_the_same_worker_again(make: Make) -> None:
     assert order[:3] == ["kube_drain w1", "node_reset w1", "kube_node_absent w1"]
     assert order.index("kubeadm w1") > order.index("bundle_images w1") > 2
     assert not [call for call in plays.calls if call.host == "w2"]
+
+
+def test_the_software_is_fetched_before_a_working_machine_is_wiped(make: Make) -> None:
+    plays = make()
+    plays.variables["kube_bundle_file"] = "/srv/bundle.tar"
+    plays.answers["bundle_receive"] = {"*": {"failed": True, "msg": "The bundle does not exist"}}
+    assert plays.play("replace_node", "-e", "node=w1", "-e", "replace_anew=true") != 0
+    assert plays.order() == ["bundle_receive w1"], plays.output
 
 
 def test_a_worker_that_has_been_replaced_stays_when_the_command_is_given_again(make: Make) -> None:
@@ -224,8 +234,9 @@ def test_a_new_worker_concerns_itself_and_one_control_plane(make: Make) -> None:
     ]
     assert plays.play("add_nodes", "-e", "nodes=w3") == 0, plays.output
     assert {call.host for call in plays.calls} == {"w3", "cp1", "localhost"}
-    # It is only asked there, once, and brings the kubeconfig.
-    assert [call.module for call in plays.calls if call.host == "cp1"] == ["node_info", "kubeconfig"]
+    # It is read once, tries the pod network in a dry run, and provides the kubeconfig.
+    used = [(call.module, call.check) for call in plays.calls if call.host == "cp1"]
+    assert used == [("node_info", False), ("kube_apply", True), ("kubeconfig", False)]
     assert "kubeadm w3" in plays.order()
     (verified,) = plays.of("cluster_verify")
     assert (verified.arguments["joined"], verified.arguments["concerned"]) == (["w3"], ["w3", "cp1"])

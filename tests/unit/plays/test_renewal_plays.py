@@ -59,6 +59,8 @@ def test_one_after_another_the_leader_last_and_each_behind_its_gates(plays: Rehe
             or (call.module in ("certificate_renewal", "node_settled") and call.host == name and not call.check)
         ]
         assert [word for word in own if not word.startswith(("control_plane_info", "certificate_info"))] == [
+            # Before the first change, and again when it is this host's turn.
+            "etcd_gate take_down",
             "etcd_gate take_down", "lb_backend drained", "lb_backend drained", "etcd_maintenance move_leader",
             "etcd_gate restart", "certificate_renewal", "node_settled", "lb_backend ready", "lb_backend ready",
         ]  # fmt: skip
@@ -165,7 +167,8 @@ def test_machines_of_an_external_etcd_are_renewed_and_restarted_behind_their_gat
     ]
     for name in machines:
         own = [call.module for call in plays.calls if call.host == name and not call.check]
-        assert own.index("certificate_renewal") < own.index("etcd_gate") < own.index("stale_units")
+        steps = [module for module in own if module in ("certificate_renewal", "etcd_gate", "stale_units")]
+        assert steps[:4] == ["etcd_gate", "certificate_renewal", "etcd_gate", "stale_units"]
         (restarted,) = plays.of("host_config", name)
         assert "/etc/kubernetes/pki/etcd/server.crt" in restarted.arguments["units"][0]["reads"]
 

@@ -64,7 +64,7 @@ def version(number: int) -> tuple[int, dict[str, Any]]:
 
 def test_a_write_contains_the_resource_version_and_no_changes() -> None:
     api = FakeApi(page("a"), version(2))
-    counts = subject.rewrite_objects(api, KIND, effects=True)
+    counts = subject.rewrite_objects(api, KIND)
     assert (counts.seen, counts.rewritten, counts.current) == (1, 1, 0)
     path = "/api/v1/namespaces/x/secrets/a"
     assert api.sent[1:] == [("PATCH", path, {"metadata": {"resourceVersion": "1"}})]
@@ -72,29 +72,29 @@ def test_a_write_contains_the_resource_version_and_no_changes() -> None:
 
 def test_a_conflict_is_read_again() -> None:
     api = FakeApi(page("a"), (409, {}), version(5), version(6))
-    assert subject.rewrite_objects(api, KIND, effects=True).rewritten == 1
+    assert subject.rewrite_objects(api, KIND).rewritten == 1
     assert api.sent[-1][2] == {"metadata": {"resourceVersion": "5"}}
 
 
 def test_objects_that_others_delete_are_counted() -> None:
     api = FakeApi(page("a", "b"), (404, {}), (409, {}), (404, {}))
-    assert subject.rewrite_objects(api, KIND, effects=True).gone == 2
+    assert subject.rewrite_objects(api, KIND).gone == 2
 
 
 def test_an_object_that_keeps_changing_ends_the_run() -> None:
     api = FakeApi(page("a"), *([(409, {}), version(5)] * subject.MAX_ATTEMPTS))
     with pytest.raises(ApiError, match="too often"):
-        subject.rewrite_objects(api, KIND, effects=True)
+        subject.rewrite_objects(api, KIND)
 
 
 def test_any_other_error_ends_the_run() -> None:
     with pytest.raises(ApiError):
-        subject.rewrite_objects(FakeApi(page("a"), (500, {})), KIND, effects=True)
+        subject.rewrite_objects(FakeApi(page("a"), (500, {})), KIND)
 
 
 def test_an_expired_list_is_started_again() -> None:
     api = FakeApi(page("a", onward="next"), version(1), (410, {}), page("a", "b"), version(1), version(2))
-    counts = subject.rewrite_objects(api, KIND, effects=True)
+    counts = subject.rewrite_objects(api, KIND)
     assert (counts.rewritten, counts.current) == (1, 2)
     lists = [path for method, path, _body in api.sent if method == "GET"]
     assert lists == ["/api/v1/secrets", "/api/v1/secrets?next", "/api/v1/secrets"]
@@ -104,15 +104,15 @@ def test_an_expired_list_goes_on_where_it_was() -> None:
     """Otherwise the list of a very large cluster starts again without end."""
     expired = (410, {"kind": "Status", "metadata": {"continue": "fresh"}})
     api = FakeApi(page("a", onward="old"), version(2), expired, page("b", onward="more"), version(2), page())
-    assert subject.rewrite_objects(api, KIND, effects=True).seen == 2
+    assert subject.rewrite_objects(api, KIND).seen == 2
     lists = [path.partition("?")[2] for method, path, _body in api.sent if method == "GET"]
     assert lists == ["", "old", "fresh", "more"]
 
 
-def test_nothing_is_sent_without_effects() -> None:
-    api = FakeApi(page("a", "b"))
-    assert subject.rewrite_objects(api, KIND, effects=False).seen == 2
-    assert [method for method, _path, _body in api.sent] == ["GET"]
+def test_the_check_tries_every_update_and_only_counts() -> None:
+    api = FakeApi(page("a", "b"), version(2), version(2))
+    assert subject.check_rewrite(api, KIND) == subject.RewriteCounts(seen=2)
+    assert [method for method, _path, _body in api.sent] == ["GET", "PATCH", "PATCH"]
 
 
 @pytest.mark.parametrize(

@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, fatal, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.kubeadm_checks import outdated_addons
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import (
     UpgradePlan,
     old_images,
-    outdated_addons,
     plan_text,
     plan_upgrade,
 )

@@ -1,0 +1,16 @@
+---
+# Refuse what the rollout of a pod network would refuse after the software is installed. Changes nothing.
+- name: cni_checks | Check that no admission policy denies the test pods
+  quorum.kubeadm.pod_network_info:
+    kubeconfig: "{{ __api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    workload_image: >-
+      {{ kube_verify_image | default(kube_image_repository ~ '/e2e-test-images/agnhost:'
+         ~ (kube_version | quorum.kubeadm.release_component('agnhost'))) }}
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true
+
+- name: cni_checks | Check the manifest
+  ansible.builtin.import_tasks: cni_dry_run.yml
+  vars:
+    kube_cni_upgrades: true

@@ -1,0 +1,12 @@
+---
+# Render the pod network's manifest, and let the API check it in a server-side dry run.
+- name: cni_dry_run | Check the manifest
+  ansible.builtin.import_role:
+    name: quorum.kubeadm.kube_cni
+    rolespec_validate: false
+  vars:
+    kube_cni_kubeconfig: "{{ __api_kubeconfig }}"
+    kube_cni_api_urls: "{{ __cluster.api_urls }}"
+    kube_cni_nodes: "{{ (__cluster.control_planes + __cluster.workers) | unique | length }}"
+  check_mode: true
+  run_once: true

@@ -1,0 +1,16 @@
+---
+# A server-side dry run of what site applies later. It shows whether an admission policy would deny an object.
+- name: site_dry_run | Apply without storing
+  check_mode: true
+  run_once: true
+  any_errors_fatal: true
+  vars:
+    # The controller may not have a valid kubeconfig yet.
+    kube_api_via: "{{ __plan.seed }}"
+  block:
+    - name: site_dry_run | Check the pod network
+      ansible.builtin.import_tasks: cni_dry_run.yml
+
+    - name: site_dry_run | Check the add-ons
+      ansible.builtin.import_tasks: addons.yml
+      when: kube_addons | quorum.kubeadm.as_list | length > 0

@@ -1,0 +1,60 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check all membership changes of a `site` run before it prepares the first machine. Pure.
+
+Each step has its own safety check, but by then machines are prepared, load balancers are reconfigured, and earlier
+steps are done.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from ..common.findings import Finding, fatal
+from ..etcd.cluster_status import EtcdStatus, peer_url
+from ..etcd.membership_plan import plan_steps, quorum_summary, removal_steps
+from ..etcd.quorum import Cluster, Member, check_add_learner
+
+CHECK = "quorum"
+NEXT_STEP = "Fix this problem, or remove members with remove_node, then run the same playbook again"
+
+
+def check_etcd_changes(
+    status: EtcdStatus, leaving: Mapping[str, bool], joining: Mapping[str, str], replaced: str = ""
+) -> Iterator[Finding]:
+    """Learners and members that never started are left out, because the run removes or completes them first.
+
+    leaving: addresses in their order, each with whether the user has accepted the loss of all tolerance.
+    joining: addresses by name. replaced: a member that is removed before all other steps.
+    """
+    state = Cluster(tuple(one for one in status.members if one.started and not one.learner and one.name != replaced))
+    for address, confirmed in leaving.items():
+        member = _at(state, address)
+        if member is None:
+            continue
+        plan = plan_steps(state, removal_steps(state, member, confirmed))
+        if not plan.allowed:
+            yield _refusal(member.name, "leave", plan.reasons, state)
+            return
+        state = plan.after
+    yield from _check_joins(state, joining)
+
+
+def _check_joins(state: Cluster, joining: Mapping[str, str]) -> Iterator[Finding]:
+    for name, address in joining.items():
+        if _at(state, address):
+            continue
+        check = check_add_learner(state, name, [peer_url(address)])
+        if not check.allowed:
+            yield _refusal(name, "join", check.reasons, state)
+            return
+        state = Cluster((*state.members, Member(f"new-{name}", name, (peer_url(address),), healthy=True)))
+
+
+def _at(cluster: Cluster, address: str) -> Member | None:
+    return next((member for member in cluster.members if peer_url(address) in member.peer_urls), None)
+
+
+def _refusal(host: str, change: str, reasons: Sequence[str], state: Cluster) -> Finding:
+    return fatal(host, CHECK, f"it cannot {change} etcd: {'; '.join(reasons)} ({quorum_summary(state)})", NEXT_STEP)

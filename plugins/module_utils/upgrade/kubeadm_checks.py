@@ -1,0 +1,111 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What kubeadm needs from the cluster during an upgrade, checked before the first node is drained. Pure.
+
+kubeadm's own preflight phase is skipped, because it runs on a node that is already out of service. The checks of
+inventory nodes are in checks.py. These cover the rest: CoreDNS, other nodes, and the objects that kubeadm updates.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from typing import Any
+
+from ..common.findings import Finding, fatal
+from ..common.unchecked import mapping
+from ..common.version import Version, image_version, known_version, parse_version
+from ..releases import version_skew as skew
+from ..releases.versions import component
+from .cluster import ADDONS
+from .order import CONTROL_PLANE, is_at
+
+COREDNS, KUBE_PROXY = "coredns", "kube-proxy"
+# The section of the ClusterConfiguration that disables each addon.
+SECTIONS = {COREDNS: "dns", KUBE_PROXY: "proxy"}
+CONFIG_MAPS = ("kubeadm-config", "kubelet-config")
+NAMESPACE = "kube-system"
+
+
+def _versions(version: str) -> dict[str, str]:
+    return {COREDNS: component(version, COREDNS), KUBE_PROXY: version}
+
+
+def _image(cluster: Mapping[str, Any], addon: str) -> str:
+    return str(cluster["addons"][addon].get("image") or "")
+
+
+def outdated_addons(cluster: Mapping[str, Any], version: str) -> tuple[str, ...]:
+    """CoreDNS and kube-proxy, if kubeadm manages them and they run another version's image."""
+    stored, found = mapping(cluster.get("cluster_configuration")), mapping(cluster.get("addons"))
+    return tuple(
+        name
+        for name, desired in _versions(version).items()
+        if found.get(name)
+        and not mapping(stored.get(SECTIONS[name])).get("disabled")
+        and not is_at(_image(cluster, name), desired)
+    )
+
+
+def check_coredns(cluster: Mapping[str, Any], version: str) -> Iterator[Finding]:
+    """kubeadm migrates the Corefile only from an older release. Otherwise the new CoreDNS is never rolled out."""
+    if COREDNS not in outdated_addons(cluster, version):
+        return
+    image, desired = _image(cluster, COREDNS), parse_version(_versions(version)[COREDNS])
+    running = image_version(image)
+    if running is None or running > desired:
+        problem = "is newer" if running else "has no version tag"
+        found = f"kubeadm {version} cannot migrate CoreDNS to {desired}: its image {image} {problem}"
+        step = (
+            f"Run kubectl -n {NAMESPACE} set image deployment/coredns coredns={_with_tag(image, str(desired))}. To "
+            "manage CoreDNS yourself, set kube_control_plane_coredns: false, and dns.disabled in the ConfigMap "
+            "kubeadm-config"
+        )
+        yield fatal("", COREDNS, found, step)
+
+
+def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], version: str) -> Iterator[Finding]:
+    """Nodes that are missing from the inventory keep their version."""
+    for node in cluster.get("nodes") or []:
+        kubelet = known_version(node.get("kubelet_version"))
+        if node["name"] in inventory or kubelet is None:
+            continue
+        problem = _left_behind(node, kubelet, parse_version(version))
+        if problem:
+            step = f"Add it to the inventory. If the machine is gone, run remove_node with -e node={node['name']}"
+            yield fatal(str(node["name"]), "node", f"this node is not in the inventory, and {problem}", step)
+
+
+def _left_behind(node: Mapping[str, Any], kubelet: Version, target: Version) -> str:
+    if node.get("role") == CONTROL_PLANE:
+        if kubelet != target:
+            return f"kubeadm upgrades CoreDNS and kube-proxy only when all control planes run {target}"
+        return "" if node.get("ready") else "it is a control plane that is not Ready"
+    verdict = skew.kubelet_with_api(kubelet, target)
+    return "" if verdict.allowed or not node.get("ready") else verdict.reason
+
+
+def _with_tag(image: str, version: str) -> str:
+    registry, slash, name = image.partition("@")[0].rpartition("/")
+    return f"{registry}{slash}{name.partition(':')[0]}:v{version}"
+
+
+def updated_objects(
+    cluster: Mapping[str, Any], version: str, addons: Collection[str], *, stores_configuration: bool
+) -> list[dict[str, Any]]:
+    """kubeadm's updates, for a server-side dry run. It shows whether an admission policy would deny them."""
+    objects: list[dict[str, Any]] = [
+        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": NAMESPACE}}
+        for name in (CONFIG_MAPS if stores_configuration else ())
+    ]
+    for name in addons:
+        container = {"name": name, "image": _with_tag(_image(cluster, name), _versions(version)[name])}
+        objects.append(
+            {
+                "apiVersion": "apps/v1",
+                "kind": ADDONS[name][0],
+                "metadata": {"name": name, "namespace": NAMESPACE},
+                "spec": {"template": {"spec": {"containers": [container]}}},
+            }
+        )
+    return objects

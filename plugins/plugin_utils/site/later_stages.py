@@ -1,0 +1,178 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the later stages of a playbook would refuse, found from the inventory and the facts before the first change."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, fields
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from yaml import YAMLError
+
+from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertmanager_config
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.etcd_changes import check_etcd_changes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import merge_etcd_status
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import run_options
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_actions import JOIN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_plan import STACKED
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
+
+FACTS = ("__kube_monitor_node", "__kube_preflight_node")
+# The variables of the roles that configure a node while it is out of service.
+NODE_SETTINGS = ("containerd_", "kubelet_", "kube_bundle_", "kube_control_plane_", "kube_source")
+# Written at the end of a run. True: the directory is created if it is missing.
+OUTPUTS = {"drill_directory": True, "upgrade_record_directory": True, "verify_output_file": False}
+Variables = Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class StageContext:
+    hostvars: Mapping[str, Variables]
+    api_via: str = "localhost"
+    # Results of node_info for hosts that the play has not read.
+    facts: Mapping[str, Variables] = field(default_factory=dict)
+    # The result `plan` of site_plan.
+    plan: Variables = field(default_factory=dict)
+    # An etcd member that replace_node removes before the joins.
+    replaced: str = ""
+
+    def node(self, host: str) -> Variables:
+        """Empty for a host that does not respond."""
+        result = self.facts[host] if host in self.facts else result_of(self.hostvars[host], FACTS)
+        return result.get("node") or {}
+
+    def value(self, host: str, name: str) -> Any:
+        """A role's variable, converted to its type."""
+        option, variables = role_arguments.all_options()[name], self.hostvars[host]
+        value = plain(variables[name]) if name in variables else option.get("default")
+        if option["type"] in ("list", "dict"):
+            return as_list(value) if option["type"] == "list" else as_dict(value)
+        return (
+            ArgumentSpecValidator({name: {"type": option["type"]}}).validate({name: value}).validated_parameters[name]
+        )
+
+
+def options(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    for host in hosts:
+        variables = context.hostvars[host]
+        yield from run_options.check_options(
+            {one: plain(variables[one]) for one in run_options.RULES if one in variables}
+        )
+        for name, is_directory in OUTPUTS.items():
+            path = str(variables.get(name) or "")
+            if path and not _is_writable(os.path.abspath(os.path.expanduser(path)), is_directory=is_directory):
+                yield fatal("", run_options.CHECK, f"{name} is {path}, which cannot be written", "Choose another path")
+
+
+def _is_writable(path: str, *, is_directory: bool) -> bool:
+    directory = path if is_directory else os.path.dirname(path)
+    while is_directory and not os.path.lexists(directory):
+        directory = os.path.dirname(directory)
+    return os.path.isdir(directory) and os.access(directory, os.W_OK) and (is_directory or not os.path.isdir(path))
+
+
+def _invalid(host: str, context: StageContext, prefixes: tuple[str, ...]) -> list[Finding]:
+    _values, errors = role_arguments.read(context.hostvars[host], prefixes)
+    return [fatal(host, "input", f"{name} is not valid: {text}", f"Correct {name}") for name, text in errors.items()]
+
+
+def node_settings(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    for host in hosts:
+        yield from _invalid(host, context, NODE_SETTINGS)
+
+
+def backups(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    """Parse the configuration as the host will."""
+    for host in hosts:
+        invalid = _invalid(host, context, ("etcd_backup_",))
+        yield from invalid or _backup_config(host, context)
+
+
+def _backup_config(host: str, context: StageContext) -> Iterator[Finding]:
+    names = {option.name: f"etcd_backup_{option.name}" for option in fields(BackupConfig)}
+    names["pki"] = "etcd_backup_pki_paths"
+    config = {key: context.value(host, name) for key, name in names.items() if name in role_arguments.all_options()}
+    # The playbooks set these. The cluster's name is checked by the plan.
+    config |= {"cluster": "kubernetes", "host": host, "endpoints": ["https://127.0.0.1:2379"]}
+    try:
+        parse_config(json.dumps(config, default=str), "etcd_backup_*")
+    except KubeadmError as exc:
+        found = ": ".join(filter(None, (exc.what, exc.where, exc.found)))
+        yield fatal(host, "backups", found, "Correct the variables of the role etcd_backup")
+
+
+def renewal_timer(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    for host in hosts:
+        if context.api_via != "localhost" and context.value(host, "kube_certificates_renewal_timer"):
+            found = (
+                "kube_certificates_renewal_timer is true, but the controller reaches the API only through "
+                f"{context.api_via}, so the timer could not see that a playbook is changing the cluster"
+            )
+            step = f"Set it to false, and schedule this on the controller: {playbook_command('renew_certificates')}"
+            yield fatal(host, "renewal-timer", found, step)
+
+
+def monitoring(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    for host in hosts:
+        invalid = _invalid(host, context, ("kube_monitor_",))
+        yield from invalid or _monitored_host(host, context)
+
+
+def _monitored_host(host: str, context: StageContext) -> Iterator[Finding]:
+    is_server = MONITORS in context.hostvars[host].get("group_names", ()) and context.value(host, "kube_monitor_server")
+    packaged = {"kube_monitor_exporter": context.value(host, "kube_monitor_exporter"), "kube_monitor_server": is_server}
+    needed = [f"{name}: false" for name, is_set in packaged.items() if is_set]
+    system = context.node(host).get("os")
+    if system and needed and system.get("family") != "Debian":
+        found = f"it runs {system.get('name')}, but monitoring has packages only for Debian and Ubuntu"
+        programs = "Prometheus, Alertmanager and node_exporter" if is_server else "node_exporter"
+        yield fatal(
+            host, "monitoring", found, f"Install {programs} on it, and set {' and '.join(needed)} for this host"
+        )
+    if is_server:
+        yield from _receivers(host, context.value(host, "kube_monitor_receivers"))
+
+
+def _receivers(host: str, receivers: Variables) -> Iterator[Finding]:
+    """Receivers contain passwords, so the error is not shown."""
+    try:
+        alertmanager_config(receivers)
+    except (AnsibleError, KubeadmError, TypeError, YAMLError):
+        found = "kube_monitor_receivers cannot be written to Alertmanager's configuration"
+        yield fatal(host, "monitoring", found, "Make each entry one Alertmanager receiver, as in docs/monitoring.md")
+
+
+def etcd_members(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    """hosts: those whose facts have etcd's members. Without a quorum, the plan has refused the run already."""
+    plan = plain(context.plan)
+    reported = (parse_etcd_status(plain(context.node(host).get("etcd"))) for host in hosts)
+    status = merge_etcd_status(one for one in reported if one)
+    if status is None or not status.linearizable:
+        return
+    addresses = plan["node_ips"]
+    leaving = {addresses[name]: False for name in plan["etcd_lost"]}
+    leaving |= {addresses[name]: context.value(name, "etcd_confirm_no_tolerance") for name in plan["etcd_leave"]}
+    actions, join = (plan["hosts"], JOIN_CONTROL_PLANE) if plan["topology"] == STACKED else (plan["etcd"], JOIN)
+    joining = {name: addresses[name] for name, action in actions.items() if action == join}
+    yield from check_etcd_changes(status, leaving, joining, context.replaced)
+
+
+STAGES: dict[str, Callable[[Sequence[str], StageContext], Iterator[Finding]]] = {
+    stage.__name__: stage for stage in (options, node_settings, backups, renewal_timer, monitoring, etcd_members)
+}

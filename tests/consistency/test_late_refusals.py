@@ -1,0 +1,60 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A task that stops a run belongs before the first change, unless it reports the outcome of a change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from tests.consistency.repo import ROOT, load, tasks
+
+PLAYBOOKS = ROOT / "playbooks"
+STOPS = {"ansible.builtin.assert", "ansible.builtin.fail"}
+INCLUDES = ("ansible.builtin.import_tasks", "ansible.builtin.include_tasks")
+LOCK = "take_run_lock | Take the cluster's lock"
+OUTCOME, MEASURED = "reports the outcome of a change", "judges a measurement that was just taken"
+# Why no plan can know it. If a plan can, check it there and add a case to test_validate_first_plays.py.
+LATE = {
+    "Drill | Stop if clients wait already": MEASURED,
+    "Drill | Stop if the machine did not respond": OUTCOME,
+    "Hosts | Check for leftovers": OUTCOME,
+    "Nodes | Fail with the next step if there are any": OUTCOME,
+    "Report | Fail if the result is not as expected": OUTCOME,
+    "join | Report both errors": OUTCOME,
+    "migrate_node | Stop before the next node if clients had to wait": MEASURED,
+    "migrate_node | Stop if they do not reach each other": MEASURED,
+    "timer | Check that the timer and playbooks can share the cluster's lock": "for direct use; site checks it first",
+    "watched | Stop if clients wait already": MEASURED,
+}
+
+
+def names(entries: list[dict[str, Any]], directory: Path) -> Iterator[str]:
+    """Of these tasks, and of those in their blocks and task files."""
+    for task in entries:
+        yield task["name"]
+        yield from names(task.get("block", []), directory)
+        for path in (directory / task[key] for key in INCLUDES if key in task):
+            if path.exists():
+                yield from names(load(path), path.parent)
+
+
+def planning_tasks(playbook: Path) -> set[str]:
+    """Those of the first plays, up to the one that takes the run lock and makes the plan."""
+    if playbook.stem in ("removal", "roll_nodes", "site"):
+        return set()
+    found: set[str] = set()
+    for play in load(playbook):
+        found |= set(names(play.get("tasks", []), PLAYBOOKS))
+        if LOCK in found or "tasks" not in play:
+            break
+    return found
+
+
+def test_no_later_stage_refuses_what_the_plan_could_know() -> None:
+    early = {name for playbook in PLAYBOOKS.glob("*.yml") for name in planning_tasks(playbook)}
+    files = [*PLAYBOOKS.glob("*.yml"), *PLAYBOOKS.glob("tasks/*.yml"), *ROOT.glob("roles/*/tasks/*.yml")]
+    stopping = {task["name"] for path in files for task in tasks(path) if STOPS & set(task)}
+    assert stopping - early == set(LATE)

@@ -1,0 +1,41 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Preflight judges a machine that replaces itself as it will be after its reset."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.unit.preflight_world import MACHINES, PLANES, WORKERS, World
+
+
+def cluster(replaced: str) -> World:
+    world = World().running(*PLANES, *WORKERS)
+    if replaced in MACHINES:
+        world.with_etcd().external(*MACHINES)
+    world.etcd_runs(*(MACHINES if replaced in MACHINES else PLANES))
+    world.rules["replaced"] = replaced
+    ports = {10250: "kubelet", 10257: "kube-controller", 2379: "etcd"}
+    world.nodes[replaced]["listening"] = [
+        {"port": port, "address": "::", "process": name} for port, name in ports.items()
+    ]
+    world.nodes[replaced]["addresses"].append({"interface": "cni0", "address": "10.244.1.1", "prefix": 24, "family": 4})
+    return world
+
+
+@pytest.mark.parametrize(("name", "action"), [("cp1", "join_control_plane"), ("w1", "join_worker"), ("etcd2", "join")])
+def test_what_the_reset_removes_is_no_finding(name: str, action: str) -> None:
+    result = cluster(name).ask()
+    assert result.findings == ()
+    assert {**result.plan.hosts, **result.plan.etcd.actions}[name] == action
+    assert result.plan.seed not in ("", name)
+
+
+def test_what_only_a_new_machine_is_refused_for_is_found() -> None:
+    world = cluster("w1")
+    world.nodes["w1"]["packages"]["containerd.io"] = "1.7"
+    world.nodes["w1"]["listening"].append({"port": 10256, "address": "::", "process": "nginx"})
+    assert {finding.check for finding in world.ask().fatal} == {"packages", "port"}
+    del world.rules["replaced"]
+    assert world.ask().fatal == ()
