@@ -33,6 +33,12 @@
         __findings: "{{ ansible_play_hosts | quorum.kubeadm.backup_findings(hostvars) }}"
       run_once: true
 
+    - name: Check | Check the settings before they replace those that work
+      ansible.builtin.import_tasks: tasks/check_stages.yml
+      vars:
+        later_stages:
+          backups: "{{ ansible_play_hosts }}"
+
     - name: Check | Find etcd's leader
       quorum.kubeadm.etcd_info:
         hashes: false

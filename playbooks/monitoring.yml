@@ -28,17 +28,11 @@
         packages: [nftables, prometheus, prometheus-alertmanager, prometheus-node-exporter]
       register: __kube_monitor_node
 
-    - name: Monitoring | Check that the distribution has the packages
-      ansible.builtin.assert:
-        that: __kube_monitor_node.node.os.family == 'Debian' or __own_programs
-        fail_msg: >-
-          {{ inventory_hostname }} has {{ __kube_monitor_node.node.os.name }}, and the packages of Prometheus are known for Debian and
-          Ubuntu only. Nothing was changed there. Next: install node_exporter on it, and set kube_monitor_exporter: false for this host
-        quiet: true
+    - name: Monitoring | Check the settings, and that each distribution has the packages
+      ansible.builtin.import_tasks: tasks/check_stages.yml
       vars:
-        __own_programs: >-
-          {{ not kube_monitor_exporter | default(true) | bool
-             and (inventory_hostname not in groups['kube_monitor'] or not kube_monitor_server | default(true) | bool) }}
+        later_stages:
+          monitoring: "{{ ansible_play_hosts }}"
 
     - name: Monitoring | Group the hosts that respond
       ansible.builtin.group_by:

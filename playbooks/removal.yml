@@ -143,6 +143,7 @@
     __backup_hosts: "{{ groups['kube_control_plane'] | union(groups['etcd'] | default([])) }}"
     __staying: >-
       {{ __backup_hosts | difference(__removed) | sort | map('extract', hostvars)
+         | selectattr('__kube_preflight_node.node.backups', 'defined')
          | selectattr('__kube_preflight_node.node.backups', 'mapping') | map(attribute='inventory_hostname') }}
   tasks:
     - name: Backups | Unpair them on the hosts that stay

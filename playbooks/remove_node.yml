@@ -25,6 +25,15 @@
     - name: Plan | Plan the run and group the hosts
       ansible.builtin.import_tasks: tasks/removal_plan.yml
 
+    - name: Plan | Check the monitors, which are reconfigured at the end
+      ansible.builtin.import_tasks: tasks/check_stages.yml
+      vars:
+        later_stages:
+          monitoring: "{{ groups['kube_monitor'] | default([]) | difference(removal_names | split(',') | map('trim') | list) }}"
+
+    - name: Plan | Send no alerts about the machines
+      ansible.builtin.import_tasks: tasks/removal_silence.yml
+
 - name: Machines | Remove them
   ansible.builtin.import_playbook: removal.yml
   vars:

@@ -4,6 +4,8 @@
 #   site_hosts         the hosts of the run, by default all
 #   site_new           the machines to prepare, by default all that need it
 #   site_prepared      set if this was done earlier in the same run: nothing is done again
+#   site_checks_only   stop after the checks
+#   site_removed_first a machine whose etcd member is removed before the joins (replace_node)
 #   site_restores      the control plane on which a lost cluster is restored first (restore_cluster)
 #   site_images_early  import the nodes' images here, and not while the first control plane starts
 
@@ -50,6 +52,9 @@
         rolespec_validate: false
       run_once: true
 
+    - name: Plan | Check the later stages
+      ansible.builtin.import_tasks: tasks/site_checks.yml
+
     - name: Plan | Group the hosts by the plan
       ansible.builtin.add_host:
         name: "{{ __member.key }}"
@@ -61,6 +66,7 @@
         loop_var: __member
         label: "{{ __member.key }}: {{ __plan.hosts[__member.key] }}"
       changed_when: false # groups live in this run's memory only
+      when: not site_checks_only | default(false)
       run_once: true
 
 # Before machines talk to each other. Machines that are ready otherwise may have to let in a new one.

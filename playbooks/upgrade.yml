@@ -109,9 +109,12 @@
         addons: true
       register: __upgrade_addons
       delegate_to: "{{ kube_api_via }}"
+      vars:
+        # Not those that the user manages.
+        __upgraded: "{{ __upgrade.plan.addons | map('extract', __upgrade_addons.cluster.addons) | select }}"
       until: >-
-        __upgrade_addons.cluster.addons.values() | select | rejectattr('complete') | length == 0
-        and __upgrade_addons.cluster.addons.values() | select | map(attribute='image') | map('split', ':') | map('last') | sort
+        __upgraded | rejectattr('complete') | length == 0
+        and __upgraded | map(attribute='image') | map('split', ':') | map('last') | sort
             is subset(['v' ~ (kube_version | quorum.kubeadm.release_component('coredns')), 'v' ~ kube_version])
       retries: "{{ 60 * kube_timeout_factor | default(1) | int }}"
       delay: 2

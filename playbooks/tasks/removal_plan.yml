@@ -97,18 +97,3 @@
   changed_when: false # groups live in this run's memory only
   when: not ansible_check_mode
   run_once: true
-
-- name: removal_plan | Send no alerts about the machines
-  when: groups['kube_monitor'] | default([]) | length > 0 and not ansible_check_mode
-  run_once: true
-  block:
-    - name: removal_plan | Silence them
-      ansible.builtin.import_tasks: silence.yml
-      vars:
-        silence_hosts: "{{ (removal_names ~ ',' ~ removal_replacement) | split(',') | map('trim') | select | unique }}"
-
-    - name: removal_plan | Group the host that knows the silences, to end them
-      ansible.builtin.add_host:
-        name: "{{ inventory_hostname }}"
-        groups: [kube_removal_silences]
-      changed_when: false # groups live in this run's memory only

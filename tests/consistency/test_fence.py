@@ -64,8 +64,9 @@ def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
 
 
 def test_the_lock_is_one_task_of_the_run() -> None:
-    layout, route, task = tasks(ROOT / "playbooks" / TAKES)
+    layout, options, route, task = tasks(ROOT / "playbooks" / TAKES)
     assert layout["ansible.builtin.import_tasks"] == "cluster_layout.yml", "where the API is, which changes nothing"
+    assert "ansible.builtin.assert" in options, "the check of the options, which changes nothing"
     assert "quorum.kubeadm.api_route" in route, "who asks it, which changes nothing"
     assert task["run_once"]
     assert "quorum.kubeadm.run_lock" in task

@@ -53,7 +53,8 @@ def check_step(samples: Sequence[Sample], request: CheckRequest) -> SafetyCheck:
         return _take_down(cluster, request)
     member = cluster.named(request.name)
     if request.action == "restart":
-        return _restart(cluster, member, request)
+        cluster = cluster.without_leader() if request.moves_leader else cluster
+        return _restart(cluster, cluster.named(request.name), request)
     if request.action == "promote":
         lags = [sample.lag(member.id) for sample in samples[-2:] if member.id in sample.probes]
         return check_promotion(cluster, member.id, [found for found in lags if found is not None])

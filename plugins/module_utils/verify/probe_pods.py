@@ -22,6 +22,7 @@ from ..errors import ApiError, KubeadmError, UnreachableError
 from ..kube.agnhost import network_policy
 from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
+from .probe_errors import error_row
 from .probe_manifests import PORT, SERVICE, Object, namespace_object, pod_object, service_object
 
 POD_UNREACHABLE = "the API server cannot reach the pod"
@@ -202,8 +203,7 @@ class ProbePods:
                 ]
             return waiting or self._test_network(api, tested)
         except (ApiError, UnreachableError) as exc:
-            step = "Check the API server. The message says what it refuses"
-            return [Row("probe pods", self.spec.namespace, "fail", exc.found or exc.what, step, SHORT_PATIENCE_SECONDS)]
+            return [error_row(self.spec.namespace, exc)]
 
     def close(self, api: ProbeApi) -> None:
         """Delete the namespace and everything in it. If that fails, a later run deletes it."""

@@ -39,11 +39,15 @@ REAL = (
     "removal_plan",
     "renewal_plan",
     "restore_cluster_plan",
+    "reset_plan",
+    "reset_report",
     "restore_plan",
     "site_plan",
     "upgrade_plan",
     "verify_report",
 )
+# The plans call these in check mode, to find out whether a later stage would be refused.
+DRY_RUNS = ("encryption_rewrite", "kube_apply", "static_pods")
 GROUPS = {"control_plane": "kube_control_plane", "worker": "kube_node", "lb": "kube_lb", "etcd": "etcd"}
 # It stands in for the module on the controller, where a call costs a fraction of one on a host.
 DOUBLE = """
@@ -249,6 +253,7 @@ class Rehearsal:
             for call in self.calls
             if not call.module.endswith("_info")
             and call.module not in looks
+            and not (call.check and call.module in DRY_RUNS)
             and call.arguments.get("state") not in ("queried", "checked")
         ]
         return [word for number, word in enumerate(words) if number == 0 or words[number - 1] != word]
