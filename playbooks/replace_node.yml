@@ -12,12 +12,62 @@
     {{ groups | quorum.kubeadm.removal_scope(node | default(''), replacement | default(''))
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
-  vars:
+  vars: &machines
     removal_names: "{{ node | default('') }}"
     removal_replacement: "{{ replacement | default(node, true) | default('') }}"
   tasks:
     - name: Plan | Plan the run and group the hosts
       ansible.builtin.import_tasks: tasks/removal_plan.yml
+
+    # A real run that prepares the new machine first gets these checks from that stage.
+    - name: Plan | Group the hosts on which the join is checked in advance
+      ansible.builtin.add_host:
+        name: "{{ __member }}"
+        groups: [kube_replace_check]
+      loop: "{{ __removal.plan.groups | selectattr('groups', 'contains', 'kube_replace_hosts') | map(attribute='name') }}"
+      loop_control:
+        loop_var: __member
+      changed_when: false # groups live in this run's memory only
+      when: ansible_check_mode or __removal.plan.turn == 'first'
+      run_once: true
+
+- name: Plan | Check the join before the old machine is removed
+  ansible.builtin.import_playbook: site_prepare.yml
+  vars:
+    removal_nodes: "{{ node if replacement | default(node, true) != node else '' }}"
+    site_hosts: "{{ groups['kube_replace_check'] | default([]) }}"
+    site_new: ["{{ replacement | default(node, true) | default('') }}"]
+    site_checks_only: true
+    site_removed_first: &removed_first >-
+      {{ node if __removal.plan.turn != 'last' and __removal.plan.machines[0].state not in ['joining', 'serving'] else '' }}
+    kube_preflight_replaced: "{{ site_removed_first if __removal.plan.turn == 'first' else '' }}"
+
+# A missing bundle or a mirror that is down must not be found on a machine that is already wiped.
+- name: Software | Copy it before the machine is reset
+  hosts: >-
+    {{ groups['kube_removal_first_reset'] | default([])
+       | intersect(groups['kube_control_plane'] | default([]) + groups['kube_node'] | default([]) + groups['etcd'] | default([])) }}
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_bundle_arch: "{{ __arch }}"
+    kube_bundle_os_family: "{{ __node_info.os.family }}"
+    kube_bundle_roles: "{{ __software_roles }}"
+  tasks:
+    - name: Software | Copy the software
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_bundle
+        tasks_from: "{{ __fetch_tasks }}"
+        rolespec_validate: false
+      when: __fetch_tasks | length > 0
+
+- name: Monitoring | Send no alerts about a machine that is removed first
+  hosts: "{{ groups['kube_removal_first_through'] | default([]) }}"
+  gather_facts: false
+  vars: *machines
+  tasks:
+    - name: Monitoring | Send no alerts
+      ansible.builtin.import_tasks: tasks/removal_silence.yml
 
 # If the machine replaces itself, or if the new member of an external etcd needs the name of the old one.
 - name: Machine | Remove the old one before anything else
@@ -33,6 +83,15 @@
     site_hosts: "{{ groups['kube_replace_hosts'] | default([]) }}"
     site_new: ["{{ replacement | default(node, true) | default('') }}"]
     site_images_early: true
+    site_removed_first: *removed_first
+
+- name: Monitoring | Send no alerts about the two machines
+  hosts: "{{ groups['kube_removal_middle_through'] | default([]) + groups['kube_removal_last_through'] | default([]) }}"
+  gather_facts: false
+  vars: *machines
+  tasks:
+    - name: Monitoring | Send no alerts
+      ansible.builtin.import_tasks: tasks/removal_silence.yml
 
 - name: Machine | Remove the old one when the new one is prepared
   ansible.builtin.import_playbook: removal.yml
