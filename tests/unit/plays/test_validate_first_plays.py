@@ -153,8 +153,9 @@ def without_etcdutl(folder: Path) -> Rehearsal:
     return plays
 
 
-def survivor_without_etcdutl(folder: Path) -> Rehearsal:
+def survivor_with_a_full_disk(folder: Path) -> Rehearsal:
     plays = without_etcdutl(folder)
+    plays.answers["etcd_restore"]["cp2"] |= {"etcdutl": "3.6.16", "free_bytes": 5, "needed_bytes": 9}
     plays.answers["etcd_restore"]["*"]["etcd"] = {**restores.DATA, "data": False, "runs": False}
     plays.answers["etcd_info"] = {"*": {"failed": True, "msg": "etcd has no leader"}}
     return plays
@@ -226,8 +227,13 @@ CASES = (
     Case(
         "reset", "still a member of etcd", options="reset_hosts=w1,cp3 reset_confirm=kubernetes", answers=STILL_NEEDED
     ),
-    Case("restore_etcd", "etcdutl", without_etcdutl, f"snapshot={restores.SNAPSHOT} {restores.WORDS}"),
-    Case("recover_quorum", "etcdutl", survivor_without_etcdutl, f"survivor=cp2 snapshot={restores.SNAPSHOT}"),
+    Case("restore_etcd", "cp2 has no etcdutl", without_etcdutl, f"snapshot={restores.SNAPSHOT} {restores.WORDS}"),
+    Case(
+        "recover_quorum",
+        "cp2 has 5 bytes free",
+        survivor_with_a_full_disk,
+        f"survivor=cp2 snapshot={restores.SNAPSHOT}",
+    ),
     Case(
         "restore_cluster",
         "invalid: old_after_hours",
