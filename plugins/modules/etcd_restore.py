@@ -167,7 +167,7 @@ etcdutl:
   returned: with V(state=examined)
   type: str
 free_bytes:
-  description: Free bytes on the file system of O(data_dir).
+  description: Free bytes on the file system of O(data_dir). C(needed_bytes) is what V(prepared) would need there.
   returned: with V(state=examined)
   type: int
 revision:

@@ -16,7 +16,7 @@ from tests.e2e.support import Site, own_lab
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 # What is done to the one cluster, in this order.
-ORDER = ("test_site", "test_power_cut", "test_upgrade", "test_replace")
+ORDER = ("test_site", "test_validate_first", "test_power_cut", "test_upgrade", "test_replace")
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 
 

@@ -239,7 +239,8 @@ def examine(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
     except KubeadmError as exc:
         refusal = {"failed": True, **exc.result()}
     host = {"free_bytes": io.snapshots.store.free(), "etcdutl": io.snapshots.tools.version()}
-    return {**_result(status, snapshot, []), **host, **refusal}
+    needed = _needed_bytes(io, snapshot) + params["minimum_free_bytes"] if snapshot or status.log else 0
+    return {**_result(status, snapshot, []), **host, "needed_bytes": needed, **refusal}
 
 
 def _result(status: DataDirStatus, snapshot: VerifiedSnapshot | None, steps: list[str]) -> dict[str, Any]:

@@ -29,6 +29,7 @@ class EtcdHost:
     error: str = ""  # why the host or its snapshot could not be examined
     clock: float = 0.0  # its time when it was examined; 0 if unknown
     revision: int = 0  # the newest one in its etcd data; 0 if unknown
+    obstacle: str = ""  # why a recovery would fail on this host after the fence
 
     @property
     def has_data(self) -> bool:

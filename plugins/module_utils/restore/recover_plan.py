@@ -189,6 +189,11 @@ def _choose_token(hosts: Sequence[EtcdHost], chosen: EtcdHost, new_token: str, n
     return new_token, revision_problems(hosts, source, new_token, now)
 
 
+def _obstacles(chosen: EtcdHost) -> list[str]:
+    """Data that an interrupted run has restored needs neither more space nor etcdutl."""
+    return [f"{chosen.name} {chosen.obstacle}"] if chosen.obstacle and chosen.phase not in (PREPARED, ACTIVATED) else []
+
+
 def plan_recovery(
     hosts: Sequence[EtcdHost],
     request: RecoverRequest,
@@ -221,7 +226,7 @@ def plan_recovery(
             f"recover_acknowledge is {request.confirmation!r}, but what would be lost now is {confirmation}"
         )
     token, problems = _choose_token(hosts, chosen, new_token, now)
-    refusals += problems
+    refusals += [*problems, *_obstacles(chosen)]
     lost = f"{quorum(len(voters))} of {len(voters)} voters ({', '.join(voters)}) are a majority, and it is lost."
     return RecoverPlan(
         survivor=chosen.name,

@@ -48,7 +48,15 @@ def etcd_host(
         error=str((data.get("error") or {}).get("found") or ""),
         clock=float(data.get("clock") or 0),
         revision=int(data.get("revision") or 0),
+        obstacle=_obstacle(data),
     )
+
+
+def _obstacle(data: Mapping[str, Any]) -> str:
+    if data.get("etcdutl") == "":
+        return "has no etcdutl"
+    free, needed = int(data.get("free_bytes") or 0), int(data.get("needed_bytes") or 0)
+    return f"has {free} bytes free for etcd's data, but {needed} are needed" if free < needed else ""
 
 
 def hosts_without_result(

@@ -203,7 +203,7 @@ argument_specs:
         type: str
         default: localhost
       kube_ignore_preflight_errors:
-        description: Names of kubeadm's preflight checks that only warn.
+        description: Names of the preflight checks of C(kubeadm init) and C(kubeadm join) that only warn.
         type: list
         elements: str
         default: []
