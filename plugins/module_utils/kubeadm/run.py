@@ -22,6 +22,7 @@ from ..common.paths import ETCD_RESTORED as RESTORE_RECORD
 from ..errors import CommandError, RefusedError
 from ..host.kubernetes import is_kept
 from . import api_server
+from .advice import repair_step
 
 MARKER = "/etc/kubernetes/quorum-kubeadm.json"
 KUBERNETES_DIR = "/etc/kubernetes"
@@ -269,7 +270,7 @@ def run_plan(
                 f"kubeadm could not {command.purpose} (exit {code})",
                 where="kubeadm " + " ".join(command.arguments),
                 found=_tail(lines) + _kubelet_log(io, plan.action),
-                next_step=f"{_repair(printed)}, then run the same playbook again: it continues here",
+                next_step=f"{repair_step(printed)}, then run the same playbook again: it continues here",
             )
         output += lines[-5:]
     for path in PRIVATE_FILES:
@@ -278,15 +279,6 @@ def run_plan(
     if plan.commands and plan.action in MARKED_ACTIONS:
         remove_marker(io)
     return output
-
-
-def _repair(printed: str) -> str:
-    # The first control plane of a restored cluster may have a snapshot with an alarm.
-    if "database space exceeded" in printed or "corrupt cluster" in printed:
-        return f"etcd refuses writes because of an alarm. Run {playbook_command('free_etcd_space')}"
-    if 'status "Ready" already exists' in printed:
-        return "Rename the machine if another one has its name. If not, wait a minute until its Node is not Ready"
-    return "Fix the problem that kubeadm reports"
 
 
 def _tail(lines: list[str]) -> str:
