@@ -15,6 +15,8 @@ else
 INVENTORY ?= .build/lab/$(LAB_NAME)
 endif
 NODE ?= cp1
+# On a slow or busy machine: make lab TIMEOUT_FACTOR=5
+PLAYBOOK_ARGS = $(if $(TIMEOUT_FACTOR),-e kube_timeout_factor=$(TIMEOUT_FACTOR))
 KUBE_VERSION ?= 1.37.3
 LINK := .build/collections/ansible_collections/quorum/kubeadm
 
@@ -34,7 +36,7 @@ lab: venv ## Download, build or reuse the software, start the node containers, r
 	@python3 -m lab artifacts --prefer-published --kube-version $(KUBE_VERSION)
 	@python3 -m lab up
 	@[[ $(INVENTORY) != .build/* ]] || python3 -m lab inventory --write $(INVENTORY)
-	@ansible-playbook site.yml -i $(INVENTORY)
+	@ansible-playbook site.yml -i $(INVENTORY) $(PLAYBOOK_ARGS)
 
 .PHONY: lab-down
 lab-down: venv ## Remove the lab's containers and network
@@ -50,7 +52,7 @@ lab-shell: venv ## A shell on a node: make lab-shell NODE=cp1
 
 .PHONY: verify
 verify: venv ## Check the lab's cluster from end to end
-	@ansible-playbook playbooks/verify.yml -i $(INVENTORY)
+	@ansible-playbook playbooks/verify.yml -i $(INVENTORY) $(PLAYBOOK_ARGS)
 
 .PHONY: test
 test: venv ## The gate: every lane below, with a table of where the time went
