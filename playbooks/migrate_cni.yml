@@ -97,6 +97,7 @@
       ansible.builtin.import_tasks: tasks/cni_checks.yml
       vars:
         kube_cni_is_second: true
+        cni_checks_manifest: "{{ __migration.plan.target == 'cilium' }}"
       when: __migration.plan.works
 
     - name: Plan | Group the nodes if there is something to do

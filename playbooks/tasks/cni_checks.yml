@@ -1,5 +1,6 @@
 ---
 # Refuse what the rollout of a pod network would refuse after the software is installed. Changes nothing.
+#   cni_checks_manifest   false if the run applies no manifest
 - name: cni_checks | Check that no admission policy denies the test pods
   quorum.kubeadm.pod_network_info:
     kubeconfig: "{{ __api_kubeconfig }}"
@@ -14,3 +15,4 @@
   ansible.builtin.import_tasks: cni_dry_run.yml
   vars:
     kube_cni_upgrades: true
+  when: cni_checks_manifest | default(true)

@@ -9,7 +9,8 @@ steps are done.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from ..common.findings import Finding, fatal
 from ..etcd.cluster_status import EtcdStatus, peer_url
@@ -21,14 +22,20 @@ NEXT_STEP = "Fix this problem, or remove members with remove_node, then run the 
 
 
 def check_etcd_changes(
-    status: EtcdStatus, leaving: Mapping[str, bool], joining: Mapping[str, str], replaced: str = ""
+    status: EtcdStatus,
+    leaving: Mapping[str, bool],
+    joining: Mapping[str, str],
+    replaced: str = "",
+    started: Collection[str] = (),
 ) -> Iterator[Finding]:
     """Learners and members that never started are left out, because the run removes or completes them first.
 
     leaving: addresses in their order, each with whether the user has accepted the loss of all tolerance.
     joining: addresses by name. replaced: a member that is removed before all other steps.
+    started: members that are stopped, and that the run starts first.
     """
-    state = Cluster(tuple(one for one in status.members if one.started and not one.learner and one.name != replaced))
+    voters = (one for one in status.members if one.started and not one.learner and one.name != replaced)
+    state = Cluster(tuple(replace(one, healthy=one.healthy or one.name in (*started, *joining)) for one in voters))
     for address, confirmed in leaving.items():
         member = _at(state, address)
         if member is None:

@@ -207,7 +207,7 @@ def _config(node: HostUpgradeFacts, target: Version) -> Iterator[Finding]:
 
 
 def _cgroup(node: HostUpgradeFacts, target: Version, ignored_checks: Collection[str]) -> Iterator[Finding]:
-    """The kubelet and kubeadm have a check each."""
+    """The kubelet has a check, and so does kubeadm when the host joins again after the upgrade."""
     if node.cgroup != "v1" or node.kubelet.config is None or (target.major, target.minor) < CGROUP_V1_ERROR:
         return
     settings = []

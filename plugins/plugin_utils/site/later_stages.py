@@ -21,11 +21,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import is_stopped, parse_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.etcd_changes import check_etcd_changes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import merge_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import run_options
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_actions import JOIN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_actions import JOIN, KEEP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_plan import STACKED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
@@ -170,7 +170,8 @@ def etcd_members(hosts: Sequence[str], context: StageContext) -> Iterator[Findin
     leaving |= {addresses[name]: context.value(name, "etcd_confirm_no_tolerance") for name in plan["etcd_leave"]}
     actions, join = (plan["hosts"], JOIN_CONTROL_PLANE) if plan["topology"] == STACKED else (plan["etcd"], JOIN)
     joining = {name: addresses[name] for name, action in actions.items() if action == join}
-    yield from check_etcd_changes(status, leaving, joining, context.replaced)
+    started = [host for host in hosts if plan["etcd"].get(host) == KEEP and is_stopped(context.node(host).get("units"))]
+    yield from check_etcd_changes(status, leaving, joining, context.replaced, started)
 
 
 STAGES: dict[str, Callable[[Sequence[str], StageContext], Iterator[Finding]]] = {

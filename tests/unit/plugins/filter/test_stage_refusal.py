@@ -85,19 +85,23 @@ def test_no_secret_is_shown() -> None:
     assert "s3cret" not in found
 
 
-def etcd_refusal(members: int, down: str = "", leave: str = "", join: str = "", replaced: str = "") -> str:
+def etcd_refusal(
+    members: int, down: str = "", leave: str = "", join: str = "", replaced: str = "", stopped: str = ""
+) -> str:
     world = World().with_etcd(6)
     rows = [world.member(f"etcd{number}", healthy=f"etcd{number}" not in down) for number in range(1, members + 1)]
     world.etcd_runs("etcd1", members=rows)
+    for name in stopped.split():
+        world.nodes[name]["units"] = {"etcd": {"active": "inactive", "enabled": "enabled"}}
     hostvars = {name: {"__kube_preflight_node": {"node": node}} for name, node in world.nodes.items()}
     plan = {
         "topology": "external",
         "node_ips": {name: host["ansible_host"] for name, host in world.hosts.items()},
-        "etcd": dict.fromkeys(join.split(), "join"),
+        "etcd": {**dict.fromkeys(stopped.split(), "keep"), **dict.fromkeys(join.split(), "join")},
         "etcd_leave": leave.split(),
         "etcd_lost": {},
     }
-    return stage_refusal({"etcd_members": ["etcd1"]}, hostvars, plan=plan, replaced=replaced)
+    return stage_refusal({"etcd_members": ["etcd1", *stopped.split()]}, hostvars, plan=plan, replaced=replaced)
 
 
 def test_membership_changes_are_checked_in_their_order() -> None:
@@ -111,3 +115,8 @@ def test_a_dead_member_blocks_a_join_unless_it_is_replaced() -> None:
     assert "remove the dead member first" in etcd_refusal(3, down="etcd3", join="etcd4")
     assert etcd_refusal(3, down="etcd3", join="etcd4", replaced="etcd3") == ""
     assert etcd_refusal(3, down="etcd3", join="etcd3", replaced="etcd3") == ""
+
+
+def test_a_member_that_the_run_repairs_blocks_no_join() -> None:
+    assert etcd_refusal(3, down="etcd3", join="etcd4", stopped="etcd3") == ""
+    assert etcd_refusal(3, down="etcd3", join="etcd3 etcd4") == ""
