@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..host.host import Host
+from ..host.source_files import APT_AUTH, APT_SETTINGS, APT_SOURCE, DNF_SOURCE
 from ..host.systemd import read_units
 from . import owned
 from .facts import ServiceFacts
@@ -27,9 +28,6 @@ MONITOR_DATA = ("/var/lib/quorum-kubeadm-prometheus", "/var/lib/quorum-kubeadm-a
 ACCOUNT_COMMENT = "quorum.kubeadm"
 RELAYS = ("etcd", "controller-manager", "scheduler", "haproxy")
 
-APT_LOGIN = "/etc/apt/auth.conf.d/quorum-kubernetes.conf"
-APT_SOURCE = ("/etc/apt/sources.list.d/quorum-kubernetes.sources", "/etc/apt/apt.conf.d/90quorum-kubernetes")
-DNF_REPOSITORY = "/etc/yum.repos.d/quorum-kubernetes.repo"
 PASSWORD = re.compile(r"^(?:proxy_)?password=|://[^/\s]+@", re.MULTILINE)
 
 
@@ -104,6 +102,6 @@ def package_logins(host: Host) -> list[str]:
 
     The repository goes with its login, because it would otherwise fail every update of the package index.
     """
-    apt = host.exists(APT_LOGIN) or PASSWORD.search(host.read_text(APT_SOURCE[0]) or "")
-    dnf = PASSWORD.search(host.read_text(DNF_REPOSITORY) or "")
-    return [*((*APT_SOURCE, APT_LOGIN) if apt else ()), *((DNF_REPOSITORY,) if dnf else ())]
+    apt = host.exists(APT_AUTH) or PASSWORD.search(host.read_text(APT_SOURCE) or "")
+    dnf = PASSWORD.search(host.read_text(DNF_SOURCE) or "")
+    return [*((APT_SOURCE, APT_SETTINGS, APT_AUTH) if apt else ()), *((DNF_SOURCE,) if dnf else ())]
