@@ -32,6 +32,7 @@ class Runbook:
         self.site = site
         self.outputs: list[str] = []
         self.snapshot = ""
+        self.planes = [name for name in site.cluster.names if name.startswith("cp")]
         site.admin = "cp1"
         site.variables |= {
             "upgrade_allow_downtime": True,
@@ -83,8 +84,7 @@ class Runbook:
         return self.play("reset", reset_hosts="all", reset_confirm="kubernetes").problem()
 
     def restore_cluster(self, archive: Path, *flags: str, confirmed: bool = True) -> Run:
-        planes = ",".join(name for name in self.site.cluster.names if name.startswith("cp"))
-        confirmation = {"restore_acknowledge": f"lost-{planes}"} if confirmed else {}
+        confirmation = {"restore_acknowledge": f"lost-{','.join(self.planes)}"} if confirmed else {}
         snapshot = self.site.work / "snapshot.db"
         return self.play("restore_cluster", *flags, snapshot=snapshot, pki_archive=archive, **confirmation)
 
@@ -92,31 +92,34 @@ class Runbook:
 class RetiredKeyCampaign(Runbook):
     """docs/encryption.md, "Snapshots that are older than a rotation"."""
 
-    def archive(self, host: str) -> Path:
-        return self.site.work / f"{host}.tar.gz"
+    def archive(self, name: str) -> Path:
+        self.site.save(self.site.work / name, "cp1", ARCHIVE)
+        return self.site.work / name
 
     def rotate(self) -> str:
-        """cp2 loses its retired key, like a control plane that was replaced after the rotation."""
-        if problem := self.play("rotate_encryption_key").problem():
-            return problem
-        self.site.on("cp2", "sh", "-c", f"rm {KEYS}/retired-*.yaml")
-        for host in ("cp1", "cp2"):
-            self.site.save(self.archive(host), host, ARCHIVE)
-        return ""
+        """Only cp1 keeps its retired key, as if the others had been replaced after the rotation."""
+        problem = self.play("rotate_encryption_key").problem()
+        for name in self.planes[1:]:
+            self.site.on(name, "sh", "-c", f"rm -f {KEYS}/retired-*.yaml")
+        self.archive("rotated.tar.gz")
+        return problem
 
     def refuse(self) -> str:
         self.site.on("cp1", "sh", "-c", f"mv {KEYS}/retired-*.yaml /root/")
         runs = [
             self.play("restore_etcd", "--check", snapshot=self.snapshot),
-            self.restore_cluster(self.archive("cp2"), "--check"),
+            self.restore_cluster(self.archive("incomplete.tar.gz"), "--check"),
         ]
         self.site.on("cp1", "sh", "-c", f"mv /root/retired-*.yaml {KEYS}/")
         return "; ".join(filter(None, (refused(run, MISSING) for run in runs)))
 
+    def keys(self) -> str:
+        return self.site.on(self.planes[-1], "cat", f"{KEYS}/config.yaml")
+
     def leaked(self) -> str:
-        secrets = re.findall(r'"secret": "(.+)"', self.site.on("cp2", "cat", f"{KEYS}/config.yaml"))
+        secrets = re.findall(r'"secret": "(.+)"', self.keys())
         if len(secrets) != 2:
-            return f"cp2 has {len(secrets)} keys, expected 2"
+            return f"{self.planes[-1]} has {len(secrets)} keys, expected 2"
         return "a key is in the output" if any(one in text for one in secrets for text in self.outputs) else ""
 
     def restore_etcd(self) -> str:
@@ -128,14 +131,12 @@ class RetiredKeyCampaign(Runbook):
         return run.problem() or self.wrong_data() or self.leaked()
 
     def rebuild(self) -> str:
-        problem = self.reset() or problem_of(self.restore_cluster(self.archive("cp1"), "-v"))
+        problem = self.reset() or problem_of(self.restore_cluster(self.site.work / "rotated.tar.gz", "-v"))
         return problem or self.wrong_data() or self.leaked()
 
     def retire(self) -> str:
         problem = self.play("rotate_encryption_key").problem() or self.wrong_data()
-        return problem or (
-            "key1 is still in use" if "key1" in self.site.on("cp2", "cat", f"{KEYS}/config.yaml") else ""
-        )
+        return problem or ("key1 is still in use" if "key1" in self.keys() else "")
 
     def steps(self) -> Iterator[StepResult]:
         return run_steps(
