@@ -6,7 +6,7 @@
 The controller multiplies the module options in WAITS and kubeadm's own timeouts. Limits that are applied on the host,
 such as the time a command may run, use `scaled`, which gets the factor from the module's environment.
 
-Times that measure something or decide safety stay as they are: leases, health probes, drills and stability periods.
+Times that measure something or decide safety stay as they are: leases, drains, drills and stability periods.
 """
 
 from __future__ import annotations
@@ -21,29 +21,41 @@ from ..errors import InputError
 VARIABLE = "kube_timeout_factor"
 ENVIRONMENT = "QUORUM_KUBEADM_TIMEOUT_FACTOR"
 MAX_FACTOR = 100
+# The option `timeout` of the modules that call the Kubernetes API, and of those that call etcd.
+KUBE_API, ETCD_API = {"timeout": 30}, {"timeout": 2}
 # For each module, the options that limit a wait, with their defaults. Options that only limit a command which `Host`
 # runs are missing here, because `Host` applies the factor itself.
 WAITS: dict[str, dict[str, int]] = {
+    "bootstrap_token": KUBE_API,
+    "certificate_info": {"timeout": 3},
+    "certificate_key": KUBE_API,
     "certificate_renewal": {"timeout": 120},
+    "cluster_info": KUBE_API,
     "cluster_verify": {"timeout": 120},
+    "encryption_rewrite": KUBE_API,
     "encryption_stored": {"timeout": 30},
     "endpoint_check": {"timeout": 30},
-    "endpoint_check": {"timeout": 30},
-    "etcd_bootstrap": {"wait_seconds": 120},
-    "etcd_gate": {"wait_seconds": 0},
+    "etcd_bootstrap": {**ETCD_API, "wait_seconds": 120},
+    "etcd_gate": {**ETCD_API, "wait_seconds": 0},
     "etcd_guard": {"timeout": 120},
-    "etcd_maintenance": {"wait_seconds": 120},
-    "etcd_member": {"wait_seconds": 120},
+    "etcd_info": ETCD_API,
+    "etcd_maintenance": {**ETCD_API, "wait_seconds": 120},
+    "etcd_member": {**ETCD_API, "wait_seconds": 120},
     "etcd_restore": {"wait_seconds": 600},
-    "etcd_snapshot": {"wait_seconds": 600},
-    "kube_node": {"wait_seconds": 0},
-    "kube_spread": {"wait": 30},
+    "etcd_snapshot": {**ETCD_API, "wait_seconds": 600},
+    "kube_apply": KUBE_API,
+    "kube_drain": KUBE_API,
+    "kube_node": {**KUBE_API, "wait_seconds": 0},
+    "kube_node_absent": KUBE_API,
+    "kube_spread": {**KUBE_API, "wait": 30},
     "kubeadm": {"timeout": 300},
-    "kubelet_serving_csr": {"wait_seconds": 60},
+    "kubelet_serving_csr": {**KUBE_API, "wait_seconds": 60},
     "node_info": {"settle_seconds": 0},
     "node_settled": {"timeout": 180},
     "pki_restore": {"wait_seconds": 60},
-    "pod_network_node": {"seconds": 900},
+    "pod_network_info": KUBE_API,
+    "pod_network_node": {**KUBE_API, "seconds": 900},
+    "pod_network_removal": KUBE_API,
     "static_pods": {"timeout": 120},
     "static_pods_hold": {"timeout": 120},
 }

@@ -13,10 +13,11 @@ import time
 from functools import partial
 from typing import Any, Callable
 
+from ..common.timeouts import scaled
 from . import ipv6_packets as ipv6
 
-API_TIMEOUT = 1.0
-ETCD_TIMEOUT = 2.0
+API_TIMEOUT = scaled(1.0)
+ETCD_TIMEOUT = scaled(2.0)
 ETCD_URL = "https://127.0.0.1:2379"
 ETCD_PKI = "/etc/kubernetes/pki/etcd"
 ETCD_FILES = (f"{ETCD_PKI}/ca.crt", f"{ETCD_PKI}/healthcheck-client.crt", f"{ETCD_PKI}/healthcheck-client.key")

@@ -40,7 +40,12 @@ def test_the_default_factor_changes_no_argument(module: str) -> None:
 
 @pytest.mark.parametrize("module", timeouts.WAITS)
 def test_the_table_has_the_defaults_of_modules_whose_action_applies_it(module: str) -> None:
-    documented = yaml.safe_load(import_module(f"{PLUGINS}.modules.{module}").DOCUMENTATION)["options"]
+    page = yaml.safe_load(import_module(f"{PLUGINS}.modules.{module}").DOCUMENTATION)
+    documented = {}
+    for name in page.get("extends_documentation_fragment", []):
+        fragment = import_module(f"{PLUGINS}.doc_fragments.{name.rpartition('.')[2]}").ModuleDocFragment
+        documented |= yaml.safe_load(fragment.DOCUMENTATION)["options"]
+    documented |= page["options"]
     assert timeouts.WAITS[module] == {option: documented[option]["default"] for option in timeouts.WAITS[module]}
     assert issubclass(import_module(f"{PLUGINS}.action.{module}").ActionModule, CachedModuleAction)
 
@@ -67,6 +72,14 @@ def test_kubeadm_gets_longer_timeouts_only_in_documents_that_are_not_stored() ->
 def test_a_command_on_the_host_may_run_longer(monkeypatch: pytest.MonkeyPatch, factor: str, code: int) -> None:
     monkeypatch.setenv(timeouts.ENVIRONMENT, factor)
     assert Host().run(["sleep", "1"], timeout=0.3).code == code
+
+
+def test_the_probes_of_preflight_wait_longer() -> None:
+    """An overloaded API server that missed this probe made add_nodes refuse a healthy cluster."""
+    script = f"from {PLUGINS}.module_utils.host import network_probes as p; print(p.API_TIMEOUT, p.ETCD_TIMEOUT)"
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / ".build" / "collections"), timeouts.ENVIRONMENT: "5"}
+    done = subprocess.run([sys.executable, "-c", script], env=environment, capture_output=True, text=True, check=True)
+    assert done.stdout.split() == ["5.0", "10.0"]
 
 
 def test_a_module_in_the_controller_process_gets_the_factor_once_per_attempt(monkeypatch: pytest.MonkeyPatch) -> None:
