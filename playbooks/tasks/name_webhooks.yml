@@ -21,10 +21,11 @@
 
 - name: name_webhooks | Warn about webhooks that can block the start
   ansible.builtin.debug:
-    msg:
-      - "WARNING: admission webhook {{ __webhook.name }} {{ __webhook.found }}."
-      - "If nodes or pods do not come back after the restore, bypass it, and set failurePolicy back to Fail once its pods run:"
-      - "{{ __webhook.bypass }}"
+    # One block of text: in a list, Ansible would wrap the command and escape its quotes.
+    msg: |-
+      WARNING: admission webhook {{ __webhook.name }} {{ __webhook.found }}.
+      If nodes or pods do not come back after the restore, bypass it, and set failurePolicy back to Fail once its pods run:
+      {{ __webhook.bypass }}
   loop: "{{ __webhooks.cluster.blocking_webhooks | default([], true) }}"
   loop_control:
     loop_var: __webhook

@@ -9,8 +9,6 @@ request that it intercepts, possibly those that its own pods need in order to st
 
 from __future__ import annotations
 
-import json
-import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
@@ -90,8 +88,9 @@ def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
         backend = backend_of(service["namespace"], service["name"]) if service else None
         risk = assess(hook, backend, namespaces)
         if risk:
-            patch = [{"op": "replace", "path": f"/webhooks/{index}/failurePolicy", "value": "Ignore"}]
-            bypass = f"kubectl patch {kind} {configuration} --type=json -p {shlex.quote(json.dumps(patch))}"
+            # YAML instead of JSON: Ansible's output would escape double quotes, and the command could not be pasted.
+            patch = f"[{{op: replace, path: /webhooks/{index}/failurePolicy, value: Ignore}}]"
+            bypass = f"kubectl patch {kind} {configuration} --type=json -p '{patch}'"
             step = f"{risk[1]}: kubectl edit {kind} {configuration}"
             rows.append({"name": hook["name"], "found": risk[0], "next": step, "bypass": bypass})
     return rows

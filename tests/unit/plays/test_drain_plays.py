@@ -10,7 +10,11 @@ from tests.unit.plays.test_removal_plays import Make, make  # noqa: F401 - a fix
 from tests.unit.plays.test_restore_plays import SNAPSHOT, WORDS, plays  # noqa: F401 - a fixture
 from tests.unit.plugins.module_utils.test_local_volumes import VOLUME
 
-WEBHOOK = {"name": "guard.example.org", "found": "fails closed", "next": "Exclude", "bypass": "kubectl patch guard"}
+BYPASS = (
+    "kubectl patch validatingwebhookconfiguration guard --type=json "
+    "-p '[{op: replace, path: /webhooks/0/failurePolicy, value: Ignore}]'"
+)
+WEBHOOK = {"name": "guard.example.org", "found": "fails closed", "next": "Exclude", "bypass": BYPASS}
 
 
 def test_a_node_with_a_local_volume_is_removed_only_after_confirmation(make: Make) -> None:  # noqa: F811 - the fixture

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any
 
 import pytest
@@ -19,7 +19,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import f
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import DrainError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_upgrade
 from tests.unit.plugins.module_utils.test_kube_drain import PDB, DrainedCluster
+from tests.unit.upgrade_world import NEW, upgrade_inputs
 
 POLICIES = ("fail", "wait", "force")
 SHORT, LONG, RELEASED = 4, 20, 12
@@ -179,3 +181,10 @@ def test_messages_name_what_the_user_types(prefix: str | None, expected: list[st
 
 def test_a_playbook_without_drain_options_names_none() -> None:
     assert not [one for one in plan(list(KINDS), DrainOptions(variable_prefix="")) if "=" in one.next_step]
+
+
+def test_a_node_that_is_only_uncordoned_needs_no_drain() -> None:
+    given = upgrade_inputs(NEW, drains=[{"node": "w1", "pod": "shop/web", "found": "blocked", "next": "wait"}])
+    nodes = [{**node, "cordoned": node["name"] == "w1"} for node in given.cluster["nodes"]]
+    upgrade = plan_upgrade(replace(given, cluster={**given.cluster, "nodes": nodes}))
+    assert (upgrade.order.todo, upgrade.is_fatal) == (("w1",), False)
