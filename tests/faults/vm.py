@@ -214,8 +214,8 @@ def section(data: Run) -> list[str]:
         "## A worker on a real kernel",
         "",
         *source_line(data),
-        f"A Debian 13 VM ({machine}) joins the cluster of `make lab`, whose other nodes are containers. Every "
-        "playbook ends with `verify`. The times are not a benchmark: the machine had other load.",
+        f"A Debian 13 VM ({machine}) joins a lab cluster whose other nodes are containers. Every playbook ends "
+        "with `verify`. The times are not a benchmark: a step skips what an earlier attempt has done.",
         "",
         *table(["step", "what", "s", "result"], rows),
     ]
