@@ -152,7 +152,7 @@ def all_parts() -> list[Part]:
         Part(
             "e2e",
             "pytest",
-            pytest("tests/e2e/test_site.py"),
+            pytest("tests/e2e/test_site.py", "tests/e2e/test_validate_first.py", "tests/e2e/test_power_cut.py"),
             needs=built,
             alone=True,
             lab=TEST_LAB,
