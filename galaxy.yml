@@ -44,6 +44,7 @@ build_ignore:
   - lab/publisher
   - lab/rocky9
   - lab/test-images
+  - lab/vm-files
   - tests/[!f]*
   - tests/faults/*.py
   - tests/faults/results

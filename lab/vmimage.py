@@ -61,6 +61,6 @@ def _make_guest(settings: Settings, work: Path) -> None:
     for name in ("vmlinuz", "initrd.img"):
         (source,) = (root / "boot").glob(f"{name}-*")
         shutil.copy(source, work / name)
-    mkfs = ["/usr/sbin/mkfs.ext4", "-q", "-d", "/work/root", "/work/disk.raw", DISK_SIZE]
-    run([*RUN, "--rm", "--network", "none", "--volume", f"{work}:/work", qemu(settings), *mkfs])
+    mkfs = ["/usr/sbin/mkfs.ext4", "-q", "-d", "/image/root", "/image/disk.raw", DISK_SIZE]
+    run([*RUN, "--rm", "--network", "none", "--volume", f"{work}:/image", qemu(settings), *mkfs])
     shutil.rmtree(root)

@@ -14,13 +14,11 @@ from tests.consistency.repo import MODULES, ROOT, load, tasks
 # They change nothing on any host, or are what the lock itself is made of.
 LOOKS = {
     "api_route", "bundle_make", "certificate_info", "certificate_report", "cluster_info", "cluster_layout",
-    "cluster_verify", "cluster_version",
-    "control_plane_info", "drill_plan", "drill_report",
+    "cluster_verify", "cluster_version", "control_plane_info", "drill_plan", "drill_report", "endpoint_check",
     "encryption_plan", "encryption_stored", "etcd_gate", "etcd_info", "kubeconfig", "node_info",
     "pod_network_info", "pod_network_plan",
     "recover_plan", "removal_plan", "renewal_plan", "reset_plan", "reset_report", "restore_plan", "run_lock",
-    "restore_cluster_plan",
-    "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
+    "restore_cluster_plan", "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
 }  # fmt: skip
 # They change no cluster, are parts of those that do, or only refuse before they import one (add_nodes).
 WITHOUT = {"bundle", "certificates", "verify", "roll_nodes", "removal", "add_nodes"}

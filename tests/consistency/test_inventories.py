@@ -18,6 +18,7 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
 from tests.consistency.repo import ROOT, defaults, load, options
 from tests.unit.preflight_world import blank_node
 
@@ -31,6 +32,7 @@ SMALL = ROOT / "inventories" / "example-three-machines"
 
 TEMPLATES = jinja2.Environment(undefined=jinja2.StrictUndefined)
 TEMPLATES.filters["quorum.kubeadm.as_list"] = as_list
+TEMPLATES.globals["lookup"] = lambda _kubeconfig_path, *endpoints: default_path("inventory/hosts.yml", [], endpoints)
 
 
 def ansible(*argv: str) -> str:
@@ -59,7 +61,7 @@ def ask(found: dict[str, Any], **changed: Any) -> PreflightResult:
     """Preflight's answer for machines that are as the inventory says, and blank."""
     hostvars = found["_meta"]["hostvars"]
     names = {group: members(found, of) for group, of in GROUPS.items()}
-    own = {**next(iter(hostvars.values())), **changed, "inventory_dir": "inventory"}
+    own = {**next(iter(hostvars.values())), **changed}
     given = {name: own.get(name, value) for name, value in defaults("kube").items()} | {"kube_vip": own["kube_vip"]}
     for _depth in range(2):
         given = {

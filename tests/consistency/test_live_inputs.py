@@ -13,7 +13,7 @@ from tests.consistency.repo import ROOT, SHARED, options
 PAGE = (ROOT / "docs" / "configuration.md").read_text()
 # What concerns a run, software or a single node: no running control plane is compared with it.
 OF_A_RUN = re.compile(
-    r"kube_(?:api_via|bundle_dir|ignore_preflight_errors|kubeconfig|receipts|source.*|version|vip_interface)"
+    r"kube_(?:api_via|bundle_dir|ignore_preflight_errors|kubeconfig|receipts|source.*|timeout_factor|version|vip_interface)"
     r"|kube_node_serving_names"
     r"|kube_control_plane_(?:credentials_minutes|timeout|pods_timeout|gate_seconds|allow_downtime)"
 )

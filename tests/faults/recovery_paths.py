@@ -105,12 +105,12 @@ class RetiredKeyCampaign(Runbook):
         return problem
 
     def refuse(self) -> str:
-        self.site.on("cp1", "sh", "-c", f"mv {KEYS}/retired-*.yaml /root/")
+        self.site.on("cp1", "sh", "-c", f"mv {KEYS}/retired-*.yaml ~root")
         runs = [
             self.play("restore_etcd", "--check", snapshot=self.snapshot),
             self.restore_cluster(self.archive("incomplete.tar.gz"), "--check"),
         ]
-        self.site.on("cp1", "sh", "-c", f"mv /root/retired-*.yaml {KEYS}/")
+        self.site.on("cp1", "sh", "-c", f"mv ~root/retired-*.yaml {KEYS}/")
         return "; ".join(filter(None, (refused(run, MISSING) for run in runs)))
 
     def keys(self) -> str:

@@ -205,7 +205,7 @@ def test_pages_are_read_to_the_end(pair: Pair, monkeypatch: pytest.MonkeyPatch) 
     given = {"kubeconfig": str(pair.servers[0].kubeconfig()), "endpoints": [], "timeout": 30}
     api = open_api(given, dry_run=False)
     kind = encryption_rewrite.find_resource(api, "secrets")
-    assert encryption_rewrite.rewrite_objects(api, kind, effects=True).seen == len(NAMES)
+    assert encryption_rewrite.rewrite_objects(api, kind).seen == len(NAMES)
     etcd = Recorder(pair.api)
     stored = encryption_stored.count_stored_keys(etcd, ["secrets"])
     assert stored.counts["secretbox:key2"] == len(NAMES)
