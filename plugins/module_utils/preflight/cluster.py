@@ -215,8 +215,9 @@ def known_ca(context: PreflightContext) -> Iterator[Finding]:
     """A host joins only with a known CA, so that it cannot join a wrong cluster."""
     joining = [name for name in context.plan.hosts if context.plan.joins(name)]
     if context.plan.state == EXISTING and joining and not context.plan.ca_pem:
-        found = "the CA of the cluster is unknown: the run has no control plane, and the controller has no kubeconfig"
-        yield fatal(joining[0], "authority", found, "Add a control plane to --limit, or restore the kubeconfig")
+        found = "the CA of the cluster is unknown: no control plane of this run responds, and no kubeconfig was usable"
+        step = "Check the API servers, add a control plane to --limit, or restore the kubeconfig"
+        yield fatal(joining[0], "authority", found, step)
 
 
 CHECKS: tuple[Check, ...] = (
