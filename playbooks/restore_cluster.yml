@@ -57,6 +57,8 @@
   vars:
     site_restores: &first "{{ restore_host | default((groups['kube_control_plane'] | default(['']))[0]) }}"
     kube_preflight_restore_ca: "{{ hostvars[site_restores].__restore.plan.ca_pem }}"
+    # --check stops once the plan has grouped the hosts: later steps need files that only a real run copies.
+    site_prepared: "{{ ansible_check_mode and 'kube_site_init' in groups }}"
 
 - name: Lost | Copy the backup to the first control plane and to the etcd machines
   hosts: &restoring >-
@@ -165,6 +167,7 @@
 
 - name: Lost | Restore the cluster
   ansible.builtin.import_playbook: site.yml
+  when: not ansible_check_mode
   vars:
     site_prepared: true
     site_restores: *first

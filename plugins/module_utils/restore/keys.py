@@ -117,7 +117,7 @@ def _problem(
     key: str, count: int, lacking: Mapping[str, EncryptionFile], hosts: Mapping[str, HostKeys], hint: str
 ) -> str:
     """Why not every API server can get this key; empty if they can."""
-    sources, needs = _sources(key, hosts), f"{count} objects in the snapshot are encrypted with the key {key}"
+    sources, needs = _sources(key, hosts), f"the snapshot has {count} object(s) encrypted with the key {key}"
     if lacking and not sources:
         return (
             f"{needs}, which is missing. {hint}. If the key is lost, -e restore_ignore_keys={key} restores anyway, but "
@@ -149,7 +149,7 @@ def plan_keys(
     unknown = sorted(set(serving) - set(configs)) if needed else []
     report = [f"WARNING: the encryption keys of {name} cannot be read, so they were not checked." for name in unknown]
     report += [
-        f"WARNING: {needed[key]} objects need the key {key}, which is ignored." for key in needed if key in ignored
+        f"WARNING: the key {key} is ignored; {needed[key]} object(s) need it." for key in needed if key in ignored
     ]
     additions: dict[str, tuple[KeyAddition, ...]] = {}
     refusals = []

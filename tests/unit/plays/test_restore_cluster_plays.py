@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""restore_cluster with an external etcd as Ansible runs it, with doubles for the modules that touch hosts."""
+"""restore_cluster as Ansible runs it, with doubles for the modules that touch hosts."""
 
 from __future__ import annotations
 
@@ -20,10 +20,13 @@ FILE_MODULES = ("copy", "file", "slurp")
 
 @pytest.fixture
 def plays(tmp_path: Path) -> Rehearsal:
+    return fresh(tmp_path, World().with_etcd(), MACHINES)
+
+
+def fresh(tmp_path: Path, world: World, members: tuple[str, ...]) -> Rehearsal:
     """Every machine is fresh, as after the reset of a rollback."""
-    world = World().with_etcd()
     made = Rehearsal(tmp_path / "rehearsal", world, variables={"kube_control_plane_encryption_at_rest": True})
-    made.settle(*MACHINES)
+    made.settle(*members)
     made.answers["etcd_restore"] = {"*": {"etcd": {"data": False}}}
     # The run stops at `kubeadm init`: what follows is `site`.
     made.answers["kubeadm"] = {"*": {"steps": []}, "cp1": {"failed": True, "msg": "the rehearsal stops here"}}
@@ -69,3 +72,23 @@ def test_worker_of_another_cluster_is_refused_before_keys_are_copied(plays: Rehe
     assert restore(plays, PKI) != 0
     assert "is not this cluster's" in plays.output, plays.output[-3000:]
     assert not plays.of("copy")
+
+
+def test_check_mode_passes_without_copying_anything(plays: Rehearsal) -> None:
+    assert restore(plays, PKI, "--check") == 0, plays.output[-3000:]
+    assert plays.of("node_info")
+    assert not [call for call in plays.calls if call.module in ("copy", "pki_restore", "host_config", "kubeadm")]
+
+
+def test_stacked_etcd_is_restored_with_the_token_of_the_plan(tmp_path: Path) -> None:
+    plays = fresh(tmp_path, World(), PLANES)
+    plays.answers["kubeadm"] = {
+        "cp1": [{"ca_pem": PKI["pki/ca.crt"]}, {"failed": True, "msg": "the rehearsal stops here"}]
+    }
+    restore(plays, PKI)
+    assert "the rehearsal stops here" in plays.output, plays.output[-3000:]
+    (prepared,) = [call for call in plays.of("etcd_restore") if call.arguments["state"] == "prepared"]
+    assert prepared.host == "cp1"
+    assert prepared.arguments["token"].startswith("quorum-")
+    assert prepared.arguments["snapshot"] in [call.arguments["dest"] for call in plays.of("copy", "cp1")]
+    assert [call.arguments["etcd_ca"] for call in plays.of("pki_restore")] == [True]
