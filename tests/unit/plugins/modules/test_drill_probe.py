@@ -191,7 +191,8 @@ def test_a_workload_is_asked_as_well_and_deleted(api: ApiServer, tmp_path: Path)
     given = {"kubeconfig": str(tmp_path / "config"), "server": url, "program": program}
     directory = call(state="started", workload="agnhost:1", rate=5.0, **given)["directory"]
     # On a busy machine it may have been tried more than once.
-    assert api.made[:4] == ["POST Namespace", "POST Service", "POST PodDisruptionBudget", "POST Deployment"]
+    kinds = ("Namespace", "NetworkPolicy", "Service", "PodDisruptionBudget", "Deployment")
+    assert api.made[: len(kinds)] == [f"POST {kind}" for kind in kinds]
     assert waiting_clients(Path(directory), 60.0) == ""
     api.pods_connected = False
     time.sleep(OUTAGE)

@@ -94,7 +94,7 @@ def test_each_node_says_which_network_its_pods_use() -> None:
 
 def test_the_module_asks_the_api(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pod_network_info, "open_api", lambda _params, dry_run: NetworkObjects(calico="node:v3.32.1"))
-    found = pod_network_info.call({"pool": "", "nodes": False}, check_mode=False)
+    found = pod_network_info.call({"pool": "", "nodes": False, "workload_image": ""}, check_mode=False)
     assert (found["changed"], found["network"]["versions"]) == (False, {"calico": "3.32.1"})
 
 
