@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from lab.network import KEEP_INSIDE, NO_TABLE
+from lab.network import FROM_VM, KEEP_INSIDE, NO_TABLE
 
 SEND = """
 mount -t tmpfs none /run
@@ -35,7 +35,7 @@ SEEN = "table ip seen { chain out { type filter hook postrouting priority 0; udp
     ("address", "packets"), [("10.96.0.1", 0), ("10.244.3.7", 0), ("10.245.0.9", 0), ("198.51.100.1", 1)]
 )
 def test_nothing_for_services_and_pods_leaves_the_lab(address: str, packets: int) -> None:
-    rules = (NO_TABLE + KEEP_INSIDE).format(table="quorum.lab.some-name", bridge="lab") + SEEN
+    rules = (NO_TABLE + KEEP_INSIDE).format(table="quorum.lab.some-name", bridge="lab", from_vm=FROM_VM) + SEEN
     argv = ["unshare", "--net", "--mount", "sh", "-ec", SEND, "-", address]
     ended = subprocess.run(argv, input=rules, capture_output=True, text=True, timeout=60, check=False)
     assert f"packets {packets} " in ended.stdout, ended.stderr

@@ -170,5 +170,8 @@ def test_moving_the_leadership_does_not_change_the_quorum() -> None:
 
 
 def test_the_leader_restarts_after_its_leadership_has_moved() -> None:
-    question = subject.CheckRequest("restart", "cp1", moves_leader=True)
-    assert not subject.check_step([led("cp1")], question).allowed
+    assert not subject.check_step([led("cp1")], subject.CheckRequest("restart", "cp1")).allowed
+    # A check in advance, by a run that moves the leadership first and then checks again.
+    in_advance = subject.CheckRequest("restart", "cp1", moves_leader=True)
+    assert subject.check_step([led("cp1")], in_advance).allowed
+    assert not subject.check_step([sample(True, True, False)], in_advance).allowed
