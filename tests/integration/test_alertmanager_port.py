@@ -17,6 +17,7 @@ from tests.unit.plays.rehearsal import watched
 from tests.unit.plays.test_monitoring_plays import written
 
 RULES = "/etc/quorum-kubeadm/monitoring/alertmanager.nft"
+DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm-alertmanager.conf"
 UNIT = "/etc/systemd/system/quorum-kubeadm-alertmanager.service"
 
 
@@ -60,6 +61,9 @@ def test_only_monitors_reach_the_cluster_port(tmp_path: Path) -> None:
     assert plays.play("monitoring") == 0, plays.output
     files = written(plays, "lb1")
     assert f"ExecStartPre=+/usr/sbin/nft -f {RULES}" in files[UNIT].splitlines()
+    assert {f"Exec{when}=-/usr/sbin/nft -f {RULES}" for when in ("StartPost", "Reload")} <= set(
+        files[DROP_IN].splitlines()
+    )
     (tmp_path / "rules.nft").write_text(files[RULES])
     addresses = [plays.world.hosts[name]["ansible_host"] for name in ("lb1", "lb2", "w1")]
     argv = [

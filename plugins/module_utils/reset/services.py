@@ -58,7 +58,11 @@ BACKUPS = Service(
     ),
     account="etcd-backup",
 )
-MONITOR = Service(units=("prometheus.service", "alertmanager.service"), trees=(f"{ETC}/monitoring",))
+MONITOR = Service(
+    units=("prometheus.service", "alertmanager.service"),
+    files=(f"{UNIT_DIR}/nftables.service.d/quorum-kubeadm-alertmanager.conf",),
+    trees=(f"{ETC}/monitoring",),
+)
 EXPORTERS = Service(
     units=(
         "host-metrics.timer",

@@ -16,6 +16,15 @@
     recommended: false
   when: kube_monitor_server | bool
 
+- name: Monitor | Write the rules that close Alertmanager's cluster port
+  quorum.kubeadm.host_config:
+    directories:
+      - path: /etc/quorum-kubeadm
+      - path: "{{ __kube_monitor_directory }}"
+      - path: /etc/systemd/system/nftables.service.d
+    files: "{{ __kube_monitor_port_files }}"
+  when: kube_monitor_server | bool and __kube_monitor_peers | length > 0
+
 - name: Monitor | Write configuration, targets, rules and dashboards
   quorum.kubeadm.host_config:
     users: [kube-monitor]

@@ -36,13 +36,21 @@ __kube_monitor_server_files:
     content: "{{ lookup('ansible.builtin.template', 'prometheus.service.j2') }}"
   - path: /etc/systemd/system/quorum-kubeadm-alertmanager.service
     content: "{{ lookup('ansible.builtin.template', 'alertmanager.service.j2') }}"
-  - path: "{{ __kube_monitor_directory }}/alertmanager.nft"
-    content: "{{ lookup('ansible.builtin.template', 'alertmanager.nft.j2') }}"
   # Receivers have passwords.
   - path: "{{ __kube_monitor_directory }}/alertmanager.yml"
     mode: "0640"
     group: kube-monitor
     secret_b64: "{{ kube_monitor_receivers | quorum.kubeadm.as_dict | quorum.kubeadm.alertmanager_config | b64encode }}"
     validate: [amtool, check-config, "{}"]
+__kube_monitor_port_files:
+  - path: "{{ __kube_monitor_directory }}/alertmanager.nft"
+    content: "{{ lookup('ansible.builtin.template', 'alertmanager.nft.j2') }}"
+  - path: /etc/systemd/system/nftables.service.d/quorum-kubeadm-alertmanager.conf
+    content: |
+      # Kept by quorum.kubeadm.
+      # nftables.service flushes all tables when it starts or reloads.
+      [Service]
+      ExecStartPost=-/usr/sbin/nft -f {{ __kube_monitor_directory }}/alertmanager.nft
+      ExecReload=-/usr/sbin/nft -f {{ __kube_monitor_directory }}/alertmanager.nft
 __kube_monitor_peers: "{{ kube_monitor_peers | quorum.kubeadm.as_list }}"
 __kube_monitor_gossip: "{{ kube_node_address | quorum.kubeadm.host_port(9094) if __kube_monitor_peers else '' }}"

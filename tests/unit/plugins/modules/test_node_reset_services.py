@@ -53,7 +53,7 @@ def role_files(role: str) -> list[str]:
 def install(host: ResetHost, paths: list[str], account: str) -> ResetHost:
     for path in paths:
         host.write(path, MARK)
-    units = {Path(path).name for path in paths if path.startswith(services.UNIT_DIR)}
+    units = {Path(path).name for path in paths if Path(path).parent == Path(services.UNIT_DIR)}
     host.active |= units
     host.enabled |= units
     host.write("/etc/passwd", f"{host.read_text('/etc/passwd')}{account}:x:990:990:quorum.kubeadm:/:/bin/false\n")
@@ -177,5 +177,5 @@ def test_a_monitor_that_is_a_node_of_another_cluster_stays_one(tmp_path: Path) -
     before = files(host)
     assert reset(host, monitor_only=True, force=True)["leftovers"] == []
     units = {f"{services.UNIT_DIR}/{name}" for name in services.MONITOR.unit_names}
-    assert before - files(host) == {CLIENT_KEY, *units}
+    assert before - files(host) == {CLIENT_KEY, *units, *services.MONITOR.files}
     assert {owned.KUBELET, "quorum-kubeadm-node-exporter.service"} <= host.active
