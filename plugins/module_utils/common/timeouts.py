@@ -87,9 +87,9 @@ def parse_factor(value: object) -> int:
     return int(text)
 
 
-def scaled(seconds: float, environment: Mapping[str, str] = os.environ) -> float:
+def scaled(seconds: float, environment: Mapping[str, str] | None = None) -> float:
     """A timeout that is applied on the host. Timers run without Ansible, and so without the factor."""
-    return seconds * int(environment.get(ENVIRONMENT) or 1)
+    return seconds * int((os.environ if environment is None else environment).get(ENVIRONMENT) or 1)
 
 
 def scaled_arguments(module: str, arguments: Mapping[str, Any], factor: int) -> dict[str, Any]:
