@@ -34,6 +34,7 @@
         summary: "{{ __upgrade_drain.evicted | default([]) | length }} pods evicted"
         results: ["{{ __upgrade_drain }}"]
 
+    # Not the only control plane: kubeadm reaches the API through the VIP.
     - name: roll_node | Take it out of service in HAProxy
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_lb
@@ -43,7 +44,7 @@
         rolespec_validate: false
       vars:
         kube_lb_server: "{{ inventory_hostname }}"
-      loop: "{{ __cluster.load_balancers if inventory_hostname in __cluster.control_planes else [] }}"
+      loop: "{{ __cluster.load_balancers if inventory_hostname in __cluster.control_planes and __cluster.control_planes | length > 1 else [] }}"
       loop_control:
         loop_var: __upgrade_balancer
 

@@ -84,3 +84,14 @@ def test_the_snapshot_of_an_external_etcd_is_taken_on_its_machine_and_recorded(t
     assert snapshot.host in MACHINES, plays.output
     recorded = [call.arguments for call in plays.of("upgrade_record") if call.arguments.get("step") == "snapshot"]
     assert [(call["node"], call["path"]) for call in recorded] == [(snapshot.host, str(tmp_path / "record"))]
+
+
+def test_the_only_control_plane_stays_in_haproxy_because_kubeadm_needs_the_vip(plays: Rehearsal) -> None:
+    for name in PLANES[1:]:
+        del plays.world.hosts[name]
+    cluster = plays.answers["cluster_info"]["*"]["cluster"]
+    cluster["nodes"] = [node for node in cluster["nodes"] if node["name"] not in PLANES[1:]]
+    del plays.answers["etcd_info"]["*"]["etcd"]["members"][1:]
+    plays.play("upgrade", "-e", f"kube_version={NEW}", "-e", "upgrade_allow_downtime=true")
+    assert plays.of("kubeadm", "cp1")[0].arguments["action"] == "upload_all", plays.output
+    assert "drained" not in [call.arguments["state"] for call in plays.of("lb_backend")]
