@@ -48,13 +48,15 @@ def manifest(api_version: str, kind: str, name: str, spec: Object, namespace: st
 
 
 def application(image: str) -> list[Object]:
-    """Two replicas with a disruption budget. They exit as soon as they are told to, and have no preStop hook."""
+    """Two replicas with a disruption budget. agnhost exits at once on SIGTERM, so it needs the documented hook."""
     labels = {"app": NAME}
     selector = {"matchLabels": labels}
     probe = {"httpGet": {"path": PATH, "port": agnhost.PORT}, "periodSeconds": 2, "timeoutSeconds": 5}
     apart = {"weight": 100, "podAffinityTerm": {"topologyKey": "kubernetes.io/hostname", "labelSelector": selector}}
+    lifecycle = {"preStop": {"sleep": {"seconds": 5}}}
     pod = {
-        **agnhost.pod_spec({**agnhost.container(NAME, image), "readinessProbe": probe}),
+        **agnhost.pod_spec({**agnhost.container(NAME, image), "readinessProbe": probe, "lifecycle": lifecycle}),
+        "terminationGracePeriodSeconds": 30,
         "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [apart]}},
     }
     template = {"metadata": {"labels": labels}, "spec": pod}
