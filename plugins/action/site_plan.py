@@ -210,7 +210,12 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         mapping = {"type": "dict", "required": True}
         _validated, options = self.validate_argument_spec(
-            {"cluster": mapping, "members": mapping, "rules": {"type": "dict", "default": {}}}
+            {
+                "cluster": mapping,
+                "members": mapping,
+                "rules": {"type": "dict", "default": {}},
+                "report_only": {"type": "bool", "default": False},
+            }
         )
         variables = task_vars or {}
         hosts, nodes = read_hosts(variables, options["members"])
@@ -238,11 +243,12 @@ class ActionModule(ActionBase):
             nodes,
         )
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
-        self._show(preflight, summary(known["pod_network"]))
+        if not options["report_only"]:
+            self._show(preflight, summary(known["pod_network"]))
         if self._connection.transport == "ssh" and not self._connection.get_option("pipelining"):
             self._display.warning(NO_PIPELINING)
         result.update(changed=False, findings=[finding.as_dict() for finding in preflight.findings])
-        if preflight.fatal:
+        if preflight.fatal and not options["report_only"]:
             result.update(failed=True, msg=report.failure_text(preflight.findings))
         else:
             result["plan"] = {**preflight.plan.as_dict(), "openings": preflight.openings}

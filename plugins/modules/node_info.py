@@ -136,6 +136,7 @@ node:
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
       C(node_name) by its kubelet's certificate, C(etcd_start) (C(without_data), whether the member then V(refuses),
       V(bootstraps) or V(rejoins), C(has_log), and C(pending_flags) of its manifest; null without a member),
+      C(node_ip) and C(node_ip_overridden) of the kubelet, C(kubelet_edits) (manual changes to its service's files),
       C(etcd_initial), V(new) or V(existing) while the first start of an external etcd's member is unfinished).
     - C(receipts) (the digest and inputs of every receipt that is still valid).
     - C(firewall) (C(chains) with the rules that decide on connections to the host and through it, C(client), the
@@ -172,6 +173,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.delivered import read_delivered
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kernel import read_kernel
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import read_kubelet_service
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import read_units
@@ -226,7 +228,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "packages": facts.read_packages(host, params["packages"]),
         "kernel": read_kernel(host, params["kernel_modules"]),
         "units": {name: units[f"{name}.service"].info() for name in UNITS},
-        "kubernetes": read_kubernetes(host),
+        "kubernetes": read_kubernetes(host) | read_kubelet_service(host),
         "receipts": valid_receipts,
         "origin": read_origin(host),
         "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
