@@ -24,7 +24,12 @@ TOPICS = {
         "upgrade_etcd",
         "migrate_cni",
     ),
-    "Certificates and keys": ("renew_certificates", "approve_serving_certificates", "rotate_encryption_key"),
+    "Certificates and keys": (
+        "renew_certificates",
+        "approve_serving_certificates",
+        "enable_encryption",
+        "rotate_encryption_key",
+    ),
     "Backup and recovery": ("free_etcd_space", "backup_etcd", "restore_etcd", "recover_quorum", "restore_cluster"),
     "Add-ons": ("remove_addon",),
     "Air-gapped installs": ("bundle",),

@@ -14,6 +14,7 @@ from ..common.addresses import LOOPBACKS, is_address
 from ..common.unchecked import mapping
 from ..common.urls import bracketed, split_endpoint
 from ..common.x509 import comparable_name
+from ..kubeadm.config import ENCRYPTION_CONFIG
 from . import setting_values as values
 from .running_settings import API, MANAGER, ControlPlaneSettings, extra_args
 
@@ -130,11 +131,36 @@ def etcd_place(settings: ControlPlaneSettings) -> Iterator[str]:
         yield f"the inventory has etcd {desired}, the running cluster has it {running}"
 
 
-def encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+def _wants_our_key(settings: ControlPlaneSettings) -> bool:
+    return extra_args(settings.desired.cluster, API).get(ENCRYPTION_FLAG) == ENCRYPTION_CONFIG
+
+
+def _encryption(settings: ControlPlaneSettings) -> Iterator[str]:
     if API in settings.running.flags:
         desired = ENCRYPTION_FLAG in extra_args(settings.desired.cluster, API)
         running = ENCRYPTION_FLAG in settings.running.flags[API]
         yield from _differs("kube_control_plane_encryption_at_rest", str(desired).lower(), str(running).lower())
+
+
+def encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    """Disabling it, or adding a custom configuration."""
+    if not _wants_our_key(settings):
+        yield from _encryption(settings)
+
+
+def new_encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    if _wants_our_key(settings):
+        yield from _encryption(settings)
+
+
+def unfinished_encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    """kubeadm-config lacks the flag after the restore of a snapshot from before encryption was enabled."""
+    running = settings.running
+    if _wants_our_key(settings) and ENCRYPTION_FLAG in running.flags.get(API, {}):
+        if running.enabling_encryption:
+            yield "enabling encryption at rest was interrupted, so Secrets may be stored in plaintext"
+        elif running.cluster and ENCRYPTION_FLAG not in extra_args(running.cluster, API):
+            yield "etcd's data is from before encryption at rest was enabled, so Secrets may be stored in plaintext"
 
 
 def _can_migrate(settings: ControlPlaneSettings) -> bool:

@@ -19,7 +19,7 @@ from . import input_differences as differences
 from .running_settings import API, MANAGER, SCHEDULER, ControlPlaneSettings
 
 SITE, ROLLING_RESTART, UPGRADE, RENEW = "site", "rolling_restart", "upgrade", "renew_certificates"
-MIGRATE = "migrate_cni"
+MIGRATE, ENCRYPT = "migrate_cni", "enable_encryption"
 ROLLING = (ROLLING_RESTART, UPGRADE)
 CHECK = "running-cluster"
 DIFFERENCES_SHOWN = 4
@@ -80,6 +80,8 @@ INPUTS = (
         instead="The API servers could no longer read the stored Secrets",
         fixed=True,
     ),
+    LiveInput(("kube_control_plane_encryption_at_rest",), differences.new_encryption, (ENCRYPT,), stops_others=True),
+    LiveInput(("kube_control_plane_encryption_at_rest",), differences.unfinished_encryption, (ENCRYPT,)),
     LiveInput(
         ("kube_cni", *differences.TRANSPORTS.values()),
         differences.pod_network,

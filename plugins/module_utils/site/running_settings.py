@@ -46,6 +46,8 @@ class RunningSettings:
     flags: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     images: Mapping[str, str] = field(default_factory=dict)
     kubelet: Document = field(default_factory=dict)
+    # Whether enable_encryption has started on this control plane, and has not finished.
+    enabling_encryption: bool = False
     # The subject alternative names of the API server's certificate.
     certificate_names: frozenset[str] = frozenset()
     # kubeadm's ClusterConfiguration, from which control planes join and are upgraded.
@@ -135,6 +137,7 @@ def _parse_running(raw: Document) -> RunningSettings:
         flags={str(name): flags_of(pod["args"]) for name, pod in pods.items() if mapping(pod).get("args")},
         images={str(name): str(mapping(pod).get("image") or "") for name, pod in pods.items()},
         kubelet=mapping(raw.get("kubelet")),
+        enabling_encryption=raw.get("enabling_encryption") is True,
         certificate_names=frozenset(map(str, raw.get("certificate_names") or ())),
         cluster=mapping(stored.get("cluster")),
         kube_proxy=mapping(stored.get("kube_proxy")),

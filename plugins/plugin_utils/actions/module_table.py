@@ -29,6 +29,7 @@ READS = {
 CHANGES = {
     "certificate_renewal",
     "encryption_config",
+    "encryption_enable",
     "encryption_key",
     "etcd_backup",
     "etcd_bootstrap",

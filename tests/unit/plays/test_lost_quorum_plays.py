@@ -27,6 +27,7 @@ MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
     "free_etcd_space": ((), False),
     "rolling_restart": ((), False),
     "scale_etcd": (("-e", "etcd_remove=etcd3"), True),
+    "enable_encryption": ((), False),
     "rotate_encryption_key": ((), False),
     "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes"), False),
 }

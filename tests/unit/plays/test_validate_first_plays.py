@@ -20,6 +20,7 @@ import yaml
 from tests.consistency.repo import playbook_files
 from tests.unit.plays import test_restore_plays as restores
 from tests.unit.plays.rehearsal import Rehearsal, serving
+from tests.unit.plays.test_encryption_plays import unencrypted
 from tests.unit.plays.test_pod_network_plays import flannel_cluster
 from tests.unit.plays.test_renewal_plays import look
 from tests.unit.plays.test_rotation_plays import seen
@@ -221,6 +222,7 @@ CASES = (
     Case("upgrade_etcd", "verify_timeout is '5m'", external, "verify_timeout=5m"),
     Case("upgrade_cni", "denied request", flannel, answers={"kube_apply": {"*": DENIED}}),
     Case("migrate_cni", "denied request", flannel_cluster, answers={"pod_network_apply": {"*": DENIED}}),
+    Case("enable_encryption", "denied request", unencrypted, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("rotate_encryption_key", "denied request", one_key, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("renew_certificates", "not safe to take cp3 down", due, answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
