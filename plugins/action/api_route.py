@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import errno
 import ipaddress
+import os
 import selectors
 import socket
 import time
@@ -18,6 +19,7 @@ from urllib.parse import urlsplit
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.modules.api_route import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 
 PENDING = (errno.EINPROGRESS, errno.EWOULDBLOCK)
 # The machine has answered, even if nothing listens there yet.
@@ -73,4 +75,9 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, options = self.validate_argument_spec(SPEC)
-        return result | {"changed": False, "reached": reaches_any(options["endpoints"], options["timeout"])}
+        reached = reaches_any(options["endpoints"], options["timeout"])
+        path = run_kubeconfig.in_use(options["kubeconfig"]) if options["kubeconfig"] else ""
+        problem = path and run_kubeconfig.problem(path, options["endpoints"] if reached else [])
+        if problem and os.path.exists(path) and path != run_kubeconfig.path():
+            self._display.warning(f"{path} cannot be used: {problem}. This run uses a control plane's credentials.")
+        return result | {"changed": False, "reached": reached, "needs_credentials": bool(problem)}

@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.modules.kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
     DIRECTORY,
     parse_admin,
@@ -131,10 +132,13 @@ class ActionModule(ActionBase):
         dest, effects = os.path.expanduser(arguments["dest"]), not self._task.check_mode
         try:
             outcome: dict[str, Any] = {"changed": False}
+            admin = None
             ignored = ignore_in_git(dest, effects=effects)
             if not is_proven(dest, arguments.get("ca_pem") or "", arguments.get("endpoints") or []):
                 admin = self._read(arguments.get("src", "/etc/kubernetes/admin.conf"), task_vars)
-                outcome = store(dest, admin, effects=effects)
+                outcome = {"changed": False} if dest == run_kubeconfig.path() else store(dest, admin, effects=effects)
+            if effects:
+                run_kubeconfig.follow(dest, admin)
         except OSError as exc:
             step = "Set kube_kubeconfig to a path that you can write"
             error = KubeadmError("The kubeconfig cannot be written", where=dest, found=str(exc), next_step=step)

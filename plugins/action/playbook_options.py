@@ -23,6 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.modules.playbook_options import 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import deprecate
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
 
 MINIMUM_ANSIBLE = (2, 19)
@@ -111,6 +112,7 @@ class ActionModule(ActionBase):
                 found=f"no file {playbook}{specs.SUFFIX}",
                 next_step=f"Use one of {', '.join(specs.public_playbooks())}",
             )
+        check_inventory_files(variables.get("ansible_inventory_sources", ()), variables.get("groups", ()), self._loader)
         for folder in ignored_variable_folders(
             context.CLIARGS.get("args") or (), variables["playbook_dir"], variables.get("ansible_inventory_sources", ())
         ):

@@ -22,6 +22,9 @@ options:
     type: list
     elements: str
     required: true
+  kubeconfig:
+    description: The administrator's kubeconfig on the controller, to check whether the run has working credentials.
+    type: path
   timeout:
     description: Seconds to wait for the first answer.
     type: float
@@ -44,6 +47,10 @@ reached:
   description: Whether one of the machines has answered.
   returned: success
   type: bool
+needs_credentials:
+  description: Whether O(kubeconfig) is missing, unreadable, expired or for another cluster.
+  returned: success
+  type: bool
 """
 
 from typing import Any
@@ -52,6 +59,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 SPEC: dict[str, Any] = {
     "endpoints": {"type": "list", "elements": "str", "required": True},
+    "kubeconfig": {"type": "path"},
     "timeout": {"type": "float", "default": 2.0},
 }
 
