@@ -66,6 +66,11 @@
   quorum.kubeadm.drain_options:
   register: __drain
 
+- name: roll_plan | Check the pools and task files
+  ansible.builtin.import_tasks: roll_options.yml
+  vars:
+    roll_default_batch: "{{ upgrade_batch | default(1) }}"
+
 - name: roll_plan | Check which pods can be evicted
   quorum.kubeadm.kube_drain:
     kubeconfig: "{{ __kube_api_kubeconfig }}"
@@ -107,6 +112,7 @@
     addons: "{{ __addon_gates }}"
     allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
     settings_only: "{{ __roll_scope.settings_only }}"
+    runtime_only: "{{ not __roll_scope.runs_kubeadm }}"
     restart: "{{ __roll_scope.restart }}"
   register: __upgrade
   run_once: true

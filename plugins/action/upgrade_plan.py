@@ -36,6 +36,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import BALANCER_STATE, PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 WIDTH = (100, 180)
@@ -59,6 +60,7 @@ SPEC: dict[str, Any] = {
     "addons": MAPPING,
     "allow_unsupported_addons": {"type": "bool", "default": False},
     "settings_only": {"type": "bool", "default": False},
+    "runtime_only": {"type": "bool", "default": False},
     "restart": LIST,
     "etcd_hosts": LIST,
     "image_repository": {"type": "str", "default": REGISTRY},
@@ -113,6 +115,8 @@ def inputs_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Upgra
         restart=tuple(options["restart"]),
         etcd_hosts=tuple(options["etcd_hosts"]),
         image_repository=options["image_repository"],
+        pools=read_pools([*options["control_planes"], *options["workers"]], task_vars),
+        runtime_only=options["runtime_only"],
     )
 
 

@@ -21,7 +21,7 @@ LOOKS = {
     "cluster_verify", "cluster_version", "control_plane_info", "drill_plan", "drill_report", "endpoint_check",
     "encryption_plan", "encryption_stored", "etcd_gate", "etcd_info", "kubeconfig", "node_info",
     "pod_network_info", "pod_network_plan",
-    "drain_options", "etcd_space_plan", "migration_check", "roll_scope", "upgrade_etcd_plan",
+    "drain_options", "etcd_space_plan", "migration_check", "roll_options", "roll_scope", "upgrade_etcd_plan",
     "recover_plan", "removal_plan", "renewal_plan", "reset_plan", "reset_report", "restore_plan", "run_lock",
     "restore_cluster_plan", "restore_report", "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
 }  # fmt: skip

@@ -28,6 +28,7 @@ UNUSED = {
     "remove_node": {"replace_anew"},
     "replace_node": {"remove_confirm_even", "remove_confirm_no_tolerance"},
     "upgrade": {"restart_nodes", "restart_pods"},
+    "upgrade_etcd": {"roll_pools", "roll_batches"},
     "upgrade_containerd": {"restart_nodes", "restart_pods"},
 }
 

@@ -41,6 +41,8 @@ THANOS_FACTS = "__thanos_info"
 # Rolling changes.
 BALANCER_STATE = "__kube_lb_seen"
 DRAIN_OPTIONS = "__drain"
+ROLL_OPTIONS = "__roll_options"
+ROLL_PENDING = "__roll_pending"
 FACTS_AFTER_UPGRADE = "__upgrade_after"
 ENCRYPTION_KEYS = "__encryption_seen"
 ROTATION_STOPPED_PODS = "__rotate_pods"

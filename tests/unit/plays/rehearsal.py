@@ -50,6 +50,7 @@ REAL = (
     "reset_report",
     "restore_plan",
     "restore_report",
+    "roll_options",
     "roll_scope",
     "site_outcome",
     "site_plan",
