@@ -62,6 +62,7 @@ nav:
       - nodes.md
       - upgrade.md
       - maintenance.md
+      - pools.md
       - drains.md
       - checks.md
       - certificates.md
