@@ -22,6 +22,7 @@ action_groups:
     - pod_network_node
     - pod_network_removal
     - pod_network_rollout
+    - user_kubeconfig
 plugin_routing:
   callback:
     call_budget:

@@ -149,7 +149,7 @@
   quorum.kubeadm.upgrade_record:
     event: started
     path: >-
-      {{ upgrade_record_directory | default(inventory_dir ~ '/.upgrades') }}/{{
+      {{ upgrade_record_directory | default(lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
          now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version }}
     cluster: "{{ kube_cluster_name }}"
     plan: "{{ __upgrade.plan }}"

@@ -80,7 +80,10 @@ def describe_host(name: str, variables: Mapping[str, Any], task: Any, current: A
         return host
     method = str(variables.get("ansible_become_method") or task.become_method)
     keywords = {"become_user": task.become_user, "become_pass": _option(current.become, "become_pass")}
-    return host | {"become": method, "become_options": _resolved(become_loader.get(method), keywords, variables)}
+    options = _resolved(become_loader.get(method), keywords, variables)
+    # Ansible also skips become for the login user, so such a host may not have sudo.
+    is_login_user = options.get("become_user", "root") == _option(connection, "remote_user")
+    return host if is_login_user else host | {"become": method, "become_options": options}
 
 
 def _option(plugin: Any, name: str) -> Any:

@@ -39,7 +39,7 @@ OTHERS |= {"monitoring"}
 # These are meant for a cluster whose API is down, or are read-only.
 OTHERS |= {"backup_etcd", "certificates", "renew_certificates", "restore_cluster", "restore_etcd"}
 # These use only the API, and their first request gets no response.
-OTHERS |= {"approve_serving_certificates", "remove_addon"}
+OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
 NOBODY = "no API server answers: etcd has no leader"
 
 

@@ -81,3 +81,5 @@ def test_a_host_keeps_its_jump_host_user_and_become_settings() -> None:
         "typed become_pass",
     )
     assert json.loads(json.dumps(host)) == host
+    as_root = variables | {"ansible_become": True, "ansible_user": "root"}
+    assert "become" not in lock_relay.describe_host("cp1", as_root, task, current)
