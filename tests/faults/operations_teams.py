@@ -134,7 +134,8 @@ def lock_through_a_jump_host(site: Site) -> str:
         wait = {"ansible.builtin.wait_for": {"path": str(folder / "finish"), "timeout": 300}}
         plays = [{"import_playbook": LOCKING}, {"hosts": "localhost", "gather_facts": False, "tasks": [wait]}]
         (project / "hold.yml").write_text(json.dumps(plays))
-        jump = f"ssh {SSH_ARGS} -i {{{{ ansible_ssh_private_key_file }}}} -W %h:%p root@{site.settings.node('lb1').address}"
+        address = site.settings.node("lb1").address
+        jump = f"ssh {SSH_ARGS} -i {{{{ ansible_ssh_private_key_file }}}} -W %h:%p root@{address}"
         variables = {"kube_api_via": site.admin, "ansible_ssh_extra_args": f"-o ProxyCommand='{jump}'"}
         words = ["-i", str(project / "inventory"), "-e", json.dumps(variables_of(site) | variables)]
         with (folder / "first.log").open("w") as log:
