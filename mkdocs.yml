@@ -51,6 +51,7 @@ nav:
       - other-clusters.md
   - Configure:
       - configuration.md
+      - kubelet.md
       - pod-network.md
       - addons.md
       - addon-recipes.md

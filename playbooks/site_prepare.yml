@@ -26,10 +26,13 @@
     kube_preflight_groups: "{{ __cluster.members }}"
     kube_preflight_etcd_remove: "{{ __cluster.etcd_leaving }}"
     kube_preflight_restores: "{{ site_restores | default('') }}"
-    kube_preflight_kubelet_config: "{{ kube_control_plane_kubelet_config | default({}) }}"
+    kube_preflight_kubelet_config: >-
+      {{ hostvars[__cluster.control_planes[0]].kube_control_plane_kubelet_config
+         | default(kube_control_plane_kubelet_config) | default({}) }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
-    kube_preflight_swap: "{{ kube_host_swap | default('off') }}"
+    # The plan reads a value from the inventory for each host. This one is for the hosts that have none.
+    kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
@@ -52,6 +55,19 @@
         rolespec_validate: false
       run_once: true
 
+    # A node that joins gets the kubelet defaults of its cluster, also with --limit.
+    - name: Plan | Read the facts of control planes outside the play
+      quorum.kubeadm.node_info:
+      loop: >-
+        {{ __cluster.control_planes | reject('in', ansible_play_batch) | list if __kube_preflight_plan.plan.joined else [] }}
+      loop_control:
+        loop_var: __member
+      delegate_to: "{{ __member }}"
+      register: __other_control_planes
+      run_once: true
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - one control plane is enough
+
     - name: Plan | Assign the work to the hosts
       quorum.kubeadm.site_schedule:
         cluster: "{{ __cluster.layout }}"
@@ -63,6 +79,7 @@
         restores: "{{ kube_preflight_restores }}"
         images_early: "{{ site_images_early | default(omit) }}"
         api_reached_from: "{{ kube_api_reached_from }}"
+        other_nodes: "{{ __other_control_planes.results | default([]) }}"
       register: __schedule
       run_once: true
 
@@ -182,6 +199,7 @@
     etcd_started: "{{ __site.etcd.started }}"
     containerd_restarts: "{{ __site.restarts }}"
     kubelet_os_family: *os_family
+    kubelet_cluster_defaults: "{{ __site.kubelet_defaults }}"
     kubelet_restarts: "{{ __site.restarts }}"
   tasks:
     - name: Hosts | Prepare the host

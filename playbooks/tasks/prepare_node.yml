@@ -8,6 +8,4 @@
     rolespec_validate: false
 
 - name: prepare_node | Configure the kubelet
-  ansible.builtin.import_role:
-    name: quorum.kubeadm.kubelet
-    rolespec_validate: false
+  ansible.builtin.import_tasks: configure_kubelet.yml

@@ -42,6 +42,8 @@ HOST_VARIABLES = (
     "ansible_host",
     "kube_node_labels",
     "kube_node_taints",
+    "kube_host_swap",
+    "kubelet_config",
     "kube_lb_vrid",
     "kube_lb_health_port",
 )

@@ -57,6 +57,8 @@ MARKED = (
     "/etc/etcd/etcd.env",
     "/etc/systemd/system/etcd.service.d/20-quorum-kubeadm-mounts.conf",
     UNIT_FILES[ETCD],
+    "/etc/systemd/logind.conf.d/zz-quorum-kubeadm.conf",
+    "/etc/systemd/system/kubelet.service.d/30-quorum-kubeadm-config.conf",
     "/etc/systemd/system/kubelet.service.d/20-quorum-kubeadm-mounts.conf",
     "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf",
     UNIT_FILES[KUBELET],
@@ -77,6 +79,8 @@ UNMARKED = (
     "/etc/etcd/initial.env",
     "/etc/default/kubelet",
     "/etc/sysconfig/kubelet",
+    # The kubelet writes this file for graceful node shutdown.
+    "/etc/systemd/logind.conf.d/99-kubelet.conf",
     # The Cilium agent writes this file. It would disable reverse path filtering at every boot.
     "/etc/sysctl.d/99-zzz-override_cilium.conf",
 )
@@ -116,6 +120,7 @@ TREES = (
     "/var/lib/quorum-kubeadm/restore",
     f"{ETC}/tmp",  # noqa: S108 - kubeadm's backups from upgrades
     f"{ETC}/audit",
+    f"{ETC}/component-files",
     f"{ETC}/encryption",
     PKI,
 )

@@ -15,7 +15,8 @@ from typing import Any
 
 from ..host.facts import read_disk
 from ..host.host import Host
-from ..host.kubeadm_files import KUBELET_CONFIG, read_kubelet_config, read_static_pods, without_secrets
+from ..host.kubeadm_files import KUBELET_CONFIG, read_static_pods, without_secrets
+from ..host.kubelet_dropins import read_effective_config
 from ..host.kubelet_files import parse_environment
 from ..host.kubernetes import parse_version, public_pem, yaml_scalar
 
@@ -47,7 +48,7 @@ def read_kubelet(host: Host, pid: int, version: str | None) -> dict[str, Any]:
     line = (host.read_text(f"/proc/{pid}/cmdline") or "") if pid else ""
     return {
         "environment": {path: parse_environment(text) for path, text in texts.items() if text is not None},
-        "config": read_kubelet_config(host),
+        "config": read_effective_config(host),
         "config_present": host.exists(KUBELET_CONFIG),
         "args": without_secrets([word for word in line.split("\0") if word][1:]),
         "running_version": running_version(host, pid, version) if pid else "",

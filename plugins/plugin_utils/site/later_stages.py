@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
@@ -19,8 +20,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import is_stopped, parse_etcd_status
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.etcd_changes import check_etcd_changes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import merge_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption
@@ -30,7 +34,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import p
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import check_reset, find_foreign
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, split_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES, split_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, PREFLIGHT_FACTS
@@ -82,6 +87,30 @@ def _invalid(host: str, context: StageContext, prefixes: tuple[str, ...]) -> lis
 def node_settings(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
     for host in hosts:
         yield from _invalid(host, context, NODE_SETTINGS)
+    yield from kubelets(hosts, context)
+
+
+def _given(variables: Variables, names: Mapping[str, str]) -> dict[str, Any]:
+    """The values that are set, by their key in `names`. Templates that fail are reported with the role's arguments."""
+    values = {}
+    for key, name in names.items():
+        with contextlib.suppress(AnsibleError):
+            values |= {key: plain(variables[name])} if name in variables else {}
+    return values
+
+
+def kubelets(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
+    planes = context.groups.get(PLANES) or hosts
+    names = {"cluster_config": "kube_control_plane_kubelet_config", "version": "kube_version"}
+    cluster = _given(context.hostvars[planes[0]], names)
+    # The plan has refused an invalid version already.
+    version = parse_version(str(cluster.pop("version"))) if "version" in cluster else None
+    is_new = context.plan.get("state") == NEW
+    yield from kubelet.check_cluster(cluster, version, is_new=is_new)
+    defaults = kubelet.joining_defaults(map(context.node, planes), is_new=is_new)
+    for host in hosts:
+        own = _given(context.hostvars[host], {key: f"kubelet_{key}" for key in KUBELET_OPTIONS})
+        yield from kubelet.check_node(host, own | cluster, context.node(host), version, defaults)
 
 
 def backups(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
@@ -186,7 +215,16 @@ def origin(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
 
 STAGES: dict[str, Callable[[Sequence[str], StageContext], Iterator[Finding]]] = {
     stage.__name__: stage
-    for stage in (origin, node_settings, backup_destinations, backups, renewal_timer, monitoring, etcd_members)
+    for stage in (
+        origin,
+        node_settings,
+        kubelets,
+        backup_destinations,
+        backups,
+        renewal_timer,
+        monitoring,
+        etcd_members,
+    )
 }
 
 

@@ -21,8 +21,10 @@ from ansible.module_utils.common.yaml import yaml_load
 
 from ansible_collections.quorum.kubeadm.plugins.filter.containerd_runtimes import containerd_runtimes
 from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_dict
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import parse_choice, parse_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.proxies import parse_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.sysctl_values import check_sysctls
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import all_playbook_options
@@ -33,6 +35,10 @@ PLAY_VARS = ("kube_api_endpoint", "kube_api_reached_from", "kube_node_address")
 # Checks that go beyond the type. The roles run them too, but only after earlier roles have changed the host.
 SHAPES: dict[str, Callable[[Any], object]] = {
     "containerd_runtimes": lambda value: containerd_runtimes(as_dict(value)),
+    "kube_host_sysctls": lambda value: check_sysctls(as_dict(value)),
+    "kubelet_extra_args": parse_flags,
+    "kubelet_graceful_shutdown": lambda value: parse_choice("graceful_shutdown", value),
+    "kubelet_reserve_resources": lambda value: parse_choice("reserve_resources", value),
     "kube_source_proxy": lambda value: parse_url(str(value)) if str(value).strip() else "",
 }
 # The similarity above which one name is probably a misspelling of another.
