@@ -71,6 +71,7 @@ nav:
       - backups.md
       - monitoring.md
       - drills.md
+      - teams.md
   - Recover:
       - troubleshooting.md
       - alerts.md

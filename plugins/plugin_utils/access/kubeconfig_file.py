@@ -105,8 +105,7 @@ def _free_name(wanted: str, entries: list[Entry], is_replaceable: Callable[[Entr
 
 
 def _node(value: Any) -> yaml.Node:
-    node: yaml.Node = yaml.compose(yaml.safe_dump(value), yaml.SafeLoader)
-    return node
+    return yaml.representer.SafeRepresenter(default_flow_style=False).represent_data(value)
 
 
 def _set(document: yaml.MappingNode, key: str, value: yaml.Node) -> None:
