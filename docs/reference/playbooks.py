@@ -24,6 +24,7 @@ TOPICS = {
         "upgrade_etcd",
         "migrate_cni",
     ),
+    "Reboot and power off": ("reboot", "shutdown", "startup"),
     "Certificates and keys": (
         "renew_certificates",
         "approve_serving_certificates",

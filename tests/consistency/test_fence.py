@@ -15,6 +15,7 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 LOOKS = {
     "playbook_options",
     "addon_verify", "web_request",
+    "machine_info", "machine_wait", "power_plan",
     "thanos_bucket", "thanos_info", "thanos_plan",
     "api_host", "backup_plan", "monitoring_plan", "site_outcome", "site_schedule", "stage_check", "verify_plan",
     "api_route", "bundle_make", "certificate_info", "certificate_report", "cluster_info", "cluster_layout",
@@ -52,6 +53,13 @@ def test_the_table_has_every_module_that_shares_the_action_once() -> None:
 
 @pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)
 def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
+    if path.stem == "startup":
+        # It can take the lock only once the machines are up. Until then, it changes nothing.
+        names = [next((key for key in task if "." in key), "") for task in tasks(path)]
+        steps = [task.get("ansible.builtin.import_tasks") for task in tasks(path)]
+        before = {name.rpartition(".")[2] for name in names[: steps.index(TAKES)] if name.startswith("quorum.")}
+        assert before <= LOOKS
+        return
     play = next(
         play for play in load(path) if play.get("ansible.builtin.import_playbook") not in ("start.yml", "layout.yml")
     )

@@ -19,6 +19,7 @@ OUTCOME, MEASURED = "reports the outcome of a change", "judges a measurement tha
 # For each task, why no plan can detect the problem up front. If a plan can, check it there and add a case to
 # test_validate_first_plays.py.
 LATE = {
+    "Cordon | Stop if the backup has failed": OUTCOME,
     "Drill | Stop if requests are already failing": MEASURED,
     "Drill | Stop if the machine did not respond": OUTCOME,
     "Hosts | Check for leftovers": OUTCOME,

@@ -39,6 +39,7 @@ MONITORING_FACTS = "__kube_monitor_node"
 THANOS_FACTS = "__thanos_info"
 
 # Rolling changes.
+MACHINE_STATE = "__machine"
 BALANCER_STATE = "__kube_lb_seen"
 DRAIN_OPTIONS = "__drain"
 ROLL_OPTIONS = "__roll_options"

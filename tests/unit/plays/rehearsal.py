@@ -42,6 +42,7 @@ REAL = (
     "playbook_options",
     "monitoring_plan",
     "pod_network_plan",
+    "power_plan",
     "recover_plan",
     "removal_plan",
     "renewal_plan",

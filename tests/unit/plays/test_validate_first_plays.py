@@ -22,6 +22,7 @@ from tests.unit.plays import test_restore_plays as restores
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_encryption_plays import unencrypted
 from tests.unit.plays.test_pod_network_plays import flannel_cluster
+from tests.unit.plays.test_power_plays import powered
 from tests.unit.plays.test_renewal_plays import look
 from tests.unit.plays.test_rotation_plays import seen
 from tests.unit.plays.test_upgrade_plays import running
@@ -35,6 +36,7 @@ ONE_STAGE = {
     "bundle": "writes one file on the controller",
     "certificates": "only reads",
     "free_etcd_space": "one module call, which plans all of its steps",
+    "startup": "only uncordons, after its plan and its health checks",
     "verify": "only reads",
     **dict.fromkeys(("layout", "removal", "roll_nodes", "site_prepare", "start"), "a part of other playbooks"),
 }
@@ -226,6 +228,8 @@ CASES = (
     Case("rotate_encryption_key", "denied request", one_key, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("renew_certificates", "not safe to take cp3 down", due, answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
+    Case("reboot", "w1: cannot read its state", powered, answers={"machine_info": {"w1": DENIED}}),
+    Case("shutdown", "-e shutdown_confirm=kubernetes", powered, "shutdown_confirm=yes"),
     Case("backup_etcd", "invalid: old_after_hours", variables={"etcd_backup_old_after_hours": 6}),
     Case("monitoring", "w2: it runs Rocky Linux 9.4", rocky_worker, monitors=("lb1",)),
     Case(
