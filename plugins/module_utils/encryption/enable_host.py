@@ -21,7 +21,7 @@ from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.static_pods import API, StaticPodPlan, StaticPodRunner, plan_static_pods
 from .config import EncryptionConfig, new_configuration, parse
-from .enable_plan import DECRYPTING, ENCRYPTING, PLAINTEXT, PLAYBOOK, UNSETTLED
+from .enable_plan import DECRYPTING, ENCRYPTING, PLAINTEXT, UNSETTLED
 from .host import read_config, read_loaded_config, remove_leftovers
 from .kubeadm_edits import FLAG, encrypting_cluster_configuration, encrypting_manifest
 
@@ -104,7 +104,7 @@ class EnablingHost:
         config = own or source or parse(load_yaml(new_configuration(secrets.token_bytes)), self.path)
         if self.effects:
             os.makedirs(os.path.dirname(self.path), mode=0o700, exist_ok=True)
-            write_file(self.marker, f"{playbook_command(PLAYBOOK)} has not finished.\n", 0o600)
+            write_file(self.marker, f"{playbook_command('enable_encryption')} has not finished.\n", 0o600)
             self._restart(config.switched(encrypts=False))
         return True
 
@@ -118,7 +118,7 @@ class EnablingHost:
                 "This API server has not started with the encryption key yet",
                 where=self.path,
                 found=mode,
-                next_step=f"Run it again to continue: {playbook_command(PLAYBOOK)}",
+                next_step=f"Run it again to continue: {playbook_command('enable_encryption')}",
             )
         if self.effects:
             self._restart(config.switched(encrypts=True))

@@ -31,7 +31,6 @@ DESCRIPTIONS = {
     ENCRYPTING: "encrypts",
     UNSETTLED: "is not running with its current configuration",
 }
-PLAYBOOK = "enable_encryption"
 
 
 @dataclass(frozen=True)
@@ -101,7 +100,7 @@ def require_modes(servers: Sequence[ServerEncryption], allowed: Sequence[str], s
             f"It is not safe to {step} yet",
             where=", ".join(server.name for server in others),
             found="; ".join(f"the API server on {server.name} {DESCRIPTIONS[server.mode]}" for server in others),
-            next_step=f"Run it again to continue: {playbook_command(PLAYBOOK)}",
+            next_step=f"Run it again to continue: {playbook_command('enable_encryption')}",
         )
 
 
@@ -112,7 +111,8 @@ def require_no_plaintext(stored: Mapping[str, int], examples: Mapping[str, Seque
             "etcd still contains unencrypted Secrets",
             where="etcd",
             found=f"{stored[UNENCRYPTED]}, for example {', '.join(examples.get(UNENCRYPTED, ()))}",
-            next_step=f"New writes are encrypted. Run it again to rewrite the rest: {playbook_command(PLAYBOOK)}",
+            next_step="New writes are encrypted. Run it again to rewrite the rest: "
+            + playbook_command("enable_encryption"),
         )
 
 
