@@ -46,16 +46,21 @@ SIMILAR = 0.85
 
 
 @cache
+def options_of(role: str, roles: Path) -> dict[str, dict[str, Any]]:
+    """Return the specification of one role's variables."""
+    specs = yaml_load((roles / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
+    return {name: option for spec in specs.values() for name, option in (spec.get("options") or {}).items()}
+
+
+@cache
 def all_options(roles: Path = ROLES) -> dict[str, dict[str, Any]]:
     """Return the specification of every role variable."""
     options: dict[str, dict[str, Any]] = {}
     for path in sorted(roles.glob("*/meta/argument_specs.yml")):
-        specs = yaml_load(path.read_text(encoding="utf-8"))["argument_specs"]
-        for spec in specs.values():
-            for name, option in (spec.get("options") or {}).items():
-                # Standalone roles repeat shared variables in short form. The full specification is in kube_inputs.
-                if name not in options or path.parts[-3] == "kube_inputs":
-                    options[name] = option
+        for name, option in options_of(path.parts[-3], roles).items():
+            # Standalone roles repeat shared variables in short form. The full specification is in kube_inputs.
+            if name not in options or path.parts[-3] == "kube_inputs":
+                options[name] = option
     return options
 
 
