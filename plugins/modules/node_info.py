@@ -91,6 +91,16 @@ options:
     description: Name of the variable with a control plane's desired settings, which are returned with the running ones.
     type: str
     default: ""
+  file_digests:
+    description:
+      - The SHA-256 of each file that belongs in C(/etc/kubernetes/component-files), by path. The action plugin sets it
+        from O(desired).
+    type: dict
+  host_paths:
+    description: Paths that the volumes of the control plane need. The action plugin sets them from O(desired).
+    type: list
+    elements: str
+    default: []
   variables:
     description:
       - Maps options of this module to the names of the variables that hold their values. An entry overrides the option
@@ -120,6 +130,7 @@ node:
     - C(init), C(cgroup), C(python), C(delivered) (C(resolv_conf) for pods, C(nameservers) by file, C(package_lock),
       C(ca_certificates), C(kubelet_args) by file).
     - C(os) (id, version, codename, name, family, arch, kernel), C(time) (epoch, synchronized).
+    - C(component_files) (C(changes) against O(file_digests) by path, and the O(host_paths) that are C(missing)).
     - C(cpu_count), C(memory_mib).
     - C(swap) (devices), C(packages) by name, C(installed_packages).
     - C(release_arch) (V(amd64) or V(arm64)), C(keepalived_subsecond_checks).
@@ -177,6 +188,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import read_units
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import compare_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, host_queries, running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
@@ -200,6 +212,8 @@ SPEC: dict[str, Any] = {
     "receipts": {"type": "bool", "default": False},
     "upgrade": {"type": "bool", "default": False},
     "desired": {"type": "str", "default": ""},
+    "file_digests": {"type": "dict", "no_log": True},
+    "host_paths": {"type": "list", "elements": "str", "default": []},
     # The action plugin has replaced it by the variables' values.
     "variables": {"type": "dict"},
 }
@@ -231,6 +245,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "kubernetes": read_kubernetes(host) | read_kubelet_service(host),
         "receipts": valid_receipts,
         "origin": read_origin(host),
+        "component_files": compare_files(host, params.get("file_digests"), params.get("host_paths") or ()),
         "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
         "firewall": firewall.read_firewall(host, units),
     }

@@ -16,6 +16,7 @@ from ..site.foreign import find_foreign, foreign_api
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs
 from ..site.plan import NEW, SitePlan, plan_site
 from . import cluster as preflight_cluster
+from . import components as preflight_components
 from . import delivered as preflight_delivered
 from . import endpoint as preflight_endpoint
 from . import etcd as preflight_etcd
@@ -33,6 +34,7 @@ from .pod_network import check_pod_network
 
 CHECKS = (
     *preflight_cluster.CHECKS,
+    *preflight_components.CHECKS,
     *preflight_delivered.CHECKS,
     *preflight_etcd.CHECKS,
     *preflight_families.CHECKS,

@@ -16,7 +16,8 @@ from functools import partial
 from ..common.commands import playbook_command
 from ..common.findings import FATAL, WARNING, Finding, fatal
 from . import input_differences as differences
-from .running_settings import API, MANAGER, SCHEDULER, ControlPlaneSettings
+from .component_findings import component_findings
+from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
 
 SITE, ROLLING_RESTART, UPGRADE, RENEW = "site", "rolling_restart", "upgrade", "renew_certificates"
 MIGRATE, ENCRYPT = "migrate_cni", "enable_encryption"
@@ -92,7 +93,25 @@ INPUTS = (
     LiveInput(("kube_cni_cilium_pod_cidr",), differences.pod_pool, instead=_NO_MOVE, fixed=True),
     LiveInput(("kube_proxy",), differences.kube_proxy_runs, instead="Services would stop working", fixed=True),
     LiveInput(("kube_control_plane_cert_sans",), differences.certificate_names, (RENEW,)),
-    LiveInput(("kube_control_plane_api_server_args", "kube_control_plane_audit"), differences.flags(API), ROLLING),
+    LiveInput(
+        ("kube_control_plane_api_server_args", "kube_control_plane_audit", "kube_control_plane_toleration_seconds"),
+        differences.flags(API),
+        ROLLING,
+    ),
+    LiveInput(
+        (
+            "kube_control_plane_files",
+            "kube_control_plane_audit_policy",
+            "kube_control_plane_authentication",
+            "kube_control_plane_authorization",
+            "kube_control_plane_admission",
+            "kube_control_plane_pod_security",
+        ),
+        differences.files,
+        ROLLING,
+    ),
+    LiveInput(("kube_control_plane_volumes",), differences.volumes, ROLLING),
+    LiveInput(("kube_control_plane_etcd_args",), differences.flags(ETCD), ROLLING),
     LiveInput(("kube_control_plane_controller_manager_args",), differences.flags(MANAGER), ROLLING),
     LiveInput(("kube_control_plane_scheduler_args",), differences.flags(SCHEDULER), ROLLING),
     LiveInput(
@@ -139,6 +158,10 @@ def find_differences(
     if settings.desired.problem:
         found = f"its settings cannot be derived from the inventory: {settings.desired.problem}"
         yield fatal(host, CHECK, found, "Correct this variable")
+        return
+    yield from component_findings(host, settings, applies=playbook in ROLLING)
+    # An invalid variable leaves no configuration to compare.
+    if settings.desired.problems and not settings.desired.cluster:
         return
     sources = tuple(inventory)
     for entry in INPUTS:

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 # These modules only read their host.
 READS = {
+    "component_files_info",
     "control_plane_info",
     "encryption_stored",
     "endpoint_check",

@@ -6,6 +6,16 @@ kube_control_plane_coredns: true
 kube_control_plane_api_server_args: {}
 kube_control_plane_controller_manager_args: {}
 kube_control_plane_scheduler_args: {}
+kube_control_plane_etcd_args: {}
+kube_control_plane_files: {}
+kube_control_plane_volumes: {}
+kube_control_plane_audit_policy: {}
+kube_control_plane_authentication: {}
+kube_control_plane_authorization: {}
+kube_control_plane_admission: {}
+kube_control_plane_pod_security: {}
+kube_control_plane_toleration_seconds: 0
+kube_control_plane_restores: false
 kube_control_plane_kubelet_config: {}
 kube_control_plane_kube_proxy_config: {}
 kube_control_plane_etcd_image_tag: "{{ kube_version | quorum.kubeadm.release_component('etcd') }}-0"
