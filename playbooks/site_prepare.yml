@@ -36,6 +36,8 @@
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        api_route_creates: true
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:

@@ -2,10 +2,12 @@
 # Sets kube_api_reached_from, the default of kube_api_via, if the controller cannot reach the API servers.
 # Fetches credentials for this run if the controller has none that work.
 #   api_route_hosts   the hosts that get the variable (those of the play)
+#   api_route_creates true if the playbook may create the cluster, and so copies the kubeconfig itself
 - name: api_route | Check whether the controller reaches the API servers
   quorum.kubeadm.api_route:
     endpoints: "{{ __cluster.api_urls }}"
     kubeconfig: "{{ kube_kubeconfig | default(omit) }}"
+    only_if_listening: "{{ __cluster.control_plane_urls.values() | list if api_route_creates | default(false) else [] }}"
   register: __api_route
   run_once: true
 

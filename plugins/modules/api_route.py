@@ -25,6 +25,11 @@ options:
   kubeconfig:
     description: The administrator's kubeconfig on the controller, to check whether the run has working credentials.
     type: path
+  only_if_listening:
+    description: URLs of API servers. If none listens, the run needs no credentials, because it creates the cluster.
+    type: list
+    elements: str
+    default: []
   timeout:
     description: Seconds to wait for the first answer.
     type: float
@@ -60,6 +65,7 @@ from ansible.module_utils.basic import AnsibleModule
 SPEC: dict[str, Any] = {
     "endpoints": {"type": "list", "elements": "str", "required": True},
     "kubeconfig": {"type": "path"},
+    "only_if_listening": {"type": "list", "elements": "str", "default": []},
     "timeout": {"type": "float", "default": 2.0},
 }
 
