@@ -34,6 +34,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import plan_
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import VARIABLES, addon_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.published import read_for_plan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings, inputs_digest, role_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
@@ -95,7 +96,7 @@ def api_endpoints(cluster: Mapping[str, Any], hosts: Mapping[str, Mapping[str, A
 
 def read_settings(cluster: Mapping[str, Any], endpoints: list[str]) -> dict[str, Any]:
     """The cluster's stored settings and the desired ones, for a run without control planes."""
-    parameters = {"kubeconfig": os.path.expanduser(str(cluster["kube_kubeconfig"])), "endpoints": endpoints}
+    parameters = {"kubeconfig": run_kubeconfig.in_use(str(cluster["kube_kubeconfig"])), "endpoints": endpoints}
     try:
         stored = read_stored(open_api({**parameters, "timeout": 3}, dry_run=True), ("cluster",))
     except (KubeadmError, OSError):
@@ -112,7 +113,7 @@ def read_kubeconfig(
     checked if the controller cannot reach the API.
     """
     control_planes = [name for name, host in hosts.items() if "control_plane" in host["groups"]]
-    path = str(cluster.get("kube_kubeconfig") or "")
+    path = run_kubeconfig.in_use(str(cluster.get("kube_kubeconfig") or ""))
     ca_pem = kubeconfig_ca(path)
     if not ca_pem or any(name in nodes for name in control_planes):
         return {}
@@ -197,7 +198,7 @@ def with_kubeconfig_findings(
     """Check the file that site will write, unless the cluster has a CA that is not known yet."""
     ca_pem = str(rules.get("restore_ca") or preflight.plan.ca_pem or "")
     path = os.path.expanduser(str(cluster.get("kube_kubeconfig") or ""))
-    if not path or (not ca_pem and (rules.get("restores") or preflight.plan.state != NEW)):
+    if path in ("", run_kubeconfig.path()) or (not ca_pem and (rules.get("restores") or preflight.plan.state != NEW)):
         return preflight
     endpoints = [str(cluster.get("kube_vip") or ""), str(own.get("kube_control_plane_endpoint") or "")]
     return preflight.with_findings(check_destination(path, ca_pem, endpoints))
@@ -269,7 +270,7 @@ class ActionModule(ActionBase):
             return addon_variables(variables, self._templar.template) | given
 
         def connect() -> KubeApi:
-            path = os.path.expanduser(str(cluster.get("kube_kubeconfig") or ""))
+            path = run_kubeconfig.in_use(str(cluster.get("kube_kubeconfig") or ""))
             return open_api(
                 {"kubeconfig": path, "endpoints": api_endpoints(cluster, hosts), "timeout": 3}, dry_run=True
             )

@@ -33,6 +33,7 @@ from tests.unit.upgrade_world import NEW, OLD
 ONE_STAGE = {
     "approve_serving_certificates": "one request to the API",
     "remove_addon": "one action, which plans before it deletes",
+    "kubeconfig": "one action, which checks the role and the file before it creates anything",
     "bundle": "writes one file on the controller",
     "certificates": "only reads",
     "free_etcd_space": "one module call, which plans all of its steps",
