@@ -66,6 +66,7 @@ nav:
       - pools.md
       - drains.md
       - checks.md
+      - drift.md
       - certificates.md
       - encryption.md
       - backups.md

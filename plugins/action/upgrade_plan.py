@@ -21,6 +21,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.identity import check_identity
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import (
+    check_address,
+    lost_addresses,
+    settings_before_move,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host_checks, removed_features
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.addons import addon_findings
@@ -145,8 +150,10 @@ def check_inventory(inputs: UpgradeInputs) -> Iterator[Finding]:
     for name, raw in inputs.hosts.items():
         node = parse_node_info(name, raw)
         yield from check_identity(name, "", node, inputs.inventory)
+        yield from check_address(name, (), node, inputs.inventory)
         if node.settings and name in inputs.control_planes:
-            yield from live_inputs.find_differences(name, node.settings, playbook, inputs.inventory)
+            settings = settings_before_move(node.settings, node) if lost_addresses(node) else node.settings
+            yield from live_inputs.find_differences(name, settings, playbook, inputs.inventory)
 
 
 def check_addons(inputs: UpgradeInputs, addons: Mapping[str, Any], *, allowed: bool) -> Iterator[Finding]:

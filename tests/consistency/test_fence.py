@@ -15,6 +15,7 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 LOOKS = {
     "playbook_options",
     "addon_verify", "web_request",
+    "diff_report", "drift_info", "drift_plan",
     "machine_info", "machine_wait", "power_plan",
     "thanos_bucket", "thanos_info", "thanos_plan",
     "api_host", "backup_plan", "monitoring_plan", "site_outcome", "site_schedule", "stage_check", "verify_plan",
@@ -27,7 +28,7 @@ LOOKS = {
     "restore_cluster_plan", "restore_report", "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
 }  # fmt: skip
 # These playbooks change no cluster, are imported by ones that do, or only validate before importing one (add_nodes).
-WITHOUT = {"bundle", "certificates", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
+WITHOUT = {"bundle", "certificates", "diff", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
 PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in WITHOUT)
 TAKES = "tasks/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"

@@ -20,7 +20,7 @@ LEVELS = (
     ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
     ("certificates", "encryption", "reset", "site", "snapshot", "verify"),
     ("backup", "preflight", "removal", "upgrade"),
-    ("drills", "monitoring", "restore"),
+    ("drift", "drills", "monitoring", "power", "restore"),
 )
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}
 

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Describe manual changes to the files of the kubelet's service, which the kubelet role overwrites. Pure."""
+"""Describe manual changes to the kubelet's service and drop-in files, which the kubelet role overwrites. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ VARIABLES = {"LimitNOFILE": "kubelet_limit_nofile", "OOMScoreAdjust": "kubelet_o
 
 def describe_edit(edit: Mapping[str, Any]) -> str:
     """edit: an entry of `kubelet_edits` in node_info."""
-    verbs = {"added": "added", "removed": "removed", "settings": "changed"}
+    verbs = {"added": "added", "removed": "removed", "settings": "changed", "fields": "set"}
     parts = [f"{verb} {' '.join(items(edit[key]))}" for key, verb in verbs.items() if edit.get(key)]
     return f"{edit['path']}: {', '.join(parts)}"
 
@@ -27,6 +27,7 @@ def keep_edit(edit: Mapping[str, Any]) -> str:
     """How to keep the edit, as a phrase that starts with a verb."""
     settings = list(items(edit.get("settings")))
     variables = ["kubelet_extra_args"] if edit.get("added") or edit.get("removed") else []
+    variables += ["kubelet_config"] if edit.get("fields") else []
     variables += [VARIABLES[name] for name in settings if name in VARIABLES]
     others = " and ".join(name for name in settings if name not in VARIABLES)
     steps = [f"set {' and '.join(variables)} to match"] if variables else []

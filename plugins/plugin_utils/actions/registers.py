@@ -28,6 +28,22 @@ HOST_CHANGES = (
     KUBELET_CONFIG,
 )
 
+DRIFT = "__drift"
+# The tasks that diff runs in check mode, by the area under which it reports their steps. It skips the roles on a host
+# whose receipts prove that they have nothing to do.
+DIFF_TASKS = {
+    "backups": "__etcd_backup_config_result",
+    "firewall": "__diff_firewall",
+    "renewal-timer": "__kube_certificates_timer",
+}
+DIFF_ROLES = {
+    "containerd": CONTAINERD_CONFIG,
+    "external-etcd": ETCD_CONFIG,
+    "host": "__kube_host_config",
+    "kubelet": KUBELET_CONFIG,
+    "load-balancer": "__kube_lb_config",
+}
+
 VERIFY_FACTS = "__kube_verify_node"
 BACKUP_STATUS = "__etcd_backup_seen"
 VERIFY_CERTIFICATES = "__kube_verify_certificates"

@@ -8,12 +8,15 @@ from __future__ import annotations
 import json
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.action.upgrade_plan import check_inventory
 from ansible_collections.quorum.kubeadm.plugins.action.verify_report import check_addresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_flags import shown_flag
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_dropins import INVENTORY, render
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import (
     KUBEADM_FLAGS,
     read_kubelet_service,
@@ -107,6 +110,11 @@ def test_verify_fails_only_if_the_old_address_is_gone(machine: bool, status: str
     assert (row["check"], row["subject"], row["status"]) == ("addresses", "w1", status)
 
 
+def test_an_upgrade_refuses_a_node_that_has_lost_its_address() -> None:
+    inputs = MagicMock(hosts=moved("w1").nodes, control_planes=PLANES, inventory=())
+    assert [(one.host, one.check) for one in check_inventory(inputs)] == [("w1", "address-changed")]
+
+
 def service_of(root: Path, **edited: str) -> dict[str, Any]:
     receipt = {"params": {"files": [{"path": path, "content": text} for path, text in WRITTEN.items()]}}
     files = {
@@ -140,6 +148,17 @@ def test_site_names_the_edits_that_it_overwrites_without_secrets(tmp_path: Path)
     assert flags.found.endswith("--storage-driver-password, removed --v=2, changed HTTP_PROXY")
     assert flags.next_step.startswith("To keep it, set kubelet_extra_args to match, and move HTTP_PROXY to a new")
     assert unit.next_step == "To keep it, set kubelet_limit_nofile to match"
+
+
+def test_edits_to_the_drop_in_configuration_are_named_by_field(tmp_path: Path) -> None:
+    receipt = {receipt_path("kubelet"): json.dumps({"params": {"kubelet_config": {"config": {"maxPods": 50}}}})}
+    assert not service_of(tmp_path, **receipt, **{INVENTORY: render({"maxPods": 50})})["kubelet_edits"]
+    own = INVENTORY.replace("50-inventory", "90-own")
+    edited = {INVENTORY: render({"maxPods": 60}), own: "staticPodURLHeader:\n  a:\n  - hunter2\n"}
+    assert service_of(tmp_path, **receipt, **edited)["kubelet_edits"] == [
+        {"path": INVENTORY, "fields": ["maxPods: 60"]},
+        {"path": own, "fields": ["staticPodURLHeader: (hidden)"]},
+    ]
 
 
 @pytest.mark.parametrize(
