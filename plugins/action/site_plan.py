@@ -33,8 +33,12 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import plan_inputs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import VARIABLES, addon_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.published import read_for_plan
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings, inputs_digest, role_arguments
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
+    desired_settings,
+    inputs_digest,
+    role_arguments,
+    run_kubeconfig,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
