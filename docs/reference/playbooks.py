@@ -32,6 +32,7 @@ TOPICS = {
         "rotate_encryption_key",
     ),
     "Backup and recovery": ("free_etcd_space", "backup_etcd", "restore_etcd", "recover_quorum", "restore_cluster"),
+    "User access": ("kubeconfig",),
     "Add-ons": ("remove_addon",),
     "Air-gapped installs": ("bundle",),
 }

@@ -13,7 +13,7 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
-    "playbook_options",
+    "playbook_options", "run_credentials",
     "addon_verify", "web_request",
     "diff_report", "drift_info", "drift_plan",
     "machine_info", "machine_wait", "power_plan",
@@ -29,6 +29,8 @@ LOOKS = {
 }  # fmt: skip
 # These playbooks change no cluster, are imported by ones that do, or only validate before importing one (add_nodes).
 WITHOUT = {"bundle", "certificates", "diff", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
+# This touches no machine, and must be able to revoke access while another run holds the lock.
+WITHOUT |= {"kubeconfig"}
 PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in WITHOUT)
 TAKES = "tasks/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
