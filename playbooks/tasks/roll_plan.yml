@@ -145,6 +145,15 @@
   when: roll_operation == 'restart' and inventory_hostname in __upgrade.plan.control_planes
   any_errors_fatal: true
 
+# An upgrade cannot run this check either, because the old kubelet does not know the new feature gates.
+- name: roll_plan | Check that the kubelets accept their settings
+  ansible.builtin.import_tasks: configure_kubelet.yml
+  vars:
+    configure_kubelet_from: config
+  check_mode: true
+  when: roll_operation == 'restart' and inventory_hostname in __upgrade.plan.todo
+  any_errors_fatal: true
+
 - name: roll_plan | Start the record
   quorum.kubeadm.upgrade_record:
     event: started

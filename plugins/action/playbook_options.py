@@ -25,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_value
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
 
 MINIMUM_ANSIBLE = (2, 19)
 MAX_HOSTS_SHOWN = 3
@@ -135,6 +136,8 @@ class ActionModule(ActionBase):
         given = self._given_values(list(specs.by_spelling(specs.accepted_options(playbook))), hosts, variables)
         warn_about_aliases(playbook, given)
         check_values(playbook, given, len(hosts))
+        for text in check_cluster_wide(playbook, variables):
+            Display().warning(text)
         if limit := variables.get("ansible_limit"):
             values = {name: list(map(json.loads, given.get(name, ()))) for name in specs.accepted_options(playbook)}
             selection.check_limit(playbook, str(limit), hosts, variables["groups"], values)

@@ -12,7 +12,7 @@ import yaml
 
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_upgrade_plays import running
-from tests.unit.plays.test_validate_first_plays import with_new
+from tests.unit.plays.test_validate_first_plays import changes, with_new
 from tests.unit.preflight_world import PLANES, WORKERS, World
 from tests.unit.upgrade_world import NEW, OLD
 
@@ -65,3 +65,19 @@ def test_an_upgrade_updates_the_drop_ins_of_a_node_that_has_some(tmp_path: Path)
     plays.play("upgrade", "-e", f"kube_version={NEW}")
     calls = [f"{call.module} {call.host}" for call in plays.calls if call.module in ("host_config", "node_settled")]
     assert calls == ["host_config cp2", "node_settled cp2", "node_settled w1"], plays.output
+
+
+def test_a_setting_that_a_kubelet_rejects_stops_the_restart_before_the_first_drain(tmp_path: Path) -> None:
+    plays = with_variables(running(tmp_path, NEW), w1={"kubelet_config": {"featureGates": {"Nope": True}}})
+    plays.answers["host_config"]["w1"] = {"failed": True, "msg": "unrecognized feature gate: Nope"}
+    assert plays.play("rolling_restart", "-e", f"kube_version={NEW}") != 0
+    assert "unrecognized feature gate" in plays.output
+    assert changes(plays) == []
+
+
+def test_a_template_that_gives_each_host_another_value_is_refused_at_the_start(tmp_path: Path) -> None:
+    plays = serving(tmp_path)
+    plays.variables["kube_control_plane_api_server_args"] = {"bind-address": "{{ kube_node_ip }}"}
+    assert plays.play("rolling_restart") != 0
+    assert "kube_control_plane_api_server_args is one value on" in plays.output
+    assert plays.calls == []
