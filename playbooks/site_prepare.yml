@@ -91,6 +91,13 @@
         later_stages: "{{ __schedule.stages }}"
         later_stages_replaced: "{{ site_removed_first | default('') }}"
 
+    - name: Plan | Find manual changes to API servers that get other etcd endpoints
+      ansible.builtin.include_tasks: tasks/manual_changes.yml
+      vars:
+        manual_operation: etcd_servers
+        manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
+      when: __kube_preflight_plan.plan.etcd_outdated is truthy
+
     - name: Plan | Check that the API accepts the pod network and the add-ons
       ansible.builtin.include_tasks: tasks/site_dry_run.yml
       when: __schedule.dry_run
