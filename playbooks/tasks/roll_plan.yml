@@ -117,6 +117,13 @@
   register: __upgrade
   run_once: true
 
+- name: roll_plan | Find the manual changes that this run discards
+  ansible.builtin.include_tasks: manual_changes.yml
+  vars:
+    manual_operation: "{{ roll_operation }}"
+    manual_nodes: "{{ __upgrade.plan.todo }}"
+  when: roll_operation in ['upgrade', 'restart']
+
 - name: roll_plan | Check the settings of the nodes
   ansible.builtin.import_tasks: check_stages.yml
   vars:
