@@ -51,6 +51,7 @@ nav:
       - other-clusters.md
   - Configure:
       - configuration.md
+      - control-plane.md
       - kubelet.md
       - pod-network.md
       - addons.md

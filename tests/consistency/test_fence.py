@@ -14,6 +14,7 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
     "playbook_options", "run_credentials",
+    "component_files_info",
     "addon_verify", "web_request",
     "diff_report", "drift_info", "drift_plan",
     "machine_info", "machine_wait", "power_plan",
