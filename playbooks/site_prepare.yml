@@ -58,17 +58,18 @@
       run_once: true
 
     # A node that joins gets the kubelet defaults of its cluster, also with --limit.
-    - name: Plan | Read the facts of control planes outside the play
+    - name: Plan | Read the facts of a running control plane if the play has none
       quorum.kubeadm.node_info:
       loop: >-
-        {{ __cluster.control_planes | reject('in', ansible_play_batch) | list if __kube_preflight_plan.plan.joined else [] }}
+        {{ [__kube_preflight_plan.plan.seed] | select | reject('in', ansible_play_batch) | list
+           if __kube_preflight_plan.plan.joined else [] }}
       loop_control:
         loop_var: __member
       delegate_to: "{{ __member }}"
       register: __other_control_planes
       run_once: true
       ignore_unreachable: true
-      ignore_errors: true # noqa: ignore-errors - one control plane is enough
+      ignore_errors: true # noqa: ignore-errors - a worker can join without access to a control plane
 
     - name: Plan | Assign the work to the hosts
       quorum.kubeadm.site_schedule:

@@ -10,10 +10,11 @@ from typing import Any
 
 import yaml
 
+from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_upgrade_plays import running
 from tests.unit.plays.test_validate_first_plays import changes, with_new
-from tests.unit.preflight_world import PLANES, WORKERS, World
+from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
 from tests.unit.upgrade_world import NEW, OLD
 
 
@@ -33,9 +34,11 @@ def test_a_worker_joins_with_its_own_settings_and_the_defaults_of_its_cluster(tm
         kube_control_plane={"kube_control_plane_kubelet_config": cluster},
         w3={"kubelet_config": {"maxPods": 20}, "kubelet_cloud_provider": "external"},
     )
-    plays.answers["node_info"]["cp1"] = {"unreachable": True, "msg": "no route"}
+    (plays.folder / "kubeconfig").write_bytes(admin_conf(plays.world.kubernetes("cp1")["ca_pem"], VIP))
+    plays.world.answers(VIP, plays.world.hosts["cp2"]["ansible_host"])
     plays.answers["node_info"]["cp2"]["node"]["kubernetes"]["kubelet"] = {"cluster_defaults": ["graceful_shutdown"]}
-    assert plays.play("site_prepare", "--limit", "cp3,w3") == 0, plays.output
+    assert plays.play("site_prepare", "--limit", "w3", "-e", "kube_api_via=cp2") == 0, plays.output
+    assert {call.host for call in plays.of("node_info")} == {"w3", "cp2"}
     (call,) = [call.arguments for call in plays.of("host_config", "w3") if call.arguments.get("kubelet_config")]
     assert call["kubelet_config"] == {
         "config": {"maxPods": 20},
