@@ -154,9 +154,7 @@
 
 # An upgrade cannot run this check either, because the old kubelet does not know the new feature gates.
 - name: roll_plan | Check that the kubelets accept their settings
-  ansible.builtin.import_tasks: configure_kubelet.yml
-  vars:
-    configure_kubelet_from: config
+  ansible.builtin.import_tasks: kubelet_drop_ins.yml
   check_mode: true
   when: roll_operation == 'restart' and inventory_hostname in __upgrade.plan.todo
   any_errors_fatal: true

@@ -16,7 +16,6 @@
 
 # kubeadm has just applied the cluster's KubeletConfiguration, and the node's drop-in files must match it.
 - name: upgrade_kubelet | Update the node's KubeletConfiguration
-  ansible.builtin.import_tasks: configure_kubelet.yml
+  ansible.builtin.import_tasks: kubelet_drop_ins.yml
   vars:
-    configure_kubelet_from: config
     kubelet_drop_ins: "{{ __kube_preflight_node.node.kubernetes.kubelet.drop_ins | default([]) }}"
