@@ -37,7 +37,7 @@ OTHERS = {"layout", "start", "bundle", "verify", "roll_nodes", "removal", "site_
 # This changes only the monitoring, and must work while etcd is down.
 OTHERS |= {"monitoring"}
 # These are meant for a cluster whose API is down, or are read-only.
-OTHERS |= {"backup_etcd", "certificates", "renew_certificates", "restore_cluster", "restore_etcd"}
+OTHERS |= {"backup_etcd", "certificates", "diff", "renew_certificates", "restore_cluster", "restore_etcd"}
 # These use only the API, and their first request gets no response.
 OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
 NOBODY = "no API server answers: etcd has no leader"

@@ -36,6 +36,7 @@ ONE_STAGE = {
     "kubeconfig": "one action, which checks the role and the file before it creates anything",
     "bundle": "writes one file on the controller",
     "certificates": "only reads",
+    "diff": "only reads",
     "free_etcd_space": "one module call, which plans all of its steps",
     "startup": "only uncordons, after its plan and its health checks",
     "verify": "only reads",
