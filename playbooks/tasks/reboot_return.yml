@@ -8,6 +8,7 @@
 - name: reboot_return | Wait until the machine is back and healthy
   quorum.kubeadm.machine_wait:
     state: healthy
+    rebooting: "{{ __reboot_requested.changed | default(false) }}"
     roles: "{{ __power_inputs.roles }}"
     node: "{{ inventory_hostname }}"
     version: "{{ __power_inputs.version }}"

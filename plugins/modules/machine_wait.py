@@ -18,11 +18,15 @@ options:
   state:
     description:
       - V(responding) waits until Ansible can run a module on the machine, and V(stopped) until it cannot connect.
-      - V(healthy) waits for a requested reboot, and then until the services of O(roles) have run for O(stable_seconds)
-        without a restart. A node must be Ready, and a control plane's components must respond.
+      - V(healthy) waits until the services of O(roles) have run for O(stable_seconds) without a restart. A node must
+        be Ready, and a control plane's components must respond.
     type: str
     required: true
     choices: [responding, healthy, stopped]
+  rebooting:
+    description: With V(healthy), first wait for the reboot that has been requested.
+    type: bool
+    default: false
   roles:
     description: The roles of the machine.
     type: list
@@ -86,6 +90,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.power.record import
 
 SPEC: dict[str, Any] = {
     "state": {"type": "str", "required": True, "choices": ["responding", "healthy", "stopped"]},
+    "rebooting": {"type": "bool", "default": False},
     "roles": {"type": "list", "elements": "str", "default": [], "choices": list(health.SERVICES)},
     "node": {"type": "str", "default": ""},
     "version": {"type": "str", "default": ""},
@@ -118,7 +123,7 @@ def run(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         return {}
     record = read_record(host)
     same_boot = record.boot == read_boot(host)
-    if params["state"] == "stopped" or (record.stage == REQUESTED and same_boot):
+    if params["state"] == "stopped" or (params["rebooting"] and same_boot):
         switch.check_accepted(host)
         return {"waiting": "it has not shut down yet"}
     # The Node may still show as Ready from before the machine went down, so only a later report counts.

@@ -57,13 +57,25 @@ class RebootOrder:
         return (*self.single, *self.workers)
 
 
+def _within_pools(chosen: Sequence[str], named: Collection[str], pools: Pools) -> list[str]:
+    outside = {name for name in chosen if pools.only is not None and name not in pools.only}
+    if conflicts := outside.intersection(named):
+        raise InputError(
+            "reboot_hosts names a host that roll_only excludes",
+            where="reboot_hosts",
+            found=host_list(conflicts),
+            next_step="Use only one of the two options",
+        )
+    return [name for name in chosen if name not in outside]
+
+
 def select(names: Sequence[str], request: RebootRequest) -> list[str]:
     given = ("all",) if request.hosts is None else request.hosts
     unknown = [name for name in given if name != "all" and name.removeprefix("!") not in names]
     wanted = {name for name in given if not name.startswith("!")}
     everything = "all" in wanted or (bool(given) and not wanted)
     chosen = [name for name in names if (everything or name in wanted) and f"!{name}" not in given]
-    chosen = [name for name in chosen if request.pools.only is None or name in request.pools.only]
+    chosen = _within_pools(chosen, wanted, request.pools)
     if unknown or not chosen:
         raise InputError(
             "reboot_hosts names a host that is not in this cluster" if unknown else "No machine is selected",

@@ -100,6 +100,13 @@ def test_a_mistaken_selection_never_means_all(hosts: tuple[str, ...]) -> None:
         plan_reboot(cluster_of(), RebootRequest(hosts))
 
 
+def test_roll_only_selects_groups_and_does_not_override_a_name() -> None:
+    pools = Pools(only=frozenset({"lb1", "w1", "w2"}))
+    assert rebooted(plan_reboot(cluster_of(), RebootRequest(("!w1",), pools=pools))) == "lb1 w2"
+    with pytest.raises(InputError, match="roll_only excludes"):
+        plan_reboot(cluster_of(), RebootRequest(("w1", "w3"), pools=pools))
+
+
 def test_only_if_needed_selects_pending_reboots_and_with_an_upgrade_also_updates() -> None:
     cluster = cluster_of(w1={"reboot_reasons": ["kernel 6.13 is installed"]}, lb2={"updates": ["haproxy"]})
     plan = plan_reboot(cluster, RebootRequest(only_if_needed=True))

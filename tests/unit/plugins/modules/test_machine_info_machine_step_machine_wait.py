@@ -61,7 +61,7 @@ def test_a_machine_that_has_rebooted_is_not_rebooted_again(tmp_path: Path) -> No
     host = machine(tmp_path)
     step(host, "record", stage="started", selection="all")
     assert step(host, "reboot")
-    assert machine_wait.run(host, {"state": "healthy"}) == {"waiting": "it has not shut down yet"}
+    assert machine_wait.run(host, {"state": "healthy", "rebooting": True}) == {"waiting": "it has not shut down yet"}
     host.write(BOOT_ID, "second\n")
     assert (step(host, "record", stage="started"), step(host, "reboot")) == (False, False)
     assert (scheduled(host), record.read_record(host).selection) == (["reboot"], "all")
