@@ -31,6 +31,7 @@ RUNNER = ("ansible-runner==2.4.3", "pexpect==4.9.0", "ptyprocess==0.7.0", "pytho
 # The mount exists only for this command and its children. Permissions alone would not stop root.
 READ_ONLY = 'mount --bind "$1" "$1" && mount -o remount,bind,ro "$1" && ! touch "$1/probe" 2>&- && shift && exec "$@"'
 ANSIBLE_CFG = "[defaults]\nforks = 50\ninterpreter_python = /usr/bin/python3\n[connection]\npipelining = true\n"
+ADMIN_KUBECONFIG = ".kube/config"
 # The shortest playbook that takes the lock.
 LOCKING = "quorum.kubeadm.approve_serving_certificates"
 
@@ -105,7 +106,7 @@ def user_credentials(site: Site) -> str:
             return problem
         if (seen := [pods_status(first, space) for space in ("default", "kube-system")]) != [200, 403]:
             return f"the credential for the default namespace got {seen}"
-        shutil.copy(site.cluster.kubeconfig, second)
+        shutil.copy(site.inventory / ADMIN_KUBECONFIG, second)
         if problem := play(action="revoke") or play(role="view", file=second, merge=True):
             return problem
         # An API server caches a successful authentication for 10 s.
@@ -115,7 +116,7 @@ def user_credentials(site: Site) -> str:
 
 
 def merged_and_listed(site: Site, merged: Path) -> str:
-    tree, admin = (yaml.safe_load(path.read_text()) for path in (merged, site.cluster.kubeconfig))
+    tree, admin = (yaml.safe_load(path.read_text()) for path in (merged, site.inventory / ADMIN_KUBECONFIG))
     if (tree["current-context"], tree["users"][:-1]) != (admin["current-context"], admin["users"]):
         return "merging has changed the administrator's entries"
     merged.write_text(yaml.safe_dump(tree | {"current-context": tree["contexts"][-1]["name"]}))
