@@ -10,6 +10,7 @@ action_groups:
     - certificate_key
     - cluster_info
     - cluster_verify
+    - core_addons
     - encryption_rewrite
     - kube_apply
     - kube_drain

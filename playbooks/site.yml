@@ -500,6 +500,15 @@
         tasks_from: timer
         rolespec_validate: false
 
+- name: Cluster | Apply the settings of CoreDNS and kube-proxy
+  hosts: "{{ groups['kube_site_present'] | default([]) | select('in', groups['kube_control_plane'] | default([])) | list }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cluster | Apply the settings
+      ansible.builtin.import_tasks: tasks/core_addons.yml
+      when: site_addons | default(true)
+
 # Add-ons run on workers, so this comes after the joins. A broken one must not leave the cluster without its timers.
 - name: Add-ons | Apply the add-ons and wait until they are healthy
   hosts: "{{ groups['kube_site_addons'] | default([]) }}"

@@ -111,6 +111,8 @@
         name: quorum.kubeadm.kube_control_plane
         tasks_from: addons
         rolespec_validate: false
+      vars:
+        kube_control_plane_coredns_patch: "{{ __upgrade.plan.coredns_patch }}"
 
     - name: Add-ons | Wait for the rollout
       quorum.kubeadm.cluster_info:

@@ -123,11 +123,15 @@ INPUTS = (
         ("kube_control_plane_kubelet_config", "kube_kubelet_serving_certificates"), differences.kubelets, ROLLING
     ),
     LiveInput(("kube_image_repository",), differences.image_repository, ROLLING),
+    LiveInput(("kube_control_plane_kube_proxy_config",), differences.kube_proxy, (SITE,)),
     LiveInput(
-        ("kube_control_plane_kube_proxy_config",),
-        differences.kube_proxy,
-        instead="kubectl -n kube-system edit configmap kube-proxy, then "
-        "kubectl -n kube-system rollout restart daemonset kube-proxy",
+        (
+            "kube_control_plane_coredns_replicas",
+            "kube_control_plane_coredns_resources",
+            "kube_control_plane_coredns_forward_zones",
+        ),
+        differences.no_difference,
+        (SITE,),
     ),
     LiveInput(("kube_node_labels", "kube_node_taints"), differences.no_difference, (SITE,)),
     LiveInput(("kube_control_plane_schedulable",), differences.no_difference, (SITE,)),

@@ -14,6 +14,7 @@ from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal
 from ..common.pools import Pools
 from ..common.report_rows import counted
+from ..common.unchecked import mapping
 from ..errors import InputError
 from ..etcd.cluster_status import parse_etcd_status
 from ..etcd.quorum import Cluster
@@ -21,8 +22,17 @@ from ..kube.drain_findings import blocked
 from ..kube.webhooks import webhook_findings
 from ..releases.versions import REGISTRY, component, images
 from ..site.facts import parse_kubernetes
+from ..site.running_settings import parse_settings
 from .checks import BalancerStatus, ClusterUpgradeFacts, check
-from .kubeadm_checks import check_coredns, check_other_nodes, outdated_addons, updated_objects
+from .kubeadm_checks import (
+    check_coredns,
+    check_coredns_changes,
+    check_other_nodes,
+    coredns_patch,
+    outdated_addons,
+    updated_objects,
+    with_own_dns,
+)
 from .order import CONTROL_PLANE, RUNTIME, WORKER, NodeToUpgrade, UpgradeOrder, UpgradeTarget, make_order
 
 INTERRUPTED = "upgrade"
@@ -81,6 +91,8 @@ class UpgradePlan:
     updates: tuple[Mapping[str, Any], ...] = ()
     pools: Pools = field(default_factory=Pools)
     operation: str = UPGRADE
+    # The JSON patch that keeps the resources and the scheduling of CoreDNS.
+    coredns_patch: tuple[Mapping[str, Any], ...] = ()
 
     @property
     def running(self) -> list[str]:
@@ -103,6 +115,7 @@ class UpgradePlan:
             "helpers": [{"name": name, "groups": [group]} for name, group in self.helpers],
             "has_work": bool(self.order.todo or self.addons),
             "addons": list(self.addons),
+            "coredns_patch": list(self.coredns_patch),
             "updates": list(self.updates),
             "target": self.target.version,
             "etcd_target": self.target.etcd,
@@ -234,6 +247,7 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
     if order.todo or order.later:
         findings += [*host_findings, *blocked(inputs.drains, (*order.control_planes, *order.workers), inputs.policy)]
         findings += webhook_findings(inputs.cluster.get("blocking_webhooks") or ())
+    inputs = _as_stored(inputs, order)
     addons = () if order.later else outdated_addons(inputs.cluster, inputs.version)
     findings += _check_for_kubeadm(inputs, order, addons)
     updates = updated_objects(
@@ -254,7 +268,16 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
         tuple(updates),
         pools=inputs.pools,
         operation=inputs.operation,
+        coredns_patch=() if inputs.settings_only else tuple(coredns_patch(inputs.cluster, addons)),
     )
+
+
+def _as_stored(inputs: UpgradeInputs, order: UpgradeOrder) -> UpgradeInputs:
+    """The first control plane stores its configuration, and kubeadm then skips a CoreDNS that it disables."""
+    settings = parse_settings(inputs.hosts.get(order.first) or {})
+    if settings and mapping(settings.desired.cluster.get("dns")).get("disabled"):
+        return replace(inputs, cluster=with_own_dns(inputs.cluster))
+    return inputs
 
 
 def _check_for_kubeadm(inputs: UpgradeInputs, order: UpgradeOrder, addons: Sequence[str]) -> list[Finding]:
@@ -264,6 +287,7 @@ def _check_for_kubeadm(inputs: UpgradeInputs, order: UpgradeOrder, addons: Seque
     inventory = {*inputs.control_planes, *inputs.workers}
     return [
         *check_coredns(inputs.cluster, inputs.version),
+        *check_coredns_changes(inputs.cluster, inputs.version),
         *check_other_nodes(inputs.cluster, inventory, inputs.version),
     ]
 
@@ -327,6 +351,9 @@ def plan_text(plan: UpgradePlan, width: int = 120) -> str:
         rows = [[s.node, s.before or "-", s.after or "-", s.does, s.left or "-"] for s in order.steps]
         lines += report.table(["NODE", "FROM", "TO", "STEP", "STILL AVAILABLE"], rows, width)
     lines += plan.pools.describe(order.workers, (*order.control_planes, *order.workers))
+    if plan.coredns_patch:
+        kept = ", ".join(str(change["path"]).rpartition("/")[2] for change in plan.coredns_patch)
+        lines.append(f"CoreDNS keeps its {kept}.")
     if order.later:
         cause = "upgrade_until" if plan.pools.only is None else "roll_only, upgrade_until"
         lines.append(f"Not in this run ({cause}): {report.host_list(order.later)}")

@@ -3,6 +3,10 @@ kube_control_plane_endpoint: "{{ kube_vip | quorum.kubeadm.host_port(kube_api_po
 kube_control_plane_cert_sans: []
 kube_control_plane_schedulable: false
 kube_control_plane_coredns: true
+kube_control_plane_coredns_replicas: ""
+kube_control_plane_coredns_resources: {}
+kube_control_plane_coredns_forward_zones: {}
+kube_control_plane_coredns_patch: []
 kube_control_plane_api_server_args: {}
 kube_control_plane_controller_manager_args: {}
 kube_control_plane_scheduler_args: {}

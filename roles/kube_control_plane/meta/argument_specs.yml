@@ -37,6 +37,23 @@ argument_specs:
             another DNS server at the tenth address of C(kube_service_cidr).
         type: bool
         default: true
+      kube_control_plane_coredns_replicas:
+        description: Number of CoreDNS pods. If it is not set, the running number stays. kubeadm starts 2.
+        type: raw
+        default: ""
+      kube_control_plane_coredns_resources:
+        description: The C(requests) and C(limits) of CoreDNS, merged into the running ones. A null value removes one.
+        type: dict
+        default: {}
+      kube_control_plane_coredns_forward_zones:
+        description: DNS zones that CoreDNS forwards, each with a list of name server addresses.
+        type: dict
+        default: {}
+      kube_control_plane_coredns_patch:
+        description: Set by the playbooks. The JSON patch that keeps the resources and the scheduling of CoreDNS in an upgrade.
+        type: list
+        elements: dict
+        default: []
       kube_control_plane_api_server_args:
         description:
           - Additional kube-apiserver flags, by name without dashes. A list is passed as C(a,b), and a mapping as C(a=1,b=2).

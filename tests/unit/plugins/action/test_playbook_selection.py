@@ -14,7 +14,12 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import se
 
 GROUPS = {"kube_control_plane": ["cp1", "cp2"], "kube_node": ["w1", "w2"], "kube_lb": ["lb1"], "etcd": ["etcd1"]}
 HOSTS = {host for members in GROUPS.values() for host in members}
-FILTERS = [{"tags": ("upgrade",)}, {"tags": ("always",)}, {"skip_tags": ("drain",)}, {"start_at_task": "Workers"}]
+FILTERS: list[dict[str, Any]] = [
+    {"tags": ("upgrade",)},
+    {"tags": ("always",)},
+    {"skip_tags": ("drain",)},
+    {"start_at_task": "Workers"},
+]
 
 
 def check_limit(playbook: str, included: set[str], **given: str) -> None:

@@ -214,7 +214,7 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         {"kube_proxy": {"mode": "nftables"}},
         WARNING,
         "kube-proxy's mode: the inventory has nftables, the running cluster ''",
-        "kubectl -n kube-system edit configmap kube-proxy",
+        "Apply it: ansible-playbook quorum.kubeadm.site",
     ),
 }
 
@@ -233,7 +233,8 @@ def test_nothing_differs_after_a_run_with_the_same_inventory() -> None:
 @pytest.mark.parametrize("variable", CHANGED)
 def test_a_changed_input_is_found_with_both_values_and_the_way(variable: str) -> None:
     inputs, level, found, step = CHANGED[variable]
-    (finding,) = find(settings(**inputs))
+    playbook = subject.UPGRADE if "quorum.kubeadm.site" in step else subject.SITE
+    (finding,) = find(settings(**inputs), playbook)
     assert (finding.host, finding.level) == ("cp1", level)
     assert found in finding.found
     assert step in finding.next_step
