@@ -54,6 +54,7 @@ nav:
       - control-plane.md
       - kubelet.md
       - pod-network.md
+      - dns.md
       - addons.md
       - addon-recipes.md
       - sources.md

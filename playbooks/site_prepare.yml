@@ -99,6 +99,17 @@
         manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
       when: __kube_preflight_plan.plan.etcd_outdated is truthy
 
+    - name: Plan | Check the settings of CoreDNS
+      ansible.builtin.include_tasks: tasks/core_addons.yml
+      vars:
+        core_addons_state: checked
+        kube_api_via: localhost
+      when:
+        - inventory_hostname in __cluster.control_planes
+        - >-
+          kube_control_plane_coredns_replicas != '' or kube_control_plane_coredns_resources | quorum.kubeadm.as_dict is truthy
+          or kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict is truthy
+
     - name: Plan | Check that the API accepts the pod network and the add-ons
       ansible.builtin.include_tasks: tasks/site_dry_run.yml
       when: __schedule.dry_run
