@@ -65,6 +65,7 @@ MARKED = (
     *RUNTIME_FILES,
     "/etc/modules-load.d/quorum-kubeadm.conf",
     "/etc/cloud/cloud.cfg.d/99-quorum-kubeadm.cfg",
+    "/etc/NetworkManager/conf.d/90-quorum-kubeadm-calico.conf",
     DROP_IN,
     RULES_FILE,
     *LAST_FILES,
@@ -75,6 +76,7 @@ UNMARKED = (
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
     "/var/lib/quorum-kubeadm/drill.json",
+    "/var/lib/quorum-kubeadm/power.json",
     "/etc/haproxy/kube-ca.crt",
     "/etc/etcd/initial.env",
     "/etc/default/kubelet",
@@ -158,16 +160,20 @@ LINKS = (
     "cni0", "flannel.1", "flannel-v6.1", "flannel-wg", "flannel-wg-v6", "kube-ipvs0", "nodelocaldns",
     "vxlan.calico", "vxlan-v6.calico", "wireguard.cali", "wg-v6.cali",
     "cilium_host", "cilium_net", "cilium_vxlan", "cilium_geneve", "lxc_health",
+    "cilium_wg0", "cilium_ipip4", "cilium_ipip6",
 )  # fmt: skip
 # Calico and Cilium name pod interfaces with a prefix and a hash of fixed length.
 POD_LINKS = re.compile(r"cali[0-9a-f]{11}|lxc[0-9a-f]{12}")
 BRIDGE, IPVS_LINK = "cni0", "kube-ipvs0"
-CHAINS = re.compile(r"(?:KUBE-|FLANNEL-|cali-|CILIUM_|OLD_CILIUM_)[\w-]+")
+# The chains of Calico's profiles and policies contain their names, such as cali-pri-kns.kube-system.
+CHAINS = re.compile(r"(?:KUBE-|FLANNEL-|cali-|CILIUM_|OLD_CILIUM_)[\w./:-]+")
 CNI_POD_CHAIN = re.compile(r"CNI-(?:[0-9a-f]{24}|(?:DN|SN)-[0-9a-z]+)")
 CNI_SHARED_CHAIN = re.compile(r"CNI-(?:HOSTPORT-(?:DNAT|SNAT|MASQ|SETMARK)|FORWARD|ADMIN)")
 # The ingress drill cuts off a node's pods with this table.
 DRILL_TABLE = "inet quorum_kubeadm_drill"
-NFT_TABLES = ("ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", DRILL_TABLE)
+NFT_TABLES = (
+    "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", "ip calico", "ip6 calico", DRILL_TABLE,
+)  # fmt: skip
 NETNS_DIR = "/run/netns"
 NETNS = re.compile(r"cni-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 # Where Cilium and Calico mount cgroups, to attach eBPF programs to them.
