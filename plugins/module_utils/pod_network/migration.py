@@ -130,10 +130,12 @@ def plan_migration(request: MigrationRequest, running: RunningNetworks) -> Migra
     target = request.network.provider
     findings = [*_possible(request, running)]
     if any(finding.level == FATAL for finding in findings) or set(running.versions) == {target}:
-        leftover = any(node.switched for node in running.nodes.values())
-        return MigrationPlan(target, tuple(findings), finishes=not findings and target == CILIUM and leftover)
+        leftover = any(node.switched if target == CILIUM else node.tainted for node in running.nodes.values())
+        return MigrationPlan(target, tuple(findings), finishes=not findings and leftover)
     todo, done = _order(request, running, target)
     todo, deferred = request.pools.arrange(todo, [name for name in todo if running.nodes[name].cordoned])
+    # Without its agent, a node cannot reach pods that still use Cilium, so it is rolled back after the others.
+    todo = sorted(todo, key=lambda name: target == FLANNEL and running.nodes[name].agent_down)
     if request.until and request.until not in (*todo, *done):
         problem = "is not in roll_only" if request.until in deferred else "is not a node"
         findings.append(fatal("", CHECK, f"migrate_until: {request.until} {problem}", f"Use one of {', '.join(todo)}"))

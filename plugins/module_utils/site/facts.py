@@ -27,6 +27,8 @@ class InterfaceAddress:
     interface: str
     address: str
     prefix: int
+    # 0 if unknown.
+    mtu: int = 0
 
     @property
     def network(self) -> Network:
@@ -191,7 +193,10 @@ def _probes(api: Mapping[str, Any]) -> tuple[ApiProbe, ...]:
 def _addresses(rows: Any) -> tuple[InterfaceAddress, ...]:
     return tuple(
         InterfaceAddress(
-            read.text(row.get("interface")), read.text(row["address"]), read.number(row.get("prefix")) or 0
+            read.text(row.get("interface")),
+            read.text(row["address"]),
+            read.number(row.get("prefix")) or 0,
+            read.number(row.get("mtu")) or 0,
         )
         for row in read.rows(rows)
         if is_address(read.text(row.get("address")))

@@ -17,6 +17,7 @@ from ..kube.bootstrap_tokens import SECRET_PREFIX, public_part
 from ..kube.node import Node, read_node
 from ..kube.node_heartbeat import LEASES
 from .addons import ANY_RECORD, DEPLOYMENTS, check_addons
+from .calico_addresses import check_calico_addresses
 from .checks import (
     SHORT_PATIENCE_SECONDS,
     BootstrapTokenStatus,
@@ -86,6 +87,7 @@ class ClusterChecks:
         rows += check_serving_certificates(requests, self.expected.nodes)
         rows += self._probes(elapsed)
         rows += check_dns(dns, self.nodes)
+        rows += check_calico_addresses(dns, api.get)
         rows += check_addons(self.expected.addons, deployments, self._ask) if self.report_addons else []
         rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())
