@@ -6,7 +6,7 @@
 It needs the files that the lab cannot build (see ADDON_FILES in lab/README.md). With --keep, it can resume at any step:
 
     python3 -m tests.faults addons --keep --points 1-3
-    python3 -m tests.faults addons --keep --points 4-53
+    python3 -m tests.faults addons --keep --points 4-61
 """
 
 from __future__ import annotations
@@ -34,14 +34,14 @@ from lab.shell import run as run_command
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults import addons_apps as apps
-from tests.faults import addons_availability, addons_thanos, report_rows
+from tests.faults import addons_availability, addons_example, addons_thanos, report_rows
 from tests.faults.cases import newest_backup, save_output, save_text
 from tests.faults.killing import kill_when
 from tests.faults.restore import RESTORE, SNAPSHOT, RestoreCampaign
 from tests.faults.steps import Passed, StepAction, problem_of, refused, timed
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
-# Two more control planes would use half a core when idle, and no add-on runs on them. The last steps have three.
+# Two more control planes would use half a core when idle, and no add-on runs on them. Steps 52 and 53 have three.
 MACHINES = ("lb1", "lb2", "cp1", "w1", "w2")
 MINUTES = 40
 SECONDS = 400.0
@@ -125,6 +125,10 @@ class AddonCampaign:
                 ("`remove_addon` removes all seven once nothing uses them", self.removed),
                 ("`make lab ADDONS=web` builds a new cluster on fresh machines", self.rebuilt),
                 ("Velero is added, and restores the old cluster's backup byte for byte", self.restored_elsewhere),
+            ],
+            60: [
+                ("`example-production` on fresh machines, from a bundle file, with backups to S3", self.example),
+                ("the manual's application is served over HTTPS, backed up and restored", self.example_restored),
             ],
         }
 
@@ -337,16 +341,16 @@ class AddonCampaign:
         self.site.kubectl("-n", STORE, "set", "image", f"deployment/{STORE}", f"*={self.image}")
         return self.has_content()
 
-    def back_up(self) -> str:
+    def back_up(self, bucket: str) -> str:
         self.deploy()
         name, spec = f"{BACKUP}-{int(time.time())}", {"includedNamespaces": [STORE]}
         self.apply(apps.api_object("velero.io/v1", "Backup", name, "velero", spec=spec))
         if problem := self.finished("backup", name):
             return problem
-        return "" if name in s3.entries(self.site.settings, addons.BUCKET, "backups") else "it is not in the bucket"
+        return "" if name in s3.entries(self.site.settings, bucket, "backups") else "it is not in the bucket"
 
-    def restored(self) -> str:
-        if problem := self.back_up():
+    def restored(self, bucket: str = addons.BUCKET) -> str:
+        if problem := self.back_up(bucket):
             return problem
         volume = self.field(STORE, f"pvc/{STORE}", ".spec.volumeName")
         node, path = (
@@ -473,6 +477,25 @@ class AddonCampaign:
         self.wait("The backup in the bucket", self.backups)
         return self.restore(self.backups()[-1])
 
+    def example(self) -> str:
+        nodes.down(self.site.settings)
+        nodes.up(self.site.settings, MACHINES)
+        shutil.rmtree(self.site.inventory / ".kube", ignore_errors=True)
+        self.site.version, folder = KUBE_VERSION, self.site.work / "prod"
+        vault = addons_example.write(self.site, MACHINES, folder)
+        for label, playbook in (("example", "site.yml"), ("example-backup", "playbooks/backup_etcd.yml")):
+            run = self.site.play(playbook, *vault, inventory=folder)
+            save_output(f"addons-{label}", run)
+            if run.status:
+                return run.problem()
+        if self.records() != dict.fromkeys(addons_example.names(), "applied"):
+            return f"the add-on records: {self.records()}"
+        return "" if s3.entries(self.site.settings, addons_example.ETCD_BUCKET) else "etcd's bucket is empty"
+
+    def example_restored(self) -> str:
+        self.site.version = self.running_version()
+        return self.policy() or self.restored(addons_example.VELERO_BUCKET)
+
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
@@ -487,9 +510,9 @@ def section(data: report_rows.Run) -> list[str]:
         "## The add-on catalog",
         "",
         *source_line(data),
-        "2 load balancers that are also the monitors, 1 control plane (3 from step 52), 2 workers, and an S3 server "
-        "outside the cluster. The images are the lab's own builds. Requests come from the lab's host. The times are "
-        "not a benchmark.",
+        "2 load balancers that are also the monitors, 1 control plane (3 in steps 52 and 53), 2 workers, and an S3 "
+        "server outside the cluster. The images are the lab's own builds. Requests come from the lab's host. The "
+        "times are not a benchmark.",
         "",
         *table(["step", "what", "Kubernetes", "s", "measured", "result"], rows),
     ]

@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -24,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.service_addres
     read_announcers,
     read_services,
 )
+from lab import nodes
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
@@ -40,6 +42,7 @@ BACKUPS = "/apis/velero.io/v1/namespaces/velero/backups"
 READY_SECONDS = 300.0
 # How long the backup keeps running once the upgrade has reached its first node.
 HOLD_SECONDS = 30.0
+WORKERS, WORKER_CPUS = ("w1", "w2"), 0.4
 Object = dict[str, Any]
 
 
@@ -160,7 +163,12 @@ def address_moves_first(site: Site) -> str:
 
 
 def ingress_drill(site: Site) -> str:
-    run, report = play_drill(site, "ingress", "-e", "drill=ingress", *ALLOWED)
+    # All of the worker's pods restart at once. Without a limit, they take both cores from the API server for 30 s.
+    nodes.limit_cpus(replace(site.settings, cpus=WORKER_CPUS), WORKERS)
+    try:
+        run, report = play_drill(site, "ingress", "-e", "drill=ingress", *ALLOWED)
+    finally:
+        nodes.limit_cpus(replace(site.settings, cpus=site.settings.cpus or os.cpu_count() or 1), WORKERS)
     if run.status:
         return "; ".join(report.get("reasons") or []) or run.problem()
     failure, end = (report["measurement"]["ingress"][phase] for phase in ("failure", "end"))

@@ -1,0 +1,89 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""inventories/example-production, edited for the lab as docs/applications.md describes, with a bundle file."""
+
+from __future__ import annotations
+
+import json
+import re
+import secrets
+import shutil
+import tarfile
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from lab import addons, inventory, s3
+from lab.settings import CHECKOUT
+from lab.shell import run
+from tests.e2e.support import PLAYBOOK, Site
+from tests.lanes import KUBE_VERSION
+
+EXAMPLE = CHECKOUT / "inventories" / "example-production"
+VELERO_BUCKET, ETCD_BUCKET = "prod-velero", "prod-etcd"
+HOST_LINE = re.compile(r"^ +(\w+): \{ansible_host: .*\n", re.MULTILINE)
+# Nothing listens on the discard port, so alerts stay on the monitor.
+WEBHOOK = "http://127.0.0.1:9/"
+
+
+def names() -> list[str]:
+    entries = yaml.safe_load((EXAMPLE / "group_vars" / "all" / "addons.yml").read_text(encoding="utf-8"))
+    return [entry if isinstance(entry, str) else entry["name"] for entry in entries["kube_addons"]]
+
+
+def bundle_variables(site: Site) -> dict[str, Any]:
+    """Pack the lab's bundle into one file. The controller has no other source for the manifests and charts."""
+    listed = addons.prepare(site.settings, names(), [KUBE_VERSION], site.work)
+    given = json.loads(listed.read_text(encoding="utf-8"))["all"]["vars"]
+    name = Path(given["kube_bundle_dir"].replace("{{ kube_version }}", KUBE_VERSION)).name
+    source, target = site.settings.cache / "bundles" / name, site.work / "bundle.tar"
+    with tarfile.open(target, "w", dereference=True) as archive:
+        for path in sorted(source.rglob("*"), key=lambda path: path.name != "manifest.json"):
+            if path.is_file():
+                archive.add(path, str(path.relative_to(source)))
+    return {
+        "kube_bundle_file": str(target),
+        "kube_bundle_dir": "/srv/delivered",
+        "kube_source_checksums": given.get("kube_source_checksums", {}),
+    }
+
+
+def write(site: Site, machines: Collection[str], folder: Path) -> tuple[str, ...]:
+    """Write the inventory into a new directory. Returns the arguments that ansible-playbook needs for its vault."""
+    settings = site.settings
+    connection = yaml.safe_load(inventory.write(settings, site.work / "lab").read_text(encoding="utf-8"))["all"]["vars"]
+    store = s3.up(settings, (VELERO_BUCKET, ETCD_BUCKET))
+    shutil.copytree(EXAMPLE, folder)
+    for path in folder.rglob("*.yml"):
+        text = HOST_LINE.sub(lambda line: line[0] if line[1] in machines else "", path.read_text(encoding="utf-8"))
+        text = text.replace("192.0.2.", f"{settings.subnet}.").replace("https://s3.example.com", store.url)
+        path.write_text(text, encoding="utf-8")
+
+    files, certificate = folder / ".files", addons.certificate(settings.cache)
+    files.mkdir()
+    shutil.copy(certificate, files / "apps.crt")
+    key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", site.work / "backup.key")
+    run(["openssl", "req", "-x509", *key, "-days", "3650", "-subj", "/CN=backup", "-out", files / "backup.crt"])
+
+    variables = folder / "group_vars" / "all"
+    shutil.copy(CHECKOUT / "inventories" / "lab" / "group_vars" / "all.yml", variables / "containers.yml")
+    lab = {"ansible_ssh_private_key_file": connection["ansible_ssh_private_key_file"], **bundle_variables(site)}
+    (variables / "lab.yml").write_text(yaml.safe_dump(lab), encoding="utf-8")
+
+    vault = {
+        "vault_ingress_tls_key": certificate.with_suffix(".key").read_text(encoding="utf-8"),
+        "vault_velero_repository_password": secrets.token_urlsafe(),
+        **{f"vault_{user}_access_key": store.access_key for user in ("velero", "etcd")},
+        **{f"vault_{user}_secret_key": store.secret_key for user in ("velero", "etcd")},
+        **{f"vault_{severity}_webhook": WEBHOOK for severity in ("page", "ticket")},
+    }
+    password = site.work / "vault-password"
+    password.touch(mode=0o600)
+    password.write_text(secrets.token_urlsafe(), encoding="utf-8")
+    arguments = ("--vault-password-file", str(password))
+    encrypt = [str(PLAYBOOK.with_name("ansible-vault")), "encrypt", *arguments, f"--output={variables / 'vault.yml'}"]
+    run(encrypt, stdin=yaml.safe_dump(vault).encode())
+    return arguments
