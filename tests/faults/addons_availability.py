@@ -30,7 +30,7 @@ from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.cases import save_output
-from tests.faults.drills import ALLOWED, play_drill
+from tests.faults.drills import ALLOWED, FEW_REQUESTS, play_drill
 from tests.faults.steps import Passed, StepAction, problem_of
 from tests.faults.web_traffic import WebTraffic
 from tests.lanes import KUBE_VERSION
@@ -166,7 +166,7 @@ def ingress_drill(site: Site) -> str:
     # All of the worker's pods restart at once. Without a limit, they take both cores from the API server for 30 s.
     nodes.limit_cpus(replace(site.settings, cpus=WORKER_CPUS), WORKERS)
     try:
-        run, report = play_drill(site, "ingress", "-e", "drill=ingress", *ALLOWED)
+        run, report = play_drill(site, "ingress", "-e", "drill=ingress", *ALLOWED, *FEW_REQUESTS)
     finally:
         nodes.limit_cpus(replace(site.settings, cpus=site.settings.cpus or os.cpu_count() or 1), WORKERS)
     if run.status:

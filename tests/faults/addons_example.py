@@ -29,9 +29,14 @@ HOST_LINE = re.compile(r"^ +(\w+): \{ansible_host: .*\n", re.MULTILINE)
 WEBHOOK = "http://127.0.0.1:9/"
 
 
+def edited(path: Path) -> str:
+    """A file of the example without metrics-server, which has its own campaign and its own long build."""
+    return path.read_text(encoding="utf-8").replace("  - metrics-server\n", "")
+
+
 def names() -> list[str]:
-    entries = yaml.safe_load((EXAMPLE / "group_vars" / "all" / "addons.yml").read_text(encoding="utf-8"))
-    return [entry if isinstance(entry, str) else entry["name"] for entry in entries["kube_addons"]]
+    entries = yaml.safe_load(edited(EXAMPLE / "group_vars" / "all" / "addons.yml"))["kube_addons"]
+    return [entry if isinstance(entry, str) else entry["name"] for entry in entries]
 
 
 def bundle_variables(site: Site) -> dict[str, Any]:
@@ -58,7 +63,7 @@ def write(site: Site, machines: Collection[str], folder: Path) -> tuple[str, ...
     store = s3.up(settings, (VELERO_BUCKET, ETCD_BUCKET))
     shutil.copytree(EXAMPLE, folder)
     for path in folder.rglob("*.yml"):
-        text = HOST_LINE.sub(lambda line: line[0] if line[1] in machines else "", path.read_text(encoding="utf-8"))
+        text = HOST_LINE.sub(lambda line: line[0] if line[1] in machines else "", edited(path))
         text = text.replace("192.0.2.", f"{settings.subnet}.").replace("https://s3.example.com", store.url)
         path.write_text(text, encoding="utf-8")
 
