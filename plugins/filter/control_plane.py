@@ -13,7 +13,7 @@ from ansible.errors import AnsibleFilterError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.stacked_flags import stacked_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import encode
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, encode
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 
@@ -27,10 +27,10 @@ def control_plane_components(values: Mapping[str, Any], running: Mapping[str, st
     except KubeadmError as exc:
         raise AnsibleFilterError(str(exc)) from exc
     files = {**encode(built.files), **(running or {})}
-    folders = sorted({path.rpartition("/")[0] for path in files if path.startswith(f"{components.ROOT}/")})
+    folders = sorted({path.rpartition("/")[0] for path in files if path.startswith(f"{ROOT}/")})
     return {
         "files": [{"path": path, "secret_b64": content} for path, content in sorted(files.items())],
-        "directories": [{"path": path, "mode": "0700"} for path in ([components.ROOT, *folders] if folders else [])],
+        "directories": [{"path": path, "mode": "0700"} for path in ([ROOT, *folders] if folders else [])],
         "volumes": built.volumes,
         "file_flags": built.file_flags,
     }

@@ -15,7 +15,7 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.components import ROOT, directory
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.tolerations import NEW_CLUSTER_SECONDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_checks import ANONYMOUS_PATHS

@@ -19,13 +19,22 @@ from typing import Any
 from ..errors import CommandError
 from ..host.atomic_write import sync_path, write_file
 from ..host.host import Host
-from .components import ROOT, WITH_FILES, component_of, directory
-from .static_pod_host import SAVED_MANIFESTS
+from .static_pods import COMPONENTS, ETCD, SAVED_MANIFESTS
 
+ROOT = "/etc/kubernetes/component-files"
+WITH_FILES = tuple(name for name in COMPONENTS if name != ETCD)
 MISSING, CHANGED, EXTRA = "missing", "changed", "extra"
 VERBS = {MISSING: "create", CHANGED: "replace", EXTRA: "remove"}
 # Stored with the saved manifests, so that one rename discards both.
 SAVED_FILES = f"{SAVED_MANIFESTS}/files.json"
+
+
+def directory(component: str) -> str:
+    return f"{ROOT}/{component}"
+
+
+def component_of(path: str) -> str:
+    return path[len(ROOT) + 1 :].partition("/")[0]
 
 
 def digests(files: Mapping[str, bytes]) -> dict[str, str]:

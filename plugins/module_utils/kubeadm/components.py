@@ -19,11 +19,10 @@ from ..common.flag_values import invalid
 from ..common.unchecked import mapping, rows
 from ..common.validators import HOST_PATH, LABEL
 from . import api_schemas as schemas
-from .static_pods import API, COMPONENTS, ETCD
+from .component_files import WITH_FILES, component_of, directory
+from .static_pods import API
 
-ROOT = "/etc/kubernetes/component-files"
 FILES_VOLUME = "component-files"
-WITH_FILES = tuple(name for name in COMPONENTS if name != ETCD)
 PREFIX = "kube_control_plane_"
 FILES, VOLUMES, POD_SECURITY = (f"{PREFIX}{name}" for name in ("files", "volumes", "pod_security"))
 FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,99}", re.ASCII)
@@ -90,14 +89,6 @@ class Components:
     volumes: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
     # The API server flags that point to the files.
     file_flags: dict[str, str] = field(default_factory=dict)
-
-
-def directory(component: str) -> str:
-    return f"{ROOT}/{component}"
-
-
-def component_of(path: str) -> str:
-    return path[len(ROOT) + 1 :].partition("/")[0]
 
 
 def _require(variable: str, problems: Iterable[str]) -> None:

@@ -22,12 +22,10 @@ from ..host.host import Host
 from ..host.network_probes import API_TIMEOUT
 from .host import KubeadmHost
 from .run import find_document, format_documents, redact
-from .static_pods import API, COMPONENTS, ETCD
+from .static_pods import API, COMPONENTS, ETCD, SAVED_MANIFESTS
 from .tolerations import with_inherited
 
 MANIFESTS = "/etc/kubernetes/manifests"
-# Known-good manifests, saved while new ones are tried. Outside MANIFESTS, where the kubelet reads every file.
-SAVED_MANIFESTS = "/var/lib/quorum-kubeadm/manifests"
 SCRATCH_DIR = "/run/quorum-kubeadm"
 LOG_PATTERN = "/var/log/pods/kube-system_{component}-*/{component}/*.log"
 LOG_LINES = 20

@@ -21,6 +21,8 @@ from ..errors import CommandError
 ETCD, API = "etcd", "kube-apiserver"
 # In start order. They stop in reverse order, so that etcd outlives its clients.
 COMPONENTS = (ETCD, API, "kube-controller-manager", "kube-scheduler")
+# Known-good manifests, saved while new ones are tried. The kubelet reads every file in its own directory.
+SAVED_MANIFESTS = "/var/lib/quorum-kubeadm/manifests"
 POLL_SECONDS = 0.2
 # The kubelet gives a static pod 30 s to stop before it kills it. If it is still running later, we stop it ourselves.
 KUBELET_SECONDS, TERMINATE_SECONDS = 45.0, 10.0

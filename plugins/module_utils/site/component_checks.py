@@ -18,6 +18,7 @@ from ..common.findings import FATAL, WARNING
 from ..common.unchecked import items, mapping, rows
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm import components
+from ..kubeadm.component_files import ROOT, WITH_FILES, directory
 from ..kubeadm.tolerations import FLAGS as TOLERATION_FLAGS
 from .running_settings import API, MANAGER, SCHEDULER, SECTIONS, SettingProblem, extra_args
 
@@ -81,7 +82,7 @@ class Configuration:
     def is_visible(self, component: str, path: str) -> bool:
         """Whether the container can have this file. Only the inventory's own files are known to exist."""
         path = posixpath.normpath(path)
-        if path.startswith(f"{components.directory(component)}/"):
+        if path.startswith(f"{directory(component)}/"):
             return path in self.files
         external = mapping(mapping(self.cluster.get("etcd")).get("external")) if component == API else {}
         etcd = [posixpath.dirname(str(file)) for key, file in external.items() if key.endswith("File")]
@@ -95,13 +96,13 @@ def _fatal(found: str, next_step: str, flag: str = "") -> SettingProblem:
 
 def _provide(component: str) -> str:
     return (
-        f"Add the file to {components.FILES} and refer to {components.directory(component)}/NAME, or mount it with "
+        f"Add the file to {components.FILES} and refer to {directory(component)}/NAME, or mount it with "
         f"{components.VOLUMES}"
     )
 
 
 def unmounted_files(config: Configuration) -> Iterator[SettingProblem]:
-    for component in components.WITH_FILES:
+    for component in WITH_FILES:
         for flag, value in extra_args(config.cluster, component).items():
             paths = value.split(" /") if READS_FILE.fullmatch(flag) and value.startswith("/") else []
             for path in (f"/{one.lstrip('/')}" for one in paths):
@@ -112,12 +113,12 @@ def unmounted_files(config: Configuration) -> Iterator[SettingProblem]:
 
 def hidden_mounts(config: Configuration) -> Iterator[SettingProblem]:
     """Two volumes at one path make the manifest invalid, and so does a mount point inside a read-only volume."""
-    for component in components.WITH_FILES:
+    for component in WITH_FILES:
         volumes = config.volumes(component)
         owned = [str(one["mountPath"]) for one in volumes if one["name"] in components.OWNED_VOLUMES]
         for volume in (one for one in volumes if one["name"] not in components.OWNED_VOLUMES):
             path = posixpath.normpath(volume["mountPath"])
-            if path in (*KUBEADM_MOUNTS[component], *owned) or f"{path}/".startswith(f"{components.ROOT}/"):
+            if path in (*KUBEADM_MOUNTS[component], *owned) or f"{path}/".startswith(f"{ROOT}/"):
                 found = f"{component}'s volume {volume['name']} is mounted at {path}, which is already in use"
                 yield SettingProblem(FATAL, found, f"Choose another mountPath in {components.VOLUMES}")
 
@@ -248,7 +249,7 @@ def check_configuration(cluster: Mapping[str, Any], files: Mapping[str, bytes]) 
 
 def host_paths(cluster: Mapping[str, Any]) -> list[str]:
     """The paths of custom volumes that must already exist on every control plane."""
-    volumes = [one for name in components.WITH_FILES for one in Configuration(cluster, {}).volumes(name)]
+    volumes = [one for name in WITH_FILES for one in Configuration(cluster, {}).volumes(name)]
     custom = (one for one in volumes if one["name"] not in components.OWNED_VOLUMES)
     return sorted({str(one["hostPath"]) for one in custom if not str(one.get("pathType")).endswith("OrCreate")})
 

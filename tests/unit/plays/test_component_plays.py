@@ -10,7 +10,7 @@ from pathlib import Path
 
 from ansible.parsing.vault import VaultLib, VaultSecret
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.components import directory
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.tolerations import FLAGS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import API, ETCD, extra_args
 from tests.unit.plays.rehearsal import Rehearsal

@@ -8,15 +8,19 @@ from __future__ import annotations
 import copy
 import datetime
 import json
+import re
+from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.flag_values import SettingError, render_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd import environment
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.stacked_flags import stacked_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components, config, tolerations
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import component_checks, live_inputs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import (
     API,
@@ -136,11 +140,21 @@ def test_every_file_is_mounted_and_named_by_its_flag() -> None:
         {"name": "component-files", "hostPath": FOLDER, "mountPath": FOLDER, "readOnly": True, "pathType": "Directory"},
         {"name": "kms", "hostPath": "/run/kms", "mountPath": "/run/kms", "readOnly": True},
     ]
-    assert [one["hostPath"] for one in document["scheduler"]["extraVolumes"]] == [components.directory(SCHEDULER)]
+    assert [one["hostPath"] for one in document["scheduler"]["extraVolumes"]] == [directory(SCHEDULER)]
     assert "extraVolumes" not in document["controllerManager"]
     assert "hunter2" not in str(document) + repr(built)
     assert component_checks.host_paths(document) == ["/run/kms"]
     assert problems(EVERYTHING, {"enable-admission-plugins": ["NodeRestriction", "EventRateLimit"]}) == []
+
+
+def test_the_examples_in_the_manual_pass_preflight() -> None:
+    page = (Path(__file__).parents[4] / "docs" / "control-plane.md").read_text()
+    examples = [yaml.safe_load(text) for text in re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)]
+    assert len(examples) > 5
+    for example in examples:
+        values = {name.removeprefix(components.PREFIX): value for name, value in example.items()}
+        others = {name: values[name] for name in ("audit", "scheduler_args", "toleration_seconds") if name in values}
+        assert problems(values, values.get("api_server_args", {}), **others) == []
 
 
 def test_pod_security_joins_the_other_plugins_and_exempts_kube_system() -> None:

@@ -20,10 +20,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_f
     compare_files,
     decode,
     digests,
+    directory,
     encode,
     read_files,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.components import directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.config import AUDIT_POLICY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.modules import component_files_info, static_pods
