@@ -17,8 +17,9 @@ from yaml import YAMLError
 
 from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertmanager_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.ineffective import ineffective_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
@@ -39,6 +40,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import M
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, PREFLIGHT_FACTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.gossip_checks import check_gossip
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.thanos_checks import check_thanos
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 
@@ -127,10 +129,12 @@ def _backup_config(host: str, context: StageContext) -> Iterator[Finding]:
     # The playbooks set these. The cluster's name is checked by the plan.
     config |= {"cluster": "kubernetes", "host": host, "endpoints": ["https://127.0.0.1:2379"]}
     try:
-        parse_config(json.dumps(config, default=str), "etcd_backup_*")
+        parsed = parse_config(json.dumps(config, default=str), "etcd_backup_*")
     except KubeadmError as exc:
         found = ": ".join(filter(None, (exc.what, exc.where, exc.found)))
         yield fatal(host, "backups", found, "Correct the variables of the etcd_backup role")
+    else:
+        yield from (warning(host, "backups", found, step) for found, step in ineffective_settings(parsed))
 
 
 def renewal_timer(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
@@ -161,9 +165,10 @@ def _monitored_host(host: str, context: StageContext) -> Iterator[Finding]:
         yield fatal(
             host, "monitoring", found, f"Install {binaries} on it, and set {' and '.join(needed)} for this host"
         )
+    monitors = context.groups.get(MONITORS, ())
     if is_server:
         yield from _receivers(host, context.value(host, "kube_monitor_receivers"))
-    monitors = context.groups.get(MONITORS, ())
+        yield from check_gossip(host, monitors, context.value, system or {})
     if host in monitors:
         yield from check_thanos(host, monitors, context.value, (system or {}).get("arch", ""))
 

@@ -28,6 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.sysctl_values 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import all_playbook_options
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.value_checks import template_problem, value_problem
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 # The plays set these for every host. Rendering them for a thousand hosts would take seconds.
@@ -118,6 +119,11 @@ def _errors(name: str, text: str) -> str:
     return " ".join(ArgumentSpecValidator(spec).validate({name: value}).error_messages) or _shape_error(name, value)
 
 
+@cache
+def _value_problem(name: str, text: str) -> str:
+    return value_problem(name, all_options()[name], json.loads(text))
+
+
 def _shape_error(name: str, value: Any) -> str:
     try:
         if name in SHAPES:
@@ -137,10 +143,13 @@ def read(variables: Mapping[str, Any], prefixes: tuple[str, ...] = ("",)) -> tup
         try:
             values[name] = plain(variables[name])
         except AnsibleError as exc:
-            errors[name] = " ".join(str(exc).split())[:200]
+            errors[name] = template_problem(name, str(exc))
             continue
-        messages = _errors(name, json.dumps(values[name], default=str))
-        if messages:
-            text = "it does not have the shape that the role documents" if _holds_secret(option) else messages
+        value = json.dumps(values[name], default=str)
+        messages = _errors(name, value)
+        if messages and _holds_secret(option):
+            messages = "it does not have the shape that the role documents"
+        text = _value_problem(name, value) or messages
+        if text:
             errors[name] = " ".join(text.split())[:200]
     return values, errors
