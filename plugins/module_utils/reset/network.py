@@ -81,7 +81,8 @@ def calico_rules(table: IptablesTable) -> list[tuple[str, str]]:
 
 def removal_rules(text: str, networks: Iterable[str]) -> tuple[str, list[str]]:
     """The input for `iptables-restore --noflush` that removes the chains in one transaction, and the chains' names."""
-    lines, removed = [], []
+    lines: list[str] = []
+    removed: list[str] = []
     for table in parse_iptables_save(text):
         chains = owned_chains(table, networks)
         inline = calico_rules(table)

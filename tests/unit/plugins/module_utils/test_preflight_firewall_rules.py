@@ -19,7 +19,7 @@ from tests.unit.plugins.module_utils import firewall_samples as samples
 from tests.unit.plugins.module_utils.test_preflight_firewall import NFT_FORWARD, NFT_INPUT, NODES, PODS, closed, managed
 from tests.unit.preflight_world import World, blank, existing
 
-MANAGE = {"kube_host_firewall": "manage"}
+MANAGE: dict[str, Any] = {"kube_host_firewall": "manage"}
 KUBELET = ((10250, 10250),)
 TRUSTS_PODS = f"trusted (active)\n  target: ACCEPT\n  sources: {PODS}\n"
 OPEN_PORTS = "  ports: 10250/tcp 8472/udp 4240/tcp 179/tcp\n"
@@ -114,7 +114,7 @@ def test_owned_rules_are_read_as_written_whatever_their_zone_matches() -> None:
     }
 
 
-ROUTED = [
+ROUTED: list[dict[str, Any]] = [
     {"kube_cni_flannel_backend": "host-gw"},
     {"kube_cni": "calico", "kube_cni_calico_backend": "bgp"},
     {"kube_cni": "cilium", "kube_cni_cilium_routing": "native"},
@@ -122,7 +122,7 @@ ROUTED = [
 
 
 @pytest.mark.parametrize("values", ROUTED, ids=["flannel", "calico", "cilium"])
-def test_without_a_tunnel_nodes_must_reach_the_pods(values: dict[str, str]) -> None:
+def test_without_a_tunnel_nodes_must_reach_the_pods(values: dict[str, Any]) -> None:
     chains = zones(public=OPEN_PORTS)
     assert worker(chains, **values).only_finding("firewall").found.endswith(": traffic from nodes to pods")
     world = worker(chains, **values, **MANAGE)
@@ -255,7 +255,7 @@ def test_the_egress_gateway_needs_a_tunnel_even_in_native_mode() -> None:
 
 
 def test_nftables_must_accept_the_packets_for_ciliums_proxy() -> None:
-    l7 = {"kube_cni": "cilium", "kube_cni_cilium_l7": True}
+    l7: dict[str, Any] = {"kube_cni": "cilium", "kube_cni_cilium_l7": True}
     assert opened(blank(), **l7) - opened(blank(), kube_cni="cilium") == {("0.0.0.0/0", rl.PROXY, 0)}
     assert "L7 proxy" not in closed(blank(), "ufw", "w1", **l7).only_finding("firewall").found
     opening = Opening("nftables", NFT_INPUT, "0.0.0.0/0", "", rl.PROXY)
