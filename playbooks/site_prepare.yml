@@ -86,7 +86,7 @@
       register: __schedule
       run_once: true
 
-    - name: Plan | Check etcd membership changes, backups, the renewal timer and monitoring
+    - name: Plan | Check etcd membership changes, backups and monitoring
       ansible.builtin.import_tasks: tasks/check_stages.yml
       vars:
         later_stages: "{{ __schedule.stages }}"

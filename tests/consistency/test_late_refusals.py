@@ -29,7 +29,6 @@ LATE = {
     "Role | Refuse to run outside the playbooks": "no playbook runs it",
     "join | Report both errors": OUTCOME,
     "roll_task_files | Stop because a task failed": OUTCOME,
-    "timer | Check that the timer and playbooks can share the cluster's lock": "for direct use; site checks it first",
     "watched | Stop if clients are already waiting": MEASURED,
 }
 

@@ -18,7 +18,6 @@ from yaml import YAMLError
 from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertmanager_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.ineffective import ineffective_settings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
@@ -54,7 +53,6 @@ Variables = Mapping[str, Any]
 class StageContext:
     hostvars: Mapping[str, Variables]
     groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    api_via: str = "localhost"
     # Results of node_info for hosts that the play has not read.
     facts: Mapping[str, Variables] = field(default_factory=dict)
     # The result `plan` of site_plan.
@@ -137,17 +135,6 @@ def _backup_config(host: str, context: StageContext) -> Iterator[Finding]:
         yield from (warning(host, "backups", found, step) for found, step in ineffective_settings(parsed))
 
 
-def renewal_timer(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
-    for host in hosts:
-        if context.api_via != "localhost" and context.value(host, "kube_certificates_renewal_timer"):
-            found = (
-                "kube_certificates_renewal_timer is true, but the controller reaches the API only through "
-                f"{context.api_via}, so the timer could not see that a playbook is changing the cluster"
-            )
-            step = f"Set it to false, and schedule this on the controller: {playbook_command('renew_certificates')}"
-            yield fatal(host, "renewal-timer", found, step)
-
-
 def monitoring(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
     for host in hosts:
         invalid = _invalid(host, context, ("kube_monitor_",))
@@ -226,7 +213,6 @@ STAGES: dict[str, Callable[[Sequence[str], StageContext], Iterator[Finding]]] = 
         kubelets,
         backup_destinations,
         backups,
-        renewal_timer,
         monitoring,
         etcd_members,
     )
