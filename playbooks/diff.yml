@@ -13,9 +13,10 @@
   vars:
     start_playbook: diff
 
+# A control plane comes first, because the tasks that run once read its variables.
 # Every task runs in check mode. Ansible's diff mode stays off, because it would print the content of files.
 - name: Diff | Compare the cluster with the inventory
-  hosts: "{{ ['kube_lb', 'kube_control_plane', 'kube_node', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   check_mode: true
   diff: false
@@ -75,6 +76,7 @@
         api: "{{ __diff_cluster | default(omit) }}"
         labels: "{{ __diff_labels | default(omit) }}"
         pod_network: "{{ __kube_cni_running if __kube_cni_running.failed | default(false) else __kube_cni_applied | default({}) }}"
+        core_addons: "{{ __core_addons | default(omit) }}"
         addons: "{{ __addons | default(omit) }}"
         ignore: "{{ diff_ignore | default(omit) }}"
         fail: "{{ diff_fail | default(omit) }}"

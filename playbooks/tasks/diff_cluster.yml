@@ -33,6 +33,10 @@
         - name: diff_cluster | Compare the pod network
           ansible.builtin.import_tasks: cni_dry_run.yml
 
+        - name: diff_cluster | Compare the settings of CoreDNS and kube-proxy
+          ansible.builtin.import_tasks: core_addons.yml
+          when: inventory_hostname in __cluster.control_planes
+
         - name: diff_cluster | Compare the add-ons
           ansible.builtin.import_tasks: addons.yml
           vars:

@@ -14,6 +14,15 @@
       ansible.builtin.import_tasks: read_drift.yml
       when: inventory_hostname in __cluster.nodes
 
+    - name: diff_host | Compare the default audit policy
+      quorum.kubeadm.host_config:
+        files:
+          - path: /etc/kubernetes/audit/policy.yaml
+            mode: "0600"
+            content: "{{ lookup('ansible.builtin.template', playbook_dir ~ '/../roles/kube_control_plane/templates/audit-policy.yaml.j2') }}"
+      register: __diff_audit_policy
+      when: inventory_hostname in __cluster.control_planes
+
     - name: diff_host | Compare the firewall
       quorum.kubeadm.host_firewall:
         openings: "{{ __plan.openings[inventory_hostname] }}"

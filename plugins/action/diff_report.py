@@ -32,7 +32,7 @@ class ActionModule(PlanAction):
         layout, hosts = options["cluster"], [str(name) for name in task_vars["ansible_play_hosts_all"]]
         inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
         collector = DriftCollector(layout, options["plan"], options["version"], task_vars["hostvars"], hosts, inventory)
-        collector.collect(options["api"], options["labels"], options["pod_network"], options["addons"])
+        collector.collect(options)
         members = dict.fromkeys((*layout["nodes"], *layout["load_balancers"], *layout["etcd_hosts"]))
         outside = sorted(set(members).difference(hosts))
         notes = [f"hosts not read, because this run was limited: {names(outside)}"] if outside else []

@@ -39,6 +39,10 @@ options:
     description: The result of applying the pod network in check mode.
     type: dict
     default: {}
+  core_addons:
+    description: The result of M(quorum.kubeadm.core_addons) in check mode.
+    type: dict
+    default: {}
   addons:
     description: The result of M(quorum.kubeadm.addon_apply) in check mode.
     type: dict
@@ -92,6 +96,7 @@ SPEC: dict[str, Any] = {
     "api": {"type": "dict", "default": {}},
     "labels": {"type": "dict", "default": {}},
     "pod_network": {"type": "dict", "default": {}},
+    "core_addons": {"type": "dict", "default": {}},
     "addons": {"type": "dict", "default": {}},
     "ignore": {"type": "list", "elements": "str", "default": []},
     "fail": {"type": "bool", "default": False},

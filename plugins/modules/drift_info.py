@@ -45,6 +45,7 @@ drift:
   description:
     - C(differences) in the manifests, the kubelet's flags and its drop-in files.
     - C(kubelet), the C(running) and C(stored) fields of the KubeletConfiguration.
+    - C(newer_files), the files of the components that were written after their manifest.
     - C(problems), what could not be compared and why.
   returned: success
   type: dict

@@ -22,10 +22,10 @@ from .difference import REPLACE, SITE, Difference, versus
 from .manifests import FLAG_VARIABLES
 
 NODES, MEMBERS, VERSION, ADDRESS, FIXED, SETTINGS = "nodes", "etcd-members", "version", "address", "fixed", "settings"
-# The manifests and the kubelet's files show these inputs in more detail.
-IN_NODE_FILES = frozenset({
+# The nodes' files and the dry runs show these inputs in more detail.
+COMPARED_ELSEWHERE = frozenset({
     *FLAG_VARIABLES.values(), "kube_control_plane_volumes", "kube_control_plane_kubelet_config",
-    "kube_image_repository",
+    "kube_control_plane_files", "kube_control_plane_kube_proxy_config", "kube_image_repository",
 })  # fmt: skip
 Api = Mapping[str, Any]
 
@@ -101,9 +101,9 @@ def _by_hand(entry: live_inputs.LiveInput) -> str:
 
 
 def compare_settings(name: str, settings: ControlPlaneSettings) -> Iterator[Difference]:
-    """Everything in live_inputs that the node's files do not cover."""
+    """Everything in live_inputs that no other comparison covers."""
     for entry in live_inputs.INPUTS:
-        if IN_NODE_FILES.isdisjoint(entry.variables):
+        if COMPARED_ELSEWHERE.isdisjoint(entry.variables):
             playbook = next(iter(entry.applied_by), "")
             advice = "" if playbook else _by_hand(entry)
             for text in entry.compare(settings):

@@ -47,6 +47,19 @@ def compare_pod_network(result: Result) -> Iterator[Difference]:
         yield Difference("", "pod-network", "obsolete", str(line), SITE)
 
 
+def compare_core_addons(result: Result) -> Iterator[Difference]:
+    """result: from core_addons, whose steps have the form "coredns: replicas 2 -> 3"."""
+    for step in items(result.get("steps")):
+        name, _colon, change = str(step).partition(": ")
+        setting = change.partition(" ")[0] if " -> " in change else "configuration"
+        yield Difference("", name, setting, f"pending: {change}", SITE)
+    # A setting that site cannot apply has a note instead of a step.
+    for note in items(result.get("notes")):
+        found, has_advice, advice = str(note).partition(". Next: ")
+        if has_advice:
+            yield Difference("", "kube-proxy" if "kube-proxy" in found else "coredns", "blocked", found, "", advice)
+
+
 def compare_addons(result: Result) -> Iterator[Difference]:
     """result: from addon_apply. Its plan has a line for each add-on, followed by indented lines for the objects."""
     lines: dict[str, list[str]] = {}

@@ -21,6 +21,7 @@ from ..host.kubelet_files import KUBEADM_FLAGS, read_flags
 from ..host.kubernetes import manifest_image, parse_version, read_versions
 from ..kube.client import KubeApi
 from ..kube.kubeconfig import load_yaml
+from ..kubeadm.components import directory
 from ..kubeadm.run import find_document
 from ..kubeadm.static_pods import API, ETCD
 
@@ -102,6 +103,20 @@ def read_unmanaged(host: Host) -> list[str]:
     return paths + [path for path in drop_ins if MARK not in (host.read_text(path) or MARK) and "quorum-" not in path]
 
 
+def read_newer_files(host: Host) -> list[str]:
+    """Files of the components that are newer than their manifest. Playbooks write the manifest last."""
+
+    def modified(path: str) -> int:
+        return (host.identity(path) or [0, 0])[1]
+
+    return [
+        f"{directory(component)}/{name}"
+        for component in COMPONENTS
+        for name in host.names(directory(component))
+        if modified(f"{directory(component)}/{name}") > modified(f"{MANIFESTS}/{component}.yaml")
+    ]
+
+
 def read_node_files(host: Host, config: list[Document], connect: Callable[[], KubeApi], generate: Generate) -> Document:
     """config: the documents for `kubeadm init` on a control plane, and empty on a worker."""
     kubelet, problem = read_stored(connect, "kubelet-config", "kubelet")
@@ -113,4 +128,5 @@ def read_node_files(host: Host, config: list[Document], connect: Callable[[], Ku
     if not config:
         return files
     stored = read_stored(connect, "kubeadm-config", "ClusterConfiguration")
-    return {**files, "manifests": read_manifests(host, config, stored, generate)}
+    manifests = read_manifests(host, config, stored, generate)
+    return {**files, "manifests": manifests, "newer_files": read_newer_files(host)}

@@ -15,6 +15,7 @@ from ..host.kubeadm_files import COMPONENTS
 from ..host.kubelet_facts import FOLDER as DROP_INS
 from ..site.facts import NodeInfo
 from . import kubelet
+from .component_files import compare_files
 from .difference import PENDING, Difference, Unchecked, grouped
 from .manifests import compare_manifests
 
@@ -43,6 +44,7 @@ def summarize(host: str, files: Mapping[str, Any]) -> dict[str, Any]:
     return {
         "differences": [one.as_dict() for one in found],
         "kubelet": {key: kubelet.parse_fields(config[key]) for key in ("running", "stored")},
+        "newer_files": files.get("newer_files", []),
         "problems": {area: reason for area, reason in problems.items() if reason},
     }
 
@@ -62,6 +64,7 @@ def node_drift(node: NodeInfo, result: Mapping[str, Any], desired: kubelet.Field
         has_failed = result.get("unreachable") or result.get("failed")
         return NodeDrift(tuple(found), (Unchecked(host, "manifests and kubelet files", reason),) if has_failed else ())
     found += [Difference(**one) for one in drift["differences"]]
+    found += compare_files(node, drift["newer_files"])
     if drift["kubelet"]["stored"]:
         found += kubelet.compare_config(host, drift["kubelet"]["running"], drift["kubelet"]["stored"], desired)
     return NodeDrift(tuple(found), tuple(Unchecked(host, *problem) for problem in drift["problems"].items()))

@@ -29,6 +29,7 @@ HOST_CHANGES = (
 )
 
 DRIFT = "__drift"
+DIFF_AUDIT_POLICY = "__diff_audit_policy"
 # The tasks that diff runs in check mode, by the area under which it reports their steps. It skips the roles on a host
 # whose receipts prove that they have nothing to do.
 DIFF_TASKS = {

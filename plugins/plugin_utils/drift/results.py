@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_flags import shown_value
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift import cluster, dry_runs, kubelet
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.component_files import compare_audit_policy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference import EDITED, SITE, Difference, Unchecked
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import desired_kubelet, node_drift
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeadm_files import COMPONENTS
@@ -58,8 +59,8 @@ class DriftCollector:
     found: list[Difference] = field(default_factory=list)
     unchecked: list[Unchecked] = field(default_factory=list)
 
-    def collect(self, api: Result, labels: Result, pod_network: Result, addons: Result) -> None:
-        """The arguments are the results of cluster_info, kube_node, the kube_cni role and addon_apply."""
+    def collect(self, results: Mapping[str, Result]) -> None:
+        """results: those of the tasks that call the API, under the names of diff_report's options."""
         nodes = read_nodes(self.hostvars, self.hosts)
         for name in (name for name in self.hosts if name not in nodes):
             self._skip(name, "everything", registered(self.hostvars, name, registers.PREFLIGHT_FACTS))
@@ -67,14 +68,16 @@ class DriftCollector:
         if self.planned["plan"]["state"] == NEW:
             self.found.append(Difference("", cluster.NODES, "missing", "the cluster does not exist", SITE))
             return
-        self._membership(nodes, api)
+        self._membership(nodes, results["api"])
         self._settings(nodes)
         self._hosts(nodes)
-        self.found += cluster.compare_labels(mapping(self._usable("", "labels and taints", labels).get("diff")))
+        labels = self._usable("", "labels and taints", results["labels"])
+        self.found += cluster.compare_labels(mapping(labels.get("diff")))
         # Applying the manifest of another pod network would only add noise to that difference.
         if not any(one.item == "kube_cni" for one in self.found):
-            self.found += dry_runs.compare_pod_network(self._usable("", "pod-network", pod_network))
-        self.found += dry_runs.compare_addons(self._usable("", "add-ons", addons))
+            self.found += dry_runs.compare_pod_network(self._usable("", "pod-network", results["pod_network"]))
+        self.found += dry_runs.compare_core_addons(self._usable("", "coredns and kube-proxy", results["core_addons"]))
+        self.found += dry_runs.compare_addons(self._usable("", "add-ons", results["addons"]))
 
     def _skip(self, host: str, area: str, result: Result) -> None:
         self.unchecked.append(Unchecked(host, area, _reason(result)))
@@ -111,8 +114,9 @@ class DriftCollector:
 
     def _settings(self, nodes: Mapping[str, NodeInfo]) -> None:
         for name, node in nodes.items():
-            if node.settings and node.settings.desired.problem:
-                self.unchecked.append(Unchecked(name, cluster.SETTINGS, node.settings.desired.problem))
+            if node.settings and not node.settings.desired.cluster:
+                reason = node.settings.desired.problem or "a variable is not valid"
+                self.unchecked.append(Unchecked(name, cluster.SETTINGS, reason))
             elif node.settings and node.kubernetes.runs_api:
                 settings = settings_before_move(node.settings, node)
                 self.found += cluster.compare_settings(name, settings)
@@ -134,6 +138,8 @@ class DriftCollector:
             ]
             drift = node_drift(node, registered(self.hostvars, name, registers.DRIFT), desired)
             self.unchecked += drift.unchecked
+            policy = self._usable(name, "audit policy", registered(self.hostvars, name, registers.DIFF_AUDIT_POLICY))
+            self.found += compare_audit_policy(node, policy)
             self.found += _merged(steps, drift.differences, is_blocked=is_blocked)
 
 

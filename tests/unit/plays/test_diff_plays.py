@@ -35,7 +35,10 @@ def test_diff_calls_every_module_in_check_mode_and_survives_a_failure(tmp_path: 
     for line in ("load-balancer:/etc/a (lb1, lb2)", "kubelet:/etc/a (cp1, cp2, cp3, w1)", "backups:/etc/a (cp1, cp2"):
         assert line in plays.output, plays.output
     assert "Not compared: containerd (w2): The disk is full" in plays.output
-    assert {"drift_info", "kube_apply", "kube_node", "stale_units"} <= {call.module for call in plays.calls}
+    assert "Not compared: audit policy" not in plays.output
+    assert {"core_addons", "drift_info", "kube_apply", "kube_node", "stale_units"} <= {
+        call.module for call in plays.calls
+    }
     assert [call for call in plays.calls if not call.check] == []
 
 

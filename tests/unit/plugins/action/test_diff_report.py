@@ -110,6 +110,16 @@ def test_a_setting_that_cannot_change_never_recommends_a_restart(cluster: Cluste
     assert "Set it back" in cluster.printed
 
 
+def test_an_edited_default_audit_policy_has_no_playbook(cluster: Cluster) -> None:
+    cluster.registered["cp1"] = {"__diff_audit_policy": {"changed_files": ["/etc/kubernetes/audit/policy.yaml"]}}
+    assert cluster.differences() == {"cp1 unmanaged:/etc/kubernetes/audit/policy.yaml": ""}
+
+
+def test_settings_of_coredns_and_kube_proxy(cluster: Cluster) -> None:
+    result = {"steps": ["coredns: replicas 2 -> 3"], "notes": ["kube-proxy keeps its settings. Next: Repair w1"]}
+    assert cluster.differences(core_addons=result) == {"coredns:replicas": "site", "kube-proxy:blocked": ""}
+
+
 def test_results_of_check_mode(cluster: Cluster) -> None:
     path = "/etc/default/kubelet"
     steps = [f"update {path}", "daemon-reload", f"kubelet.service is running with an outdated {path}"]

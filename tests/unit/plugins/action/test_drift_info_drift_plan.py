@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import json
+import os
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
@@ -18,7 +20,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import NodeDrift, desired_kubelet, node_drift
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_guard, with_uid
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.components import ROOT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
 from tests.unit import running_cluster
 from tests.unit.drift_world import API, FLAGS, KUBELET, Node
 
@@ -160,6 +163,17 @@ def test_a_plan_names_only_what_its_operation_rewrites(node: Node, operation: st
     printed = plan(node, operation)
     names = ["kube-apiserver:--event-ttl", "kubelet-config:maxPods", "kubelet:/etc/default/kubelet", "unmanaged:--v"]
     assert [name for name in names if f"  {name} " in printed] == names[:count]
+
+
+def test_a_file_of_a_component_counts_as_edited_if_it_is_newer_than_the_manifest(node: Node) -> None:
+    changes = {
+        f"{ROOT}/kube-apiserver/{name}": change for name, change in (("a", "changed"), ("b", "changed"), ("c", "extra"))
+    }
+    for path, modified in zip(changes, (4e9, 1, 1), strict=True):
+        os.utime(node.write(path, "hunter2"), (modified, modified))
+    settings = running_cluster.settings()
+    facts = NodeInfo("cp1", settings=replace(settings, running=replace(settings.running, file_changes=changes)))
+    assert [one.origin for one in node_drift(facts, node.result(), None).differences] == [EDITED, PENDING, UNLISTED]
 
 
 def test_no_secret_is_returned(node: Node) -> None:
