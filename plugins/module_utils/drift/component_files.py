@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..common.unchecked import items
-from ..kubeadm.components import component_of
+from ..kubeadm.component_files import component_of
 from ..kubeadm.config import AUDIT_POLICY
 from ..kubeadm.static_pods import API
 from ..site.facts import NodeInfo

@@ -21,7 +21,7 @@ from ..host.kubelet_files import KUBEADM_FLAGS, read_flags
 from ..host.kubernetes import manifest_image, parse_version, read_versions
 from ..kube.client import KubeApi
 from ..kube.kubeconfig import load_yaml
-from ..kubeadm.components import directory
+from ..kubeadm.component_files import directory
 from ..kubeadm.run import find_document
 from ..kubeadm.static_pods import API, ETCD
 

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import NodeDrift, desired_kubelet, node_drift
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_guard, with_uid
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.components import ROOT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
 from tests.unit import running_cluster
 from tests.unit.drift_world import API, FLAGS, KUBELET, Node
