@@ -48,7 +48,9 @@ HOST_VARIABLES = (
     "kube_node_labels",
     "kube_node_taints",
     "kube_host_swap",
+    "kubelet_cloud_provider",
     "kubelet_config",
+    "kubelet_extra_args",
     "kube_lb_vrid",
     "kube_lb_health_port",
 )

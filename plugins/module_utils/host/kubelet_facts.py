@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any
 
 from .host import Host
@@ -14,6 +15,7 @@ FOLDER = f"{ROOT}/config.d"
 # The names of the defaults that the cluster was created with, one on each line.
 CLUSTER_DEFAULTS = f"{ROOT}/quorum-kubeadm-defaults"
 SYSTEM_BUS = "/run/dbus/system_bus_socket"
+LOGIND_OVERRIDE = "/etc/systemd/system/systemd-logind.service"
 
 
 def drop_in_paths(host: Host) -> list[str]:
@@ -25,9 +27,14 @@ def read_cluster_defaults(host: Host) -> list[str]:
     return [line for line in (host.read_text(CLUSTER_DEFAULTS) or "").splitlines() if not line.startswith("#")]
 
 
+def _reaches_logind(host: Host) -> bool:
+    """D-Bus starts logind on demand, unless it is masked."""
+    return host.exists(SYSTEM_BUS) and os.path.realpath(host.real(LOGIND_OVERRIDE)) != os.devnull
+
+
 def read_kubelet_facts(host: Host) -> dict[str, Any]:
     return {
         "cluster_defaults": read_cluster_defaults(host),
         "drop_ins": drop_in_paths(host),
-        "system_bus": host.exists(SYSTEM_BUS),
+        "logind": _reaches_logind(host),
     }

@@ -8,9 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
+from ..addons.install_order import CLOUD_PROVIDER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.kubelet_checks import cluster_problems, node_problems
 from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, Machine, parse_settings
+from ..common.report_rows import names
 from ..common.unchecked import items, mapping, number
 from ..common.version import Version
 from ..errors import InputError
@@ -57,9 +59,12 @@ def check_node(
     machine = Machine(number(node.get("cpu_count")) or 0, number(node.get("memory_mib")) or 0)
     for problem in node_problems(settings, machine, defaults, minor):
         yield fatal(host, CHECK, problem.found, problem.next_step)
-    if settings.uses(SHUTDOWN, defaults) and _kubelet(node).get("system_bus") is False:
-        found = f"D-Bus is not running on {host}, so the kubelet cannot stop its pods when the machine shuts down"
-        yield warning(host, CHECK, found, "Install and start dbus, or set kubelet_graceful_shutdown: false")
+    # A default is reported only when the node joins, and not in every later run.
+    if settings.uses(SHUTDOWN, () if is_joined(node) else defaults) and _kubelet(node).get("logind") is False:
+        found = f"{host} has no graceful node shutdown, because D-Bus is not running or systemd-logind is masked"
+        yield warning(
+            host, CHECK, found, "Enable both and restart the kubelet, or set kubelet_graceful_shutdown: false"
+        )
 
 
 def check_cluster(raw: Mapping[str, Any], version: Version | None, *, is_new: bool) -> Iterator[Finding]:
@@ -68,3 +73,22 @@ def check_cluster(raw: Mapping[str, Any], version: Version | None, *, is_new: bo
     for problem in cluster_problems(settings.cluster_config, minor) if settings else ():
         level = WARNING if problem.ignored and not is_new else FATAL
         yield Finding("", CHECK, level, problem.found, problem.next_step)
+
+
+def _is_external(raw: Mapping[str, Any]) -> bool:
+    settings = read_settings({"extra_args": raw.get("kubelet_extra_args")}) or KubeletSettings()
+    return raw.get("kubelet_cloud_provider") == "external" or "--cloud-provider=external" in settings.extra_args
+
+
+def check_cloud_provider(hosts: Mapping[str, Mapping[str, Any]], addons: Mapping[str, Any]) -> Iterator[Finding]:
+    """hosts: the inputs of a new cluster's nodes. Only a warning, because a later play may install the controller."""
+    summaries = addons.get("addons") or ()
+    waiting = [name for name, raw in hosts.items() if _is_external(raw)]
+    if waiting and not any(CLOUD_PROVIDER in one.get("provides", ()) for one in summaries):
+        blocked = ["CoreDNS", *(one["name"] for one in summaries if one["needs_nodes"])]
+        found = (
+            f"{names(waiting)} will stay tainted until a cloud controller manager runs, and no add-on provides one. "
+            f"Until then, these cannot start there: {names(blocked)}"
+        )
+        step = f"Add the controller to kube_addons with provides: [{CLOUD_PROVIDER}], or install it after this run"
+        yield warning("", "cloud-provider", found, step)

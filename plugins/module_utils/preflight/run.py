@@ -30,6 +30,7 @@ from . import software as preflight_software
 from .addons import addon_ports, check_addons
 from .context import PreflightContext
 from .forecast import after_removal
+from .kubelet import check_cloud_provider
 from .pod_network import check_pod_network
 
 CHECKS = (
@@ -95,6 +96,9 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     others += check_pod_network(raw_inputs.get("pod_network") or {}, new=plan.state == NEW)
     context, addons = PreflightContext(inputs, nodes, plan), raw_inputs.get("addons") or {}
     others += check_addons(addons, context)
+    if plan.state == NEW:
+        joining = (host.name for host, _node in context.kubernetes_hosts())
+        others += check_cloud_provider({name: raw_inputs["hosts"][name] for name in joining}, addons)
     others += _check_backups(raw_inputs, raw_nodes, inputs)
     if foreign.is_only_cluster:
         return PreflightResult(inputs, plan, tuple(sorted({*findings, *others}, key=_order)), {})

@@ -130,6 +130,7 @@ TREES = (
 REMOVED_IF_EMPTY = (
     "/etc/quorum-kubeadm",
     "/usr/local/lib/quorum-kubeadm",
+    "/etc/systemd/logind.conf.d",
     "/etc/systemd/system/kubelet.service.d",
     "/etc/systemd/system/etcd.service.d",
     "/etc/systemd/system/haproxy.service.d",

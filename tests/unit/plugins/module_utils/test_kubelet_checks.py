@@ -148,9 +148,10 @@ def test_an_ignored_field_does_not_stop_a_running_cluster(cluster: dict[str, Any
     assert (finding.level, finding.found.startswith(CLUSTER)) == (level, True)
 
 
-def test_graceful_shutdown_needs_the_system_bus() -> None:
-    assert findings({}, kubelet={"system_bus": False}) == []
-    (finding,) = findings({}, state="new", kubelet={"system_bus": False})
+def test_graceful_shutdown_needs_logind() -> None:
+    assert findings({}, **JOINED, kubelet={"logind": False, "cluster_defaults": ["graceful_shutdown"]}) == []
+    assert findings({}, kubelet={"logind": False}) == []
+    (finding,) = findings({}, state="new", kubelet={"logind": False})
     assert (finding.level, "D-Bus" in finding.found) == ("warning", True)
 
 

@@ -17,7 +17,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import apply_plan, make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_facts import FOLDER, ROOT, read_kubelet_facts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_facts import (
+    FOLDER,
+    LOGIND_OVERRIDE,
+    ROOT,
+    SYSTEM_BUS,
+    read_kubelet_facts,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_validation import errors_in, validate_dropins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned
 from tests.unit.plugins.module_utils.test_host_config_plan import params
@@ -77,7 +83,7 @@ def test_a_node_keeps_the_defaults_that_it_joined_with(host: Host) -> None:
 def test_a_machine_that_was_prepared_for_another_cluster_loses_its_defaults(host: Host) -> None:
     configure(host, cluster_defaults=BOTH)
     configure(host, cluster_defaults=[])
-    assert read_kubelet_facts(host) == {"cluster_defaults": [], "drop_ins": [], "system_bus": False}
+    assert read_kubelet_facts(host) == {"cluster_defaults": [], "drop_ins": [], "logind": False}
 
 
 def test_opting_in_lasts_only_while_the_inventory_says_so(host: Host) -> None:
@@ -129,6 +135,13 @@ def test_checkpoints_are_discarded_only_if_they_no_longer_fit(
 def test_the_role_refuses_invalid_settings_without_preflight(host: Host) -> None:
     with pytest.raises(InputError, match="Did you mean maxPods"):
         configure(host, config={"maxpods": 20})
+
+
+def test_a_masked_logind_is_detected(host: Host) -> None:
+    write(host, SYSTEM_BUS)
+    assert read_kubelet_facts(host)["logind"]
+    os.symlink(os.devnull, host.real(LOGIND_OVERRIDE))
+    assert not read_kubelet_facts(host)["logind"]
 
 
 def test_reset_removes_every_file(host: Host) -> None:
