@@ -28,6 +28,7 @@ from . import proxies as preflight_proxies
 from . import running_cluster as preflight_running_cluster
 from . import software as preflight_software
 from .addons import addon_ports, check_addons
+from .calico import check_calico
 from .context import PreflightContext
 from .forecast import after_removal
 from .kubelet import check_cloud_provider
@@ -95,6 +96,7 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     plan = plan_site(inputs, nodes)
     others += check_pod_network(raw_inputs.get("pod_network") or {}, new=plan.state == NEW)
     context, addons = PreflightContext(inputs, nodes, plan), raw_inputs.get("addons") or {}
+    others += check_calico(context, raw_inputs.get("pod_network") or {})
     others += check_addons(addons, context)
     if plan.state == NEW:
         joining = (host.name for host, _node in context.kubernetes_hosts())
