@@ -17,7 +17,6 @@ argument_specs:
         description: Shell patterns for differences that do not count, separated by commas.
         type: list
         elements: str
-        default: []
         metavar: PATTERNS
       diff_output:
         description: Report format. V(json) prints one JSON document on a line that starts with C({"diff":).

@@ -3,7 +3,7 @@
 # kubelet files, and names the playbook that resolves it.
 # Changes: Nothing.
 #   -e diff_fail=true         Fail if there is a difference, or if something could not be compared (false)
-#   -e diff_ignore=PATTERNS   Shell patterns for differences that do not count, separated by commas ([])
+#   -e diff_ignore=PATTERNS   Shell patterns for differences that do not count, separated by commas
 #   -e diff_output=json       Report format (text)
 #   -e diff_output_file=FILE  Also write the JSON document to this file on the controller
 # `make docs` generates this comment from diff.meta.yml.
@@ -25,7 +25,7 @@
     kube_preflight_groups: "{{ __cluster.members }}"
     kube_preflight_kubelet_config: >-
       {{ hostvars[__cluster.control_planes[0]].kube_control_plane_kubelet_config
-         | default(kube_control_plane_kubelet_config) | default({}) }}
+         | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"

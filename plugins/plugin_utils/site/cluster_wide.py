@@ -118,7 +118,7 @@ class HostValues:
 
 
 @dataclass(frozen=True)
-class Difference:
+class ValueDifference:
     variable: str
     # The hosts by their comparable value, the most common value first.
     hosts: Mapping[str, Sequence[str]]
@@ -133,7 +133,7 @@ class Difference:
         return f"{self.variable} is {', but '.join(parts[:3])}"
 
 
-def _difference(name: str, values: Mapping[str, Mapping[str, str]], users: Collection[str]) -> Difference | None:
+def _difference(name: str, values: Mapping[str, Mapping[str, str]], users: Collection[str]) -> ValueDifference | None:
     option = role_arguments.all_options()[name]
     default = comparable(name, option["default"]) if "default" in option else UNSET
     by_value: dict[str, list[str]] = {}
@@ -143,10 +143,10 @@ def _difference(name: str, values: Mapping[str, Mapping[str, str]], users: Colle
             by_value.setdefault(value, []).append(host)
     if len({default if value == UNSET else value for value in by_value}) < 2:
         return None
-    return Difference(name, dict(sorted(by_value.items(), key=lambda item: -len(item[1]))))
+    return ValueDifference(name, dict(sorted(by_value.items(), key=lambda item: -len(item[1]))))
 
 
-def find_differences(groups: Groups, hostvars: Mapping[str, Any], play: Collection[str]) -> Iterator[Difference]:
+def find_differences(groups: Groups, hostvars: Mapping[str, Any], play: Collection[str]) -> Iterator[ValueDifference]:
     """Workers outside the play are skipped: there may be thousands, and no task takes their values."""
     planes = set(groups.get(PLANES) or ())
     variables = cluster_wide(stacked=planes.issuperset(groups.get(ETCD) or ()))
