@@ -101,7 +101,9 @@ def all_have_booted(site: Site) -> bool:
 def reboot_all(site: Site) -> str:
     prepare(site)
     out = site.work / "probes-reboot"
-    with probing(site.cluster, out, RATE, ASKED):
+    kubeconfig = site.work / "probes-reboot.conf"
+    site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
+    with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):
         killed = kill_at(site, REBOOT, HALFWAY, *QUICKLY)
         save_output("operations-reboot-killed", killed)
         if not killed.reached:
