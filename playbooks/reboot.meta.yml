@@ -1,5 +1,5 @@
 ---
-short_description: Patch and reboot machines without an outage
+short_description: Patch and reboot machines, one at a time
 description: >-
   Drains, optionally patches, reboots and checks every kind of machine, with the same safety checks as an upgrade. etcd
   leadership and the VIP move away first. A second run resumes an interrupted one.
