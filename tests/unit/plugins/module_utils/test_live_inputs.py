@@ -264,7 +264,7 @@ SAME: dict[str, dict[str, Any]] = {
 
 @pytest.mark.parametrize("name", SAME)
 def test_the_same_in_another_spelling_is_no_difference(name: str) -> None:
-    assert find(settings(**SAME[name])) == []
+    assert find(settings(**SAME[name])) == find(settings(**SAME[name]), subject.UPGRADE) == []
 
 
 NAME = "k8s.example.com"
