@@ -116,7 +116,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import FileChange, decode
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ComponentFileUpdate, decode
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
@@ -181,7 +181,9 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     generated = pods.generate_manifests(params["kubeadm"], params["config"], KUBEADM_SECONDS)
     desired = with_member_flags(generated, {**pods.saved_manifests(), **current})
     given = params.get("files")
-    files = FileChange(Host(), None if given is None else decode({one["path"]: one["secret_b64"] for one in given}))
+    files = ComponentFileUpdate(
+        Host(), None if given is None else decode({one["path"]: one["secret_b64"] for one in given})
+    )
     plan = plan_static_pods(current, desired, [*params["restart"], *files.components])
     seconds: dict[str, float] = {}
     if not module.check_mode and (plan.start or resumed):

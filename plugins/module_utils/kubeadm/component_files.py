@@ -72,7 +72,7 @@ def compare_files(host: Host, desired: Mapping[str, str] | None, paths: Iterable
     return {"changes": find_changes(host, desired), "missing": [path for path in paths if not host.exists(path)]}
 
 
-class FileChange:
+class ComponentFileUpdate:
     """Brings the files to their desired content. desired: None leaves them alone."""
 
     def __init__(self, host: Host, desired: Mapping[str, bytes] | None) -> None:

@@ -16,7 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import component_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import (
     SAVED_FILES,
-    FileChange,
+    ComponentFileUpdate,
     compare_files,
     decode,
     digests,
@@ -39,7 +39,7 @@ BROKEN = {KEPT: b"broken", ADDED: b""}
 def disk(fake_host: FakeHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
     """A control plane whose manifests are current, and whose API server does not start with the broken file."""
     host, pods = Host(str(tmp_path)), fake_host.pods
-    FileChange(host, BEFORE).apply()
+    ComponentFileUpdate(host, BEFORE).apply()
     saved = Path(host.real(SAVED_FILES)).parent
     shutil.rmtree(saved)
 
@@ -96,7 +96,7 @@ def test_the_run_after_an_interruption_rolls_back_to_the_working_files(
     fake_host: FakeHost, disk: Host, started: bool
 ) -> None:
     fake_host.pods.save_manifest(API)
-    FileChange(disk, BROKEN if started else AFTER).apply()
+    ComponentFileUpdate(disk, BROKEN if started else AFTER).apply()
     if started:
         fake_host.pods.write_manifest(API, OLD[API])
     with pytest.raises(CommandError, match="was rolled back"):
