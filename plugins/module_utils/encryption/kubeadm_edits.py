@@ -22,6 +22,7 @@ from ..kubeadm.config import ENCRYPTION_CONFIG
 
 FLAG, VOLUME = "encryption-provider-config", "encryption"
 STORED = "the ConfigMap kube-system/kubeadm-config"
+_HAS_FLAG = re.compile(rf"^[^#\n]*\b{FLAG}(?![\w-])", re.MULTILINE)
 _API_SERVER = re.compile(r"^apiServer:\n(?:(?: .*)?\n)*", re.MULTILINE)
 
 
@@ -107,17 +108,15 @@ def encrypting_manifest(text: str) -> str:
 
 def encrypting_cluster_configuration(text: str) -> str:
     """The ClusterConfiguration with the flag and the volume. Unchanged if it has the flag."""
+    # Every control plane join gets here, so a configuration that needs no edit may use any YAML syntax.
+    if _HAS_FLAG.search(text):
+        return text
     cluster, section = parse_document(text), _API_SERVER.search(text)
     server = (cluster or {}).get("apiServer")
-    if not cluster or not isinstance(server, dict):
-        raise _layout_error(STORED)
-    flags = [mapping(one) for one in server.get("extraArgs") or ()]
-    if _is_ours([str(one.get("value")) for one in flags if one.get("name") == FLAG], STORED):
-        return text
-    if not section or VOLUME in _names(server.get("extraVolumes")):
+    if not cluster or not section or not isinstance(server, dict) or VOLUME in _names(server.get("extraVolumes")):
         raise _layout_error(STORED)
     flag = {"name": FLAG, "value": ENCRYPTION_CONFIG}
-    position = _add(server, "extraArgs", _sorted_position(_names(flags), FLAG), flag)
+    position = _add(server, "extraArgs", _sorted_position(_names(server.get("extraArgs")), FLAG), flag)
     part = _insert(section.group(), "extraArgs", 2, position, _lines(flag))
 
     volume = {

@@ -53,6 +53,11 @@ def test_the_edited_files_are_those_that_kubeadm_writes(also_without: str) -> No
     assert [edits.encrypting_manifest(manifest), edits.encrypting_cluster_configuration(stored)] == expected
 
 
+def test_a_stored_configuration_with_the_flag_is_accepted_in_any_syntax() -> None:
+    text = STORED.replace("clusterName: kubernetes", "clusterName: &name !!str kubernetes")
+    assert edits.encrypting_cluster_configuration(text) == text
+
+
 def test_manual_edits_are_kept() -> None:
     def edited(text: str) -> str:
         return text.replace("    - --profiling=false\n", "    # debugging\n    - --profiling=true\n")
