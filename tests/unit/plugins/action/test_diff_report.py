@@ -25,7 +25,7 @@ class Cluster:
         self.world, self.cp1 = existing().etcd_runs(*PLANES), Node(folder)
         self.inputs: dict[str, Any] = {}
         self.registered: dict[str, dict[str, Any]] = {}
-        self.nodes = {name: {"name": name, "kubelet_version": "1.36.3"} for name in (*PLANES, *WORKERS)}
+        self.nodes: dict[str, Any] = {name: {"name": name, "kubelet_version": "1.36.3"} for name in (*PLANES, *WORKERS)}
         self.printed = ""
 
     def run(self, **options: Any) -> dict[str, Any]:
