@@ -8,4 +8,4 @@
   vars:
     kubelet_cluster_config: >-
       {{ hostvars[__cluster.control_planes[0]].kube_control_plane_kubelet_config
-         | default(kube_control_plane_kubelet_config) | default({}) }}
+         | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
