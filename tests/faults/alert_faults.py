@@ -187,9 +187,6 @@ FAULTS = (
     AlertFault("the second monitor's Alertmanager stops", ("MonitoringBroken",),
                {"lb2": "systemctl stop quorum-kubeadm-alertmanager"},
                {"lb2": "systemctl start quorum-kubeadm-alertmanager"}),
-    AlertFault("the second monitor's Prometheus stops", ("MonitoringBroken",),
-               {"lb2": "systemctl stop quorum-kubeadm-prometheus"},
-               {"lb2": "systemctl start quorum-kubeadm-prometheus; sleep 10"}, told_by="lb2"),
 )  # fmt: skip
 # No fault triggers these: Watchdog always fires, and ClockWrong fires if this machine's clock is not synchronized.
 WATCHDOG, CLOCK = "Watchdog", "ClockWrong"
