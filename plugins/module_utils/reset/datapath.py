@@ -30,7 +30,7 @@ Row = Mapping[str, Any]
 
 
 @dataclass(frozen=True)
-class Evidence:
+class NetworkTraces:
     """What shows which pod networks have run on the host. A reset removes it only after the routes and filters."""
 
     flannel: tuple[str, ...] = ()
@@ -58,7 +58,7 @@ def _rows(host: Host, *argv: str) -> list[Row]:
         return []
 
 
-def read_evidence(host: Host, links: Sequence[str], iptables: Sequence[str]) -> Evidence:
+def read_evidence(host: Host, links: Sequence[str], iptables: Sequence[str]) -> NetworkTraces:
     """iptables: the output of each iptables-save."""
     flannel = re.findall(
         r"^FLANNEL_(?:IPV6_)?NETWORK=([0-9a-f.:]+/\d+)$", host.read_text(FLANNEL_ENV) or "", re.MULTILINE
@@ -66,10 +66,10 @@ def read_evidence(host: Host, links: Sequence[str], iptables: Sequence[str]) -> 
     has_calico = bool(host.names("/var/lib/calico") or host.names("/run/calico"))
     rules = [*iptables, host.run(["nft", "list", "table", "ip", "kube-proxy"]).out] if has_calico else []
     calico = sorted({cidr for text in rules for cidr in _CLUSTER_CIDR.findall(text) if not cidr.startswith("127.")})
-    return Evidence(tuple(flannel), has_calico, tuple(calico), "cilium_host" in links or bool(_maps(host)))
+    return NetworkTraces(tuple(flannel), has_calico, tuple(calico), "cilium_host" in links or bool(_maps(host)))
 
 
-def is_pod_route(route: Row, evidence: Evidence) -> bool:
+def is_pod_route(route: Row, evidence: NetworkTraces) -> bool:
     """Whether a pod network added this route. Those on its own interfaces disappear with the interface."""
     to, protocol = str(route.get("dst", "default")), str(route.get("protocol", "boot"))
     if to == "default" or owned.is_link(str(route.get("dev", ""))):
@@ -114,7 +114,7 @@ def _maps(host: Host) -> tuple[str, ...]:
     return tuple(f"{BPF_MAPS}/{name}" for name in host.names(BPF_MAPS) if name.startswith("cilium_"))
 
 
-def read_datapath(host: Host, links: Sequence[str], evidence: Evidence) -> Datapath:
+def read_datapath(host: Host, links: Sequence[str], evidence: NetworkTraces) -> Datapath:
     listed = [(family, route) for family in ("-4", "-6") for route in _rows(host, "ip", "-j", family, "route")]
     routes = [_route_command(family, route) for family, route in listed if is_pod_route(route, evidence)]
     routes += [line for family in ("-4", "-6") if evidence.has_cilium for line in _proxy_routing(host, family)]
