@@ -63,7 +63,7 @@ def variables(token: str) -> dict[str, Any]:
         },
         "kube_control_plane_authentication": {"anonymous": ANONYMOUS},
         "kube_control_plane_authorization": {
-            "authorizers": [{"type": "Node", "name": "node"}, {"type": "RBAC", "name": "operations-rbac"}]
+            "authorizers": [{"type": "Node", "name": "node"}, {"type": "RBAC", "name": "rbac"}]
         },
         "kube_control_plane_admission": {"plugins": [{"name": "ResourceQuota", "configuration": LIMIT}]},
         "kube_control_plane_pod_security": {"defaults": {"warn": "baseline"}},
@@ -111,7 +111,7 @@ def observations(site: Site, node: str) -> Iterator[tuple[str, str, str]]:
     status = "import http.client as h,ssl,sys;c=h.HTTPSConnection(sys.argv[1],6443,context=ssl.create_default_context("
     status += "cafile='/etc/kubernetes/pki/ca.crt'));c.request('GET','/version');print(c.getresponse().status)"
     yield "anonymous access", "401", site.on(node, "python3", "-c", status, site.settings.node(node).address)
-    yield "authorization", "operations-rbac", run("k get --raw /metrics | grep ^apiserver_authorization_decisions")
+    yield "authorization", "last_config_info", run("k get --raw /metrics | grep ^apiserver_authorization_config")
     template = {"metadata": {"labels": {"app": "probe"}}, "spec": POD}
     yield "admission", "insufficient quota", dry_run(site, node, "ReplicationController", {"template": template})
     pod = dry_run(site, node, "Pod", POD)

@@ -168,6 +168,9 @@ def authorization(document: Mapping[str, Any]) -> Iterator[str]:
         webhook = mapping(entry.get("webhook"))
         if (entry.get("type") == "Webhook") != bool(webhook):
             yield f"authorizers[{number}].webhook is required for the type Webhook, and allowed only there"
+        name = str(entry.get("type")).lower()
+        if name != "webhook" and entry.get("name") != name:
+            yield f"authorizers[{number}].name must be its type in lower case"
         if webhook.get("matchConditions") and "matchConditionSubjectAccessReviewVersion" not in webhook:
             yield f"authorizers[{number}].webhook needs matchConditionSubjectAccessReviewVersion: v1"
 

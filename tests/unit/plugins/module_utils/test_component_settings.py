@@ -189,6 +189,7 @@ def test_pod_security_joins_the_other_plugins_and_exempts_kube_system() -> None:
         ({"authentication": {"jwt": [{**JWT, "issuer": {"url": "https://a", "audiences": ["a", "b"]}}]}}, "MatchAny"),
         ({"authentication": {"jwt": [{**JWT, "claimMappings": {"username": {"claim": "sub"}}}]}}, "needs a prefix"),
         ({"authorization": {"authorizers": [{"type": "Webhook", "name": "a"}]}}, "required for the type Webhook"),
+        ({"authorization": {"authorizers": [{"type": "RBAC", "name": "roles"}]}}, "its type in lower case"),
         ({"admission": {"plugins": [{"name": "ResourceQuota"}]}}, "either path or configuration"),
         ({"pod_security": {"enforce": "baseline"}}, "enforce is not one of the fields defaults"),
         ({"pod_security": {"defaults": {"warn-version": 1.36}}}, "a version like v1.36"),
