@@ -92,7 +92,7 @@ def node_settings(hosts: Sequence[str], context: StageContext) -> Iterator[Findi
 
 def _given(variables: Variables, names: Mapping[str, str]) -> dict[str, Any]:
     """The values that are set, by their key in `names`. Templates that fail are reported with the role's arguments."""
-    values = {}
+    values: dict[str, Any] = {}
     for key, name in names.items():
         with contextlib.suppress(AnsibleError):
             values |= {key: plain(variables[name])} if name in variables else {}
