@@ -19,8 +19,8 @@ from lab.podman import inside
 from lab.settings import Settings
 from lab.shell import output, parallel, run
 
-# The packages that the kube_monitor role installs, and two tools that tests use to make a disk slow or full.
-PACKAGES = ("prometheus", "prometheus-alertmanager", "prometheus-node-exporter", "strace", "e2fsprogs")
+# The packages that the roles kube_monitor and etcd_backup install, and two tools that make a disk slow or full.
+PACKAGES = ("prometheus", "prometheus-alertmanager", "prometheus-node-exporter", "rclone", "strace", "e2fsprogs")
 MIRROR = "http://deb.debian.org/debian"
 # These paths are inside the nodes.
 PLACE = "/srv/packages"

@@ -18,12 +18,10 @@ import re
 import shutil
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from bench.tables import source_line, table
 from lab import addon_files, addons, cilium, inventory, nodes, s3
 from lab.cache import file_sha256
 from lab.errors import LabError
@@ -34,11 +32,12 @@ from lab.shell import run as run_command
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults import addons_apps as apps
-from tests.faults import addons_availability, addons_example, addons_thanos, report_rows
+from tests.faults import addons_availability, addons_example, addons_thanos, numbered_steps, report_rows
 from tests.faults.cases import newest_backup, save_output, save_text
 from tests.faults.killing import kill_when
+from tests.faults.numbered_steps import NumberedStep, Steps, running_version
 from tests.faults.restore import RESTORE, SNAPSHOT, RestoreCampaign
-from tests.faults.steps import Passed, StepAction, problem_of, refused, timed
+from tests.faults.steps import Passed, StepAction, problem_of, refused
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 # Two more control planes would use half a core when idle, and no add-on runs on them. Steps 52 and 53 have three.
@@ -52,19 +51,6 @@ CONTENT = random.Random(0).randbytes(8 << 20)
 DENIAL = "must not be privileged"
 REMOVE = "playbooks/remove_addon.yml"
 SETTINGS = {"traefik": {"crds": True}}
-Steps = Sequence[tuple[str, StepAction]]
-
-
-@dataclass(frozen=True)
-class AddonStep:
-    """A step's result. kubernetes: the cluster's version when it ended. note: what it measured."""
-
-    number: int
-    name: str
-    kubernetes: str
-    seconds: float
-    problem: str
-    note: str
 
 
 class AddonLab(Site):
@@ -83,20 +69,11 @@ class AddonCampaign:
         site.admin, site.minutes = "cp1", MINUTES
         site.programs = str(cilium.helm(site.settings.cache))
         site.version = (
-            self.running_version() if (site.inventory / ".kube" / "config").exists() and reuse else KUBE_VERSION_BEFORE
+            running_version(site) if (site.inventory / ".kube" / "config").exists() and reuse else KUBE_VERSION_BEFORE
         )
 
-    def steps(self) -> Iterator[AddonStep]:
-        """Run the steps, stopping at the first failure."""
-        for first, group in self.groups().items():
-            for number, (name, action) in enumerate(group, first):
-                if self.only and number not in self.only:
-                    continue
-                result = timed(name, action)
-                note = result.problem.note if isinstance(result.problem, Passed) else ""
-                yield AddonStep(number, name, self.site.version, result.seconds, str(result.problem), note)
-                if result.problem:
-                    return
+    def steps(self) -> Iterator[NumberedStep]:
+        return numbered_steps.run(self.site, self.groups(), self.only)
 
     def groups(self) -> dict[int, Steps]:
         """The steps, by the number of the first in each group. A new step does not renumber the other groups."""
@@ -133,9 +110,6 @@ class AddonCampaign:
         }
 
     # Access to the cluster
-
-    def running_version(self) -> str:
-        return str(json.loads(self.site.kubectl("version", "-o", "json"))["serverVersion"]["gitVersion"]).lstrip("v")
 
     def choose(self, names: Sequence[str], settings: Mapping[str, Mapping[str, Any]] | None = None) -> None:
         """Put these add-ons into the inventory, with bundles for the running version and for the upgrade."""
@@ -493,26 +467,15 @@ class AddonCampaign:
         return "" if s3.entries(self.site.settings, addons_example.ETCD_BUCKET) else "etcd's bucket is empty"
 
     def example_restored(self) -> str:
-        self.site.version = self.running_version()
+        self.site.version = running_version(self.site)
         return self.policy() or self.restored(addons_example.VELERO_BUCKET)
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    rows = [
-        [
-            *(run["number"], run["name"], run["kubernetes"], f"{run['seconds']:.0f}", run["note"]),
-            report_rows.verdict(run["problem"], "passed"),
-        ]
-        for run in report_rows.numbered(data)
-    ]
-    return [
-        "## The add-on catalog",
-        "",
-        *source_line(data),
+    setup = (
         "2 load balancers that are also the monitors, 1 control plane (3 in steps 52 and 53), 2 workers, and an S3 "
         "server outside the cluster. The images are the lab's own builds. Requests come from the lab's host. The "
-        "times are not a benchmark.",
-        "",
-        *table(["step", "what", "Kubernetes", "s", "measured", "result"], rows),
-    ]
+        "times are not a benchmark."
+    )
+    return numbered_steps.section("The add-on catalog", setup, data)
