@@ -44,7 +44,7 @@ velero:
     - Before `remove_addon`, run `velero restore delete --all`, because only Velero can clear their finalizers. Backups stay in the bucket.
     - It does not replace [etcd backups](backups.md), which also contain the cluster's keys.
 gatekeeper:
-  tested: A privileged pod is denied, except in `kube-system`.
+  tested: A privileged pod is denied, except in `kube-system`. Upgrades, rolling restarts, the `ingress` drill and etcd restores work.
   pitfalls:
     - Policies fail open. While all webhook pods are down, privileged pods are admitted, and the audit reports them later.
     - "No policy applies in `kube-system`, `kube-node-lease` and `kube-flannel`, so that the cluster can start without Gatekeeper."

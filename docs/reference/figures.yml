@@ -304,9 +304,10 @@ Interrupted runs:
       show: "{2} of {0} converged; {1} planned"
 Applications:
   intro: |-
-    An application with two replicas, a disruption budget and no preStop hook runs behind Traefik and MetalLB. Two clients outside
-    the cluster each send it ten requests a second. The persistent client repeats a request once if its connection breaks. The
-    cluster has 1 control plane and 2 workers, and the host was overloaded by other tests.
+    An application with two replicas and a disruption budget runs behind Traefik and MetalLB. For the upgrade, it has a preStop
+    hook of 5 seconds. Two clients outside the cluster each send it ten requests a second. The persistent client repeats a request
+    once if its connection breaks. The cluster has 1 control plane and 2 workers, and the host was overloaded by other tests.
+    The `ingress` drill sends three requests a second to its own test pods.
   figures:
     ingress-restart:
       text: "Requests lost during `rolling_restart`"
@@ -319,11 +320,18 @@ Applications:
     ingress-upgrade:
       text: "Requests lost during `upgrade`"
       from: [faults, addons]
-      take: ["result"]
+      take: ["measured"]
       row: "33"
       pattern: '(\d+ of \d+) requests lost on new .*? and (\d+ of \d+) on a persistent'
       show: "{} on new connections, {} on a persistent one"
       upgrade: true
+    ingress-drill:
+      text: "Kill the node with the ingress address"
+      from: [faults, addons]
+      take: ["measured"]
+      row: "31"
+      pattern: 'gap ([\d.]+) s; of (\d+) requests, (\d+) failed'
+      show: "Gap {0} s; {2} of {1} requests failed"
 Conformance:
   intro: |-
     The Kubernetes conformance suite runs in parallel, and failed tests are retried one at a time. Tests that the lab cannot run are

@@ -89,7 +89,10 @@ def _reboot(cluster: PoweredCluster, options: Mapping[str, Any], task_vars: Mapp
     hosts = options["hosts"]
     request = RebootRequest(
         None if hosts is None else tuple(name.strip() for name in hosts if name.strip()),
-        *(options[name] for name in ("only_if_needed", "upgrade_packages", "allow_downtime", "resume")),
+        only_if_needed=options["only_if_needed"],
+        upgrade_packages=options["upgrade_packages"],
+        allow_downtime=options["allow_downtime"],
+        resume=options["resume"],
         pools=read_pools(options["roles"], task_vars),
     )
     plan = plan_reboot(cluster, request, options["drains"], options["policy"], width)

@@ -8,7 +8,6 @@ from __future__ import annotations
 import argparse
 import sys
 from collections.abc import Mapping, Sequence
-from http import HTTPStatus
 
 from ..backup.status import FILE as BACKUP_STATUS
 from ..backup.status import METRICS as BACKUP_METRICS
@@ -46,7 +45,7 @@ def prometheus_ready(host: KubeadmHost, roles: Sequence[str], port: int = PROMET
     """None unless this host is a monitor on which the collection runs Prometheus."""
     if MONITOR not in roles or read_units(host, [PROMETHEUS_UNIT])[PROMETHEUS_UNIT].enabled != "enabled":
         return None
-    return probe(f"http://127.0.0.1:{port}/-/ready", PORT_SECONDS)[0] == HTTPStatus.OK
+    return probe(f"http://127.0.0.1:{port}/-/ready", PORT_SECONDS)[0] == 200
 
 
 def collect(host: KubeadmHost, config: HostMetricsConfig) -> Mapping[str, str]:
