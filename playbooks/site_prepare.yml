@@ -27,7 +27,7 @@
     kube_preflight_etcd_remove: "{{ __cluster.etcd_leaving }}"
     kube_preflight_restores: "{{ site_restores | default('') }}"
     kube_preflight_kubelet_config: >-
-      {{ hostvars[__cluster.control_planes[0]].kube_control_plane_kubelet_config
+      {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
          | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"

@@ -39,7 +39,7 @@ def written(plays: Rehearsal, host: str) -> dict[str, bytes]:
     return {file["path"]: base64.b64decode(file["secret_b64"]) for file in files if "secret_b64" in file}
 
 
-def test_a_new_cluster_gets_the_files_and_joins_copy_the_running_ones(make: Make, tmp_path: Path) -> None:  # noqa: F811
+def test_a_new_cluster_gets_the_files_and_joins_copy_the_running_ones(make: Make, tmp_path: Path) -> None:  # noqa: F811 - the fixture
     plays = make(nodes=())
     (tmp_path / "password").write_text("password")
     vault = VaultLib().encrypt("hunter2,alice,1", VaultSecret(b"password")).decode()
@@ -64,7 +64,7 @@ def test_a_new_cluster_gets_the_files_and_joins_copy_the_running_ones(make: Make
     assert not [text for text in ("hunter2", base64.b64encode(first[TOKENS]).decode()) if text in plays.output]
 
 
-def test_an_invalid_flag_stops_a_new_cluster_before_any_change(make: Make) -> None:  # noqa: F811
+def test_an_invalid_flag_stops_a_new_cluster_before_any_change(make: Make) -> None:  # noqa: F811 - the fixture
     plays = make(nodes=())
     write_settings(plays, "kube_control_plane_api_server_args:\n  anonymous-auth:\n")
     assert plays.play("site") != 0

@@ -215,7 +215,7 @@ CASES = (
     Case("replace_node", "site never upgrades", wiped_etcd_machine, "node=etcd3 kube_version=1.37.3"),
     Case(
         "remove_node",
-        "kube_monitor_receivers cannot be written",
+        "kube_monitor_receivers is not valid",
         options="node=w1",
         variables={"kube_monitor_receivers": {"page": "https://example.com"}},
         monitors=("lb1",),

@@ -29,7 +29,7 @@ KUBERNETES = {
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
     "bootstrap_conf", "manifests", "marker", "etcd_data", "etcd_initial", "etcd_start",
     "etcd_servers", "pods_dir", "api", "busy",
-    "node_name", "node_ip", "node_ip_overridden", "kubelet_edits",
+    "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet",
 }  # fmt: skip
 
 

@@ -104,7 +104,7 @@ def test_a_comment_in_an_ini_value(tmp_path: Path, line: str, refused: bool) -> 
     [
         ("etcd_backup_directory: /homes/backups", [], ""),
         ("etcd_backup_directory: /home/backups", ["ProtectHome"], ""),
-        ("etcd_backup_pki_paths: [/etc/kubernetes/pki, /root/keys]", ["ProtectHome"], ""),
+        ("etcd_backup_pki_paths: [/etc/kubernetes/pki, /home/keys]", ["ProtectHome"], ""),
         ("etcd_backup_destinations: [{name: a, type: directory, path: /var/tmp/a}]", ["PrivateTmp"], "cleans up"),
         ("etcd_backup_destinations: [{name: a, type: directory, path: /mnt, host: nas}]", [], "has host, which"),
     ],
