@@ -45,11 +45,9 @@ options:
         type: str
         default: ""
       protocol:
-        description:
-          - The protocol. Empty for all protocols.
-          - V(cilium-proxy) stands for the packets that Cilium has marked for its L7 proxy. It needs nftables.
+        description: The protocol. Empty for all protocols.
         type: str
-        choices: ["", tcp, udp, vrrp, esp, cilium-proxy]
+        choices: ["", tcp, udp, vrrp]
         default: ""
       ports:
         description: Port ranges, each given as its first and last port. Empty for all ports.
@@ -95,7 +93,7 @@ SPEC: dict[str, Any] = {
             "place": {"type": "str", "required": True},
             "source": {"type": "str", "default": ""},
             "destination": {"type": "str", "default": ""},
-            "protocol": {"type": "str", "default": "", "choices": ["", "tcp", "udp", "vrrp", "esp", "cilium-proxy"]},
+            "protocol": {"type": "str", "default": "", "choices": ["", "tcp", "udp", "vrrp"]},
             "ports": {"type": "list", "elements": "list", "default": []},
         },
     }

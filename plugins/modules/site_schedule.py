@@ -51,11 +51,6 @@ options:
     description: The host that was chosen to call the Kubernetes API before the plan was known.
     type: str
     default: "localhost"
-  other_nodes:
-    description: Results of M(quorum.kubeadm.node_info) for control planes outside the play.
-    type: list
-    elements: dict
-    default: []
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -105,7 +100,6 @@ SPEC: dict[str, Any] = {
     "restores": {"type": "str", "default": ""},
     "images_early": {"type": "bool", "default": False},
     "api_reached_from": {"type": "str", "default": "localhost"},
-    "other_nodes": {"type": "list", "elements": "dict", "default": []},
 }
 
 

@@ -38,7 +38,6 @@ EDGE = {
     "host/file_cache",
     "host/files",
     "host/host",
-    "host/kubelet_validation",
     "host/live_settings",
     "host/lock",
     "host/network_probes",

@@ -86,11 +86,10 @@ DRILLS = {
         Drill(
             "worker_lost",
             WORKER,
-            "the kubelet is killed and kept down; the containers keep running",
-            "the kubelet is started",
+            "the kubelet and containerd are killed and kept down; the containers keep running",
+            "containerd and the kubelet are started",
             70,
-            # containerd keeps running. It reads the containers' output, and without it they would block when they log.
-            services=(KilledService("kubelet.service"),),
+            services=(KilledService("kubelet.service"), KilledService("containerd.service")),
         ),
         Drill(
             INGRESS,

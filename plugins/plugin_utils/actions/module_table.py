@@ -16,13 +16,11 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 # These modules only read their host.
 READS = {
-    "component_files_info",
     "control_plane_info",
     "encryption_stored",
     "endpoint_check",
     "etcd_gate",
     "etcd_info",
-    "machine_info",
     "thanos_bucket",
     "thanos_info",
     "web_request",
@@ -31,7 +29,6 @@ READS = {
 CHANGES = {
     "certificate_renewal",
     "encryption_config",
-    "encryption_enable",
     "encryption_key",
     "etcd_backup",
     "etcd_bootstrap",
@@ -45,7 +42,6 @@ CHANGES = {
     "kube_request",
     "kubeadm",
     "lb_backend",
-    "machine_step",
     "monitor_certificate",
     "node_reset",
     "node_settled",

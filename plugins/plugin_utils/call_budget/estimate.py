@@ -28,7 +28,6 @@ CONTROLLER_ACTIONS = {
     "migration_check",
     "pause",
     "playbook_options",
-    "roll_options",
     "roll_scope",
     "set_fact",
     "set_stats",
