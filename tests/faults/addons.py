@@ -173,11 +173,14 @@ class AddonCampaign:
 
     # The steps
 
+    def recreate_machines(self) -> None:
+        nodes.down(self.site.settings)
+        shutil.rmtree(self.site.inventory / ".kube", ignore_errors=True)
+        nodes.up(self.site.settings, MACHINES)
+
     def install_web(self) -> str:
         if not self.reuse:
-            nodes.down(self.site.settings)
-            shutil.rmtree(self.site.inventory / ".kube", ignore_errors=True)
-            nodes.up(self.site.settings, MACHINES)
+            self.recreate_machines()
             inventory.write(self.site.settings, self.site.inventory)
         self.choose(addons.WEB)
         return self.installed("web", addons.WEB)
@@ -452,9 +455,7 @@ class AddonCampaign:
         return self.restore(self.backups()[-1])
 
     def example(self) -> str:
-        nodes.down(self.site.settings)
-        nodes.up(self.site.settings, MACHINES)
-        shutil.rmtree(self.site.inventory / ".kube", ignore_errors=True)
+        self.recreate_machines()
         self.site.version, folder = KUBE_VERSION, self.site.work / "prod"
         vault = addons_example.write(self.site, MACHINES, folder)
         for label, playbook in (("example", "site.yml"), ("example-backup", "playbooks/backup_etcd.yml")):

@@ -59,7 +59,6 @@ def application(image: str) -> list[Object]:
     lifecycle = {"preStop": {"sleep": {"seconds": 5}}}
     pod = {
         **agnhost.pod_spec({**agnhost.container(NAME, image), "readinessProbe": probe, "lifecycle": lifecycle}),
-        "terminationGracePeriodSeconds": 30,
         "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [apart]}},
     }
     template = {"metadata": {"labels": labels}, "spec": pod}

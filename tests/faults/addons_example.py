@@ -74,7 +74,7 @@ def write(site: Site, machines: Collection[str], folder: Path) -> tuple[str, ...
     run(["openssl", "req", "-x509", *key, "-days", "3650", "-subj", "/CN=backup", "-out", files / "backup.crt"])
 
     variables = folder / "group_vars" / "all"
-    shutil.copy(CHECKOUT / "inventories" / "lab" / "group_vars" / "all.yml", variables / "containers.yml")
+    shutil.copy(inventory.GROUP_VARS / "all.yml", variables / "containers.yml")
     lab = {"ansible_ssh_private_key_file": connection["ansible_ssh_private_key_file"], **bundle_variables(site)}
     (variables / "lab.yml").write_text(yaml.safe_dump(lab), encoding="utf-8")
 
