@@ -51,7 +51,10 @@ nav:
       - other-clusters.md
   - Configure:
       - configuration.md
+      - control-plane.md
+      - kubelet.md
       - pod-network.md
+      - dns.md
       - addons.md
       - addon-recipes.md
       - sources.md
@@ -62,13 +65,16 @@ nav:
       - nodes.md
       - upgrade.md
       - maintenance.md
+      - pools.md
       - drains.md
       - checks.md
+      - drift.md
       - certificates.md
       - encryption.md
       - backups.md
       - monitoring.md
       - drills.md
+      - teams.md
   - Recover:
       - troubleshooting.md
       - alerts.md

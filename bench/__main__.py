@@ -9,7 +9,7 @@ import argparse
 import os
 import sys
 
-from bench import faults, pods, report, scale, site, sources, upgrades, vrrp
+from bench import failover, faults, pods, report, scale, site, sources, upgrades, vrrp
 from bench.cluster import BenchCluster
 from lab import nodes
 from lab.errors import LabError
@@ -29,7 +29,7 @@ def parser() -> argparse.ArgumentParser:
     top.add_argument("--pod-pairs", type=int, default=3, help="pairs of clusters with flannel and with Cilium")
     top.add_argument("--times", type=int, default=5, help="repetitions of each fault, takeover and unchanged run")
     top.add_argument("--scenario", action="append", default=[], help="run only this fault; can be repeated")
-    top.add_argument("--here", action="store_true", help="faults, vrrp: use the running cluster")
+    top.add_argument("--here", action="store_true", help="faults, failover, vrrp: use the running cluster")
     top.add_argument("--keep", action="store_true", help="keep the lab running at the end")
     return top
 
@@ -62,6 +62,7 @@ def main() -> int:
         "sources": lambda: sources.compare(settings, args.source_times),
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
         "faults": lambda: faults.campaign(cluster_for(settings, site.FULL, "faults", args), args.times, args.scenario),
+        "failover": lambda: failover.campaign(cluster_for(settings, site.FULL, "failover", args), args.times),
         "vrrp": lambda: vrrp.curve(cluster_for(settings, vrrp.TOPOLOGY, "vrrp", args), args.times),
         "pods": lambda: pods.compare(settings, args.pod_pairs),
     }

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from bench import recorded
 from bench.document import Section, compose
+from bench.failover import failover_section
 from bench.goals import CALLS_FIRST, CALLS_SECOND, SCENARIOS, Goal, Scenario
 from bench.pods_report import pods_section
 from bench.scale_report import scale_section
@@ -242,6 +243,7 @@ SECTIONS: dict[str, Section] = {
     "sources": sources_section,
     "upgrades": upgrades_section,
     "faults": faults_section,
+    "failover": failover_section,
     "vrrp": vrrp_section,
     "pods": pods_section,
 }
@@ -264,6 +266,7 @@ SUBJECTS = {
     "sources": "Installation from upstream, a mirror and a bundle",
     "upgrades": "An upgrade, compared with a shell script",
     "faults": "API availability when machines or processes fail",
+    "failover": "Time until the pod of a worker that lost power runs elsewhere",
     "vrrp": "VIP failover at different advertisement intervals",
     "pods": "Pod traffic with flannel and with Cilium",
 }

@@ -8,12 +8,13 @@ from __future__ import annotations
 import contextlib
 import shutil
 import socket
+import sys
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from lab import delivered, network, nodeimage, packages, sshkey, vm
+from lab import delivered, firmware, network, nodeimage, packages, sshkey, vm
 from lab.debian import SUITES
 from lab.errors import LabError
 from lab.network import LABEL
@@ -67,6 +68,7 @@ def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0], vms: Co
         if settings.cpus:
             _set_cpu_weight(len(containers(settings)))
         _wait_until_booted(settings, nodes, blanks)
+        allow_reboots(settings, names)
     if settings.machines == delivered.KIND:
         delivered.deliver(settings, names)
     if settings.monitored:
@@ -158,11 +160,17 @@ def down(settings: Settings) -> None:
 def power_on(settings: Settings, names: Sequence[str]) -> None:
     """Start nodes that were killed. Their disks are unchanged."""
     parallel(lambda name: run(["podman", "start", settings.container(name)]), names)
+    allow_reboots(settings, names)
     for name in names:
         if settings.is_vm(name):
             wait_for_vm(settings, name)
         else:
             wait_for(f"{name} over SSH", partial(ssh_answers, settings.node(name)), BOOT_TIMEOUT)
+
+
+def allow_reboots(settings: Settings, names: Sequence[str]) -> None:
+    """Make running nodes start again after they reboot. It is safe to repeat."""
+    run([sys.executable, "-I", firmware.__file__, *map(settings.container, names)])
 
 
 def limit_cpus(settings: Settings, names: Sequence[str]) -> None:

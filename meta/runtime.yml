@@ -10,6 +10,7 @@ action_groups:
     - certificate_key
     - cluster_info
     - cluster_verify
+    - core_addons
     - encryption_rewrite
     - kube_apply
     - kube_drain
@@ -22,6 +23,7 @@ action_groups:
     - pod_network_node
     - pod_network_removal
     - pod_network_rollout
+    - user_kubeconfig
 plugin_routing:
   callback:
     call_budget:

@@ -159,7 +159,9 @@
   gather_facts: false
   vars: &drilled
     __drill_plan: "{{ __drill.plan }}"
-    __prober_kubeconfig: "{{ kube_kubeconfig if __drill_plan.prober == 'localhost' else '/etc/kubernetes/admin.conf' }}"
+    __prober_kubeconfig: >-
+      {{ lookup('quorum.kubeadm.api_kubeconfig', kube_kubeconfig) if __drill_plan.prober == 'localhost'
+         else '/etc/kubernetes/admin.conf' }}
     kube_control_plane_peers: "{{ __drill.peers }}"
     kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
@@ -348,7 +350,7 @@
         earlier: "{{ __drill_prober.earlier }}"
         cluster: "{{ kube_cluster_name }}"
         version: "{{ kube_version }}"
-        directory: "{{ drill_directory | default(inventory_dir ~ '/.drills') }}"
+        directory: "{{ drill_directory | default(lookup('quorum.kubeadm.record_directory', '.drills', kube_cluster_name)) }}"
       register: __drill_report
 
     - name: Report | Store the result in the cluster, for verify and the next drill

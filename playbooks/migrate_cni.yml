@@ -6,6 +6,11 @@
 #   --check                                Print all findings and the plan
 #   -e migrate_until=NODE                  Stop after this node, and leave the rest unchanged (all)
 #   -e migrate_batch=N                     Number or percentage of nodes to migrate at a time (1)
+#   -e roll_pools=ingress,general          Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress                   Change only the nodes in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING                Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE              Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE               Task files to run on each machine after it has returned to service, separated by commas
 #   -e kube_cni_client_seconds=SECONDS     Longest acceptable client wait, from 2 to 3600 (10)
 #   -e kube_cni_client_rate=N              Probe requests of each kind per second, from 1 to 10 (4)
 #   -e kube_verify_image=IMAGE             Probe pod image, for registries that lack the Kubernetes test images (agnhost)
@@ -81,6 +86,11 @@
     - name: Plan | Read the drain options
       quorum.kubeadm.drain_options:
       register: __drain
+
+    - name: Plan | Check the pools and task files
+      ansible.builtin.import_tasks: tasks/roll_options.yml
+      vars:
+        roll_default_batch: "{{ migrate_batch | default(1) }}"
 
     - name: Plan | Check which pods can be evicted
       quorum.kubeadm.kube_drain:
@@ -193,10 +203,25 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
+- name: Nodes | Complete the user's tasks of an interrupted run
+  hosts: "{{ groups['kube_roll_resume'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Nodes | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Nodes | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
+
 - name: Nodes | Move each node to the new pod network
   hosts: "{{ groups['kube_migration_nodes'] | default([]) }}"
   gather_facts: false
-  serial: "{{ migrate_batch | default(1) }}"
+  serial: "{{ hostvars[groups['kube_migration_nodes'][0] | default('localhost')].__migration.plan.serial | default(1) }}"
   any_errors_fatal: true
   vars: *migration
   tasks:
@@ -209,8 +234,14 @@
     - name: Nodes | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addon_gates.yml
 
+    - name: Nodes | Run the user's tasks before the change
+      ansible.builtin.import_tasks: tasks/roll_before.yml
+
     - name: Nodes | Move the node
       ansible.builtin.include_tasks: tasks/migrate_node.yml
+
+    - name: Nodes | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
 
 - name: Pod network | Complete the migration
   hosts: "{{ groups['kube_migration_all'] | default([]) }}"

@@ -18,6 +18,9 @@
     - name: Nodes | Return the node to service
       ansible.builtin.include_tasks: tasks/return_to_service.yml
 
+    - name: Nodes | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
+
 - name: Control planes | Update one at a time
   hosts: "{{ groups['kube_upgrade_control_plane'] | default([]) }}"
   gather_facts: false
@@ -50,8 +53,14 @@
       ansible.builtin.include_tasks: tasks/silence.yml
       when: __cluster.monitors is truthy
 
+    - name: Control planes | Run the user's tasks before the change
+      ansible.builtin.import_tasks: tasks/roll_before.yml
+
     - name: Control planes | Update the control plane
       ansible.builtin.include_tasks: tasks/roll_node.yml
+
+    - name: Control planes | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
 
     - name: Control planes | Expire the silence
       ansible.builtin.include_tasks: tasks/silence_end.yml
@@ -60,7 +69,7 @@
 - name: Workers | Update in batches
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"
   gather_facts: false
-  serial: "{{ upgrade_batch | default(1) }}"
+  serial: "{{ hostvars[groups['kube_upgrade_worker'][0] | default('localhost')].__upgrade.plan.serial | default(1) }}"
   any_errors_fatal: true
   vars:
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
@@ -83,8 +92,14 @@
       ansible.builtin.include_tasks: tasks/silence.yml
       when: __cluster.monitors is truthy
 
+    - name: Workers | Run the user's tasks before the change
+      ansible.builtin.import_tasks: tasks/roll_before.yml
+
     - name: Workers | Update the workers of this batch
       ansible.builtin.include_tasks: tasks/roll_node.yml
+
+    - name: Workers | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
 
     - name: Workers | Expire the silence
       ansible.builtin.include_tasks: tasks/silence_end.yml

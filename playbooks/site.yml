@@ -479,6 +479,15 @@
         # With --check, the early dry run may have printed their plan already.
         - not (ansible_check_mode and __addons is defined)
 
+- name: Cluster | Apply the settings of CoreDNS and kube-proxy
+  hosts: "{{ groups['kube_site_present'] | default([]) | select('in', groups['kube_control_plane'] | default([])) | list }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cluster | Apply the settings
+      ansible.builtin.import_tasks: tasks/core_addons.yml
+      when: site_addons | default(true)
+
 - name: Backups | Configure the backup timer
   hosts: "{{ groups['kube_site_backups'] | default([]) }}"
   gather_facts: false

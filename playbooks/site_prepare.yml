@@ -26,13 +26,18 @@
     kube_preflight_groups: "{{ __cluster.members }}"
     kube_preflight_etcd_remove: "{{ __cluster.etcd_leaving }}"
     kube_preflight_restores: "{{ site_restores | default('') }}"
-    kube_preflight_kubelet_config: "{{ kube_control_plane_kubelet_config | default({}) }}"
+    kube_preflight_kubelet_config: >-
+      {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
+         | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
-    kube_preflight_swap: "{{ kube_host_swap | default('off') }}"
+    # The plan reads a value from the inventory for each host. This one is for the hosts that have none.
+    kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        api_route_creates: true
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:
@@ -52,6 +57,20 @@
         rolespec_validate: false
       run_once: true
 
+    # A node that joins gets the kubelet defaults of its cluster, also with --limit.
+    - name: Plan | Read the facts of a running control plane if the play has none
+      quorum.kubeadm.node_info:
+      loop: >-
+        {{ [__kube_preflight_plan.plan.seed] | select | reject('in', ansible_play_batch) | list
+           if __kube_preflight_plan.plan.joined else [] }}
+      loop_control:
+        loop_var: __member
+      delegate_to: "{{ __member }}"
+      register: __other_control_planes
+      run_once: true
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - a worker can join without access to a control plane
+
     - name: Plan | Assign the work to the hosts
       quorum.kubeadm.site_schedule:
         cluster: "{{ __cluster.layout }}"
@@ -63,14 +82,33 @@
         restores: "{{ kube_preflight_restores }}"
         images_early: "{{ site_images_early | default(omit) }}"
         api_reached_from: "{{ kube_api_reached_from }}"
+        other_nodes: "{{ __other_control_planes.results | default([]) }}"
       register: __schedule
       run_once: true
 
-    - name: Plan | Check etcd membership changes, backups, the renewal timer and monitoring
+    - name: Plan | Check etcd membership changes, backups and monitoring
       ansible.builtin.import_tasks: tasks/check_stages.yml
       vars:
         later_stages: "{{ __schedule.stages }}"
         later_stages_replaced: "{{ site_removed_first | default('') }}"
+
+    - name: Plan | Find manual changes to API servers that get other etcd endpoints
+      ansible.builtin.include_tasks: tasks/manual_changes.yml
+      vars:
+        manual_operation: etcd_servers
+        manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
+      when: __kube_preflight_plan.plan.etcd_outdated is truthy
+
+    - name: Plan | Check the settings of CoreDNS
+      ansible.builtin.include_tasks: tasks/core_addons.yml
+      vars:
+        core_addons_state: checked
+        kube_api_via: localhost
+      when:
+        - inventory_hostname in __cluster.control_planes
+        - >-
+          kube_control_plane_coredns_replicas != '' or kube_control_plane_coredns_resources | quorum.kubeadm.as_dict is truthy
+          or kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict is truthy
 
     - name: Plan | Check that the API accepts the pod network and the add-ons
       ansible.builtin.include_tasks: tasks/site_dry_run.yml
@@ -182,6 +220,7 @@
     etcd_started: "{{ __site.etcd.started }}"
     containerd_restarts: "{{ __site.restarts }}"
     kubelet_os_family: *os_family
+    kubelet_cluster_defaults: "{{ __site.kubelet_defaults }}"
     kubelet_restarts: "{{ __site.restarts }}"
   tasks:
     - name: Hosts | Prepare the host

@@ -17,6 +17,14 @@
       quorum.kubeadm.playbook_options:
         playbook: "{{ start_playbook }}"
 
+    # This is the only task that the tags of a user's playbook cannot skip by accident.
+    - name: Start | Warn if tags skip the playbook
+      quorum.kubeadm.playbook_options:
+        playbook: "{{ start_playbook }}"
+        tags_only: true
+      when: ansible_run_tags | list + ansible_skip_tags | list != ['all']
+      tags: [always]
+
 # This play loads no role, so kube_version has no default here. Hosts that lack the variable get this play's value.
 - name: Start | Require a target version
   hosts: "{{ version_required_on | default([]) }}"

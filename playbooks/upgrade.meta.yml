@@ -32,6 +32,32 @@ argument_specs:
         default: 10
         format: batch
         metavar: N
+      roll_pools:
+        description: Inventory groups to process in this order, separated by commas. Other nodes go last.
+        type: list
+        elements: str
+        metavar: ingress,general
+      roll_only:
+        description: Change only the nodes in these inventory groups, separated by commas.
+        type: list
+        elements: str
+        default_text: all
+        metavar: ingress
+      roll_batches:
+        description: "Batch size of each inventory group, as a mapping. For example, C({ingress: 1, general: 25%})."
+        type: raw
+        format: batch_by_pool
+        metavar: MAPPING
+      roll_before_tasks:
+        description: Task files to run on each machine before it is taken out of service, separated by commas.
+        type: list
+        elements: str
+        metavar: FILE
+      roll_after_tasks:
+        description: Task files to run on each machine after it has returned to service, separated by commas.
+        type: list
+        elements: str
+        metavar: FILE
       drain_policy:
         description: >-
           What to do when a PodDisruptionBudget blocks an eviction: V(fail), V(wait) or V(force).

@@ -5,6 +5,11 @@
 #   --check                                   Print all findings and the plan
 #   -e upgrade_until=HOST                     Stop after this node
 #   -e upgrade_batch=N                        Number or percentage of workers to take out of service at a time (1)
+#   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress                      Change only the nodes in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING                   Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE                 Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE                  Task files to run on each machine after it has returned to service, separated by commas
 #   -e drain_policy=POLICY                    What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS                  Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS             Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)

@@ -15,3 +15,19 @@ argument_specs:
         type: str
         default_text: from the inventory
         metavar: VERSION
+      roll_only:
+        description: Upgrade only the members in these inventory groups, separated by commas.
+        type: list
+        elements: str
+        default_text: all
+        metavar: zone_a
+      roll_before_tasks:
+        description: Task files to run on each machine before it is taken out of service, separated by commas.
+        type: list
+        elements: str
+        metavar: FILE
+      roll_after_tasks:
+        description: Task files to run on each machine after it has returned to service, separated by commas.
+        type: list
+        elements: str
+        metavar: FILE

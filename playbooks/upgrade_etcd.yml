@@ -2,7 +2,10 @@
 # Upgrades external etcd members to the version pinned for kube_version, one at a time, with the leader last. Run it before
 # upgrade, because a newer etcd works with an older Kubernetes. upgrade handles stacked members itself.
 # Changes: Members that run a different version.
-#   -e kube_version=VERSION  Target Kubernetes version (from the inventory)
+#   -e kube_version=VERSION    Target Kubernetes version (from the inventory)
+#   -e roll_only=zone_a        Upgrade only the members in these inventory groups, separated by commas (all)
+#   -e roll_before_tasks=FILE  Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE   Task files to run on each machine after it has returned to service, separated by commas
 # It also accepts the options of verify.
 # `make docs` generates this comment from upgrade_etcd.meta.yml.
 
@@ -49,6 +52,9 @@
       register: __upgrade_etcd
       run_once: true
 
+    - name: Plan | Check the task files
+      ansible.builtin.import_tasks: tasks/roll_options.yml
+
     - name: Plan | Plan the upgrade
       quorum.kubeadm.upgrade_etcd_plan:
         etcd: "{{ __upgrade_etcd.etcd }}"
@@ -90,6 +96,21 @@
         tasks_from: snapshot
         rolespec_validate: false
 
+- name: Etcd | Complete the user's tasks of an interrupted run
+  hosts: "{{ groups['kube_roll_resume'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Etcd | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Etcd | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
+
 - name: Etcd | Upgrade one member at a time, the leader last
   hosts: "{{ groups['kube_upgrade_etcd'] | default([]) }}"
   gather_facts: false
@@ -102,6 +123,9 @@
       ansible.builtin.include_tasks: tasks/silence.yml
       when: __cluster.monitors is truthy
 
+    - name: Etcd | Run the user's tasks before the change
+      ansible.builtin.import_tasks: tasks/roll_before.yml
+
     - name: Etcd | Install the new binaries
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"
@@ -113,6 +137,9 @@
         name: quorum.kubeadm.etcd
         tasks_from: restart
         rolespec_validate: false
+
+    - name: Etcd | Run the user's tasks after the change
+      ansible.builtin.import_tasks: tasks/roll_after.yml
 
     - name: Etcd | Expire the silence
       ansible.builtin.include_tasks: tasks/silence_end.yml

@@ -108,6 +108,8 @@
         dns_domain: "{{ kube_dns_domain }}"
         image: &image "{{ kube_verify_image | default(__verify.image) }}"
         probe_pods: &probe_pods "{{ verify_probe_pods | default(omit) }}"
+        # Right after a change, the figures would show the change's load instead of the cluster's usual state.
+        performance: "{{ not __imported | default(false) }}"
         joined: "{{ verify_joined | default(omit) }}"
         sample: "{{ verify_sample | default(omit) }}"
         pods_at_once: "{{ verify_pods_at_once | default(omit) }}"

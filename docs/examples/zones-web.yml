@@ -32,7 +32,7 @@ spec:
           matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: {app: web}
-      # Replace pods 30 seconds after their node stops responding, instead of after 5 minutes.
+      # Replace pods 30 seconds after their node stops responding, whatever the cluster's default is.
       tolerations:
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}

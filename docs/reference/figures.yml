@@ -307,8 +307,7 @@ Applications:
     An application with two replicas and a disruption budget runs behind Traefik and MetalLB. For the upgrade, it has a preStop
     hook of 5 seconds. Two clients outside the cluster each send it ten requests a second. The persistent client repeats a request
     once if its connection breaks. The cluster has 1 control plane and 2 workers, and the host was overloaded by other tests.
-    The `ingress` drill sends three requests a second to its own test pods, on workers that are limited to 0.4 CPUs each. With
-    more add-ons on the same two cores, it failed because the API server stalled while the node's pods restarted.
+    The `ingress` drill sends three requests a second to its own test pods.
   figures:
     ingress-restart:
       text: "Requests lost during `rolling_restart`"

@@ -14,7 +14,7 @@ from .source import ROOT, load, page, plain, table
 FOLDER = ROOT / "playbooks"
 NO_INVENTORY = {"bundle"}
 TOPICS = {
-    "Build and inspect": ("site", "verify", "certificates", "monitoring", "drill"),
+    "Build and inspect": ("site", "verify", "diff", "certificates", "monitoring", "drill"),
     "Add and remove machines": ("add_nodes", "replace_node", "remove_node", "scale_etcd", "reset"),
     "Upgrade and reconfigure": (
         "upgrade",
@@ -24,8 +24,15 @@ TOPICS = {
         "upgrade_etcd",
         "migrate_cni",
     ),
-    "Certificates and keys": ("renew_certificates", "approve_serving_certificates", "rotate_encryption_key"),
+    "Reboot and power off": ("reboot", "shutdown", "startup"),
+    "Certificates and keys": (
+        "renew_certificates",
+        "approve_serving_certificates",
+        "enable_encryption",
+        "rotate_encryption_key",
+    ),
     "Backup and recovery": ("free_etcd_space", "backup_etcd", "restore_etcd", "recover_quorum", "restore_cluster"),
+    "User access": ("kubeconfig",),
     "Add-ons": ("remove_addon",),
     "Air-gapped installs": ("bundle",),
 }

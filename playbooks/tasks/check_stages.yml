@@ -18,7 +18,6 @@
 - name: check_stages | Stop if a later stage would refuse
   quorum.kubeadm.stage_check:
     stages: "{{ later_stages }}"
-    api_via: "{{ kube_api_via }}"
     monitors: "{{ __stage_monitors.results | default([]) }}"
     replaced: "{{ later_stages_replaced | default(omit) }}"
   run_once: true

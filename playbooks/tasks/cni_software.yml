@@ -20,3 +20,7 @@
 
 - name: cni_software | Import the images
   ansible.builtin.import_tasks: load_images.yml
+
+- name: cni_software | Prepare the host for Calico
+  ansible.builtin.include_tasks: calico_host.yml
+  when: kube_cni == 'calico'

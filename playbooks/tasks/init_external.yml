@@ -10,3 +10,5 @@
     name: quorum.kubeadm.kube_control_plane
     tasks_from: init
     rolespec_validate: false
+  vars:
+    kube_control_plane_restores: "{{ site_restores | default('') is truthy }}"

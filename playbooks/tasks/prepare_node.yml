@@ -8,6 +8,9 @@
     rolespec_validate: false
 
 - name: prepare_node | Configure the kubelet
-  ansible.builtin.import_role:
-    name: quorum.kubeadm.kubelet
-    rolespec_validate: false
+  ansible.builtin.import_tasks: configure_kubelet.yml
+
+# On running nodes, upgrade_cni does this.
+- name: prepare_node | Prepare a new node for Calico
+  ansible.builtin.include_tasks: calico_host.yml
+  when: kube_cni == 'calico' and __site.restarts

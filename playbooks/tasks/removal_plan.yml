@@ -5,6 +5,12 @@
 - name: removal_plan | Take the run lock
   ansible.builtin.import_tasks: take_run_lock.yml
 
+- name: removal_plan | Load the control plane settings
+  ansible.builtin.import_role:
+    name: quorum.kubeadm.kube_control_plane
+    tasks_from: inputs
+    rolespec_validate: false
+
 - name: removal_plan | Read the host's facts
   ansible.builtin.import_role:
     name: quorum.kubeadm.kube_preflight
@@ -90,6 +96,21 @@
     replace_working: "{{ replace_anew | default(omit) }}"
   register: __removal
   run_once: true
+
+- name: removal_plan | Find the manual changes that the replacement will lack
+  ansible.builtin.include_tasks: manual_changes.yml
+  vars:
+    manual_operation: replace
+    manual_nodes: "{{ __removal.plan.machines | selectattr('state', '==', 'alive') | map(attribute='name') }}"
+  when: removal_replacement is truthy
+
+# With a replacement, the plan of site does this.
+- name: removal_plan | Find manual changes to API servers that get other etcd endpoints
+  ansible.builtin.include_tasks: manual_changes.yml
+  vars:
+    manual_operation: etcd_servers
+    manual_nodes: "{{ __cluster.control_planes }}"
+  when: removal_replacement is falsy and removal_names | quorum.kubeadm.as_list | intersect(__cluster.etcd_machines) is truthy
 
 # The plan's order matters: a play runs on its hosts in the order in which they were added.
 - name: removal_plan | Group the hosts by the plan

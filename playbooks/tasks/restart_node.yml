@@ -11,9 +11,7 @@
   when: restart_containerd | default(false) | bool
 
 - name: restart_node | Configure the kubelet's service
-  ansible.builtin.import_role:
-    name: quorum.kubeadm.kubelet
-    rolespec_validate: false
+  ansible.builtin.import_tasks: configure_kubelet.yml
 
 - name: restart_node | Restart the changed services while the node is out of service
   ansible.builtin.meta: flush_handlers

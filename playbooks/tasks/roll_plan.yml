@@ -66,6 +66,11 @@
   quorum.kubeadm.drain_options:
   register: __drain
 
+- name: roll_plan | Check the pools and task files
+  ansible.builtin.import_tasks: roll_options.yml
+  vars:
+    roll_default_batch: "{{ upgrade_batch | default(1) }}"
+
 - name: roll_plan | Check which pods can be evicted
   quorum.kubeadm.kube_drain:
     kubeconfig: "{{ __kube_api_kubeconfig }}"
@@ -107,9 +112,17 @@
     addons: "{{ __addon_gates }}"
     allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
     settings_only: "{{ __roll_scope.settings_only }}"
+    runtime_only: "{{ not __roll_scope.runs_kubeadm }}"
     restart: "{{ __roll_scope.restart }}"
   register: __upgrade
   run_once: true
+
+- name: roll_plan | Find the manual changes that this run discards
+  ansible.builtin.include_tasks: manual_changes.yml
+  vars:
+    manual_operation: "{{ roll_operation }}"
+    manual_nodes: "{{ __upgrade.plan.todo }}"
+  when: roll_operation in ['upgrade', 'restart']
 
 - name: roll_plan | Check the settings of the nodes
   ansible.builtin.import_tasks: check_stages.yml
@@ -139,11 +152,18 @@
   when: roll_operation == 'restart' and inventory_hostname in __upgrade.plan.control_planes
   any_errors_fatal: true
 
+# An upgrade cannot run this check either, because the old kubelet does not know the new feature gates.
+- name: roll_plan | Check that the kubelets accept their settings
+  ansible.builtin.import_tasks: kubelet_drop_ins.yml
+  check_mode: true
+  when: roll_operation == 'restart' and inventory_hostname in __upgrade.plan.todo
+  any_errors_fatal: true
+
 - name: roll_plan | Start the record
   quorum.kubeadm.upgrade_record:
     event: started
     path: >-
-      {{ upgrade_record_directory | default(inventory_dir ~ '/.upgrades') }}/{{
+      {{ upgrade_record_directory | default(lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
          now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version }}
     cluster: "{{ kube_cluster_name }}"
     plan: "{{ __upgrade.plan }}"

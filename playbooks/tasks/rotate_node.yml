@@ -1,5 +1,6 @@
 ---
 # Takes one control plane out of service, installs the keys in kube_control_plane_keys, and returns it to service.
+#   __encryption_step   optional: a step of enable_encryption to take instead
 - name: rotate_node | Check that it is safe to stop the API server
   ansible.builtin.include_role:
     name: quorum.kubeadm.kube_control_plane
@@ -24,6 +25,11 @@
     name: quorum.kubeadm.kube_control_plane
     tasks_from: encryption_key
     rolespec_validate: false
+  when: __encryption_step is not defined
+
+- name: rotate_node | Restart the API server to enable encryption
+  ansible.builtin.include_tasks: encryption_restart.yml
+  when: __encryption_step is defined
 
 - name: rotate_node | Re-enable the control plane in HAProxy
   ansible.builtin.include_role:

@@ -17,5 +17,6 @@
       diff: "{{ ansible_check_mode and ansible_diff_mode }}"
       vars:
         addons_quiet: "{{ not ansible_check_mode }}"
-        addons_kubeconfig: "{{ kube_kubeconfig if kube_api_reached_from == 'localhost' else '' }}"
+        addons_kubeconfig: >-
+          {{ lookup('quorum.kubeadm.api_kubeconfig', kube_kubeconfig) if kube_api_reached_from == 'localhost' else '' }}
       when: site_addons | default(true) and kube_addons | quorum.kubeadm.as_list is truthy

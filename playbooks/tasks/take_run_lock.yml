@@ -5,6 +5,7 @@
 
 - name: take_run_lock | Take the cluster's lock
   quorum.kubeadm.run_lock:
-    kubeconfig: "{{ kube_kubeconfig if kube_api_via == 'localhost' else '' }}"
+    kubeconfig: "{{ kube_kubeconfig if kube_api_via == 'localhost' else '/etc/kubernetes/admin.conf' }}"
+    via: "{{ [] if kube_api_via == 'localhost' else [kube_api_via] + __cluster.control_planes }}"
     endpoints: "{{ __cluster.api_urls }}"
   run_once: true

@@ -13,3 +13,9 @@
     rolespec_validate: false
   vars:
     kube_bundle_programs: [kubelet, kubectl]
+
+# kubeadm has just applied the cluster's KubeletConfiguration, and the node's drop-in files must match it.
+- name: upgrade_kubelet | Update the node's KubeletConfiguration
+  ansible.builtin.import_tasks: kubelet_drop_ins.yml
+  vars:
+    kubelet_drop_ins: "{{ __kube_preflight_node.node.kubernetes.kubelet.drop_ins | default([]) }}"

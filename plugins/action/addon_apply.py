@@ -12,12 +12,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.installation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.waiting import Waiter
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.relay import NO_ENDPOINT, RelayTransport
 from ansible_collections.quorum.kubeadm.plugins.modules.addon_apply import SPEC
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import (
-    NO_ENDPOINT,
-    ControllerApiAction,
-    RelayTransport,
-)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import ControllerApiAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import published
 
 TRIAL_SECONDS = 5

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import errno
 import ipaddress
+import os
 import selectors
 import socket
 import time
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from contextlib import ExitStack
 from typing import Any
 from urllib.parse import urlsplit
@@ -18,18 +19,20 @@ from urllib.parse import urlsplit
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.modules.api_route import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 
 PENDING = (errno.EINPROGRESS, errno.EWOULDBLOCK)
 # The machine has answered, even if nothing listens there yet.
 ANSWERED = (0, errno.ECONNREFUSED, errno.ECONNRESET)
+LISTENING = (0,)
 
 
-def reaches_any(endpoints: Iterable[str], timeout: float) -> bool:
+def reaches_any(endpoints: Iterable[str], timeout: float, answers: Collection[int] = ANSWERED) -> bool:
     """Whether one of the machines answers. DNS names are tried last, because a dead DNS server costs many seconds."""
     named: dict[bool, list[str]] = {False: [], True: []}
     for url in endpoints:
         named[_has_name(url)].append(url)
-    return any(_one_answers(urls, timeout) for urls in named.values())
+    return any(_one_answers(urls, timeout, answers) for urls in named.values())
 
 
 def _has_name(url: str) -> bool:
@@ -40,7 +43,7 @@ def _has_name(url: str) -> bool:
     return False
 
 
-def _one_answers(endpoints: Iterable[str], timeout: float) -> bool:
+def _one_answers(endpoints: Iterable[str], timeout: float, answers: Collection[int]) -> bool:
     """Connect to all at once, until the first machine answers. Names that cannot be resolved do not answer."""
     with ExitStack() as stack, selectors.DefaultSelector() as waiting:
         for url in endpoints:
@@ -52,14 +55,14 @@ def _one_answers(endpoints: Iterable[str], timeout: float) -> bool:
             connection = stack.enter_context(socket.socket(*address[:3]))
             connection.setblocking(False)
             code = connection.connect_ex(address[4])
-            if code in ANSWERED:
+            if code in answers:
                 return True
             if code in PENDING:
                 waiting.register(connection, selectors.EVENT_WRITE, connection)
         until = time.monotonic() + timeout
         while waiting.get_map() and (left := until - time.monotonic()) > 0:
             for key, _events in waiting.select(left):
-                if key.data.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) in ANSWERED:
+                if key.data.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) in answers:
                     return True
                 waiting.unregister(key.data)
     return False
@@ -73,4 +76,12 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, options = self.validate_argument_spec(SPEC)
-        return result | {"changed": False, "reached": reaches_any(options["endpoints"], options["timeout"])}
+        reached = reaches_any(options["endpoints"], options["timeout"])
+        path = run_kubeconfig.in_use(options["kubeconfig"]) if options["kubeconfig"] else ""
+        problem = path and run_kubeconfig.problem(path, options["endpoints"] if reached else [])
+        servers = options["only_if_listening"]
+        if problem and reached and servers and not reaches_any(servers, options["timeout"], LISTENING):
+            problem = ""
+        if problem and os.path.exists(path) and path != run_kubeconfig.path():
+            self._display.warning(f"{path} cannot be used: {problem}. This run uses a control plane's credentials.")
+        return result | {"changed": False, "reached": reached, "needs_credentials": bool(problem)}

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plan a key rotation, and check before each of its stages whether it is safe. Changes nothing."""
+"""Plan a key rotation or the enabling of encryption, and check before each stage whether it is safe."""
 
 from __future__ import annotations
 
@@ -10,10 +10,8 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import plan as rotation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import EncryptionKey
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -21,10 +19,12 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     ENCRYPTION_KEYS,
     ROTATION_STOPPED_PODS,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.encryption import enabling
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.encryption.host_results import key_results, parse_keys
 
 SPEC: dict[str, Any] = {
-    "stage": {"type": "str", "choices": ["begin", "promote", "rewrite", "drop"], "required": True},
+    "operation": {"type": "str", "choices": ["rotate", "enable"], "default": "rotate"},
+    "stage": {"type": "str", "choices": ["begin", "promote", "rewrite", "drop", "finish"], "required": True},
     "hosts": {"type": "list", "elements": "str", "required": True},
     "nodes": {"type": "list", "elements": "str", "default": []},
     "cluster": {"type": "dict", "default": {}},
@@ -35,33 +35,12 @@ SPEC: dict[str, Any] = {
 }
 
 
-def parse_keys(keys: Sequence[Mapping[str, str]]) -> tuple[EncryptionKey, ...]:
-    return tuple(EncryptionKey(one["name"], one["mark"]) for one in keys)
-
-
 def parse_servers(given: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[rotation.ApiServerKeys]:
     """The keys of every control plane. Raises RefusedError if any of them could not be read."""
-    hosts, in_cluster = given["hosts"], (given.get("cluster") or {}).get("nodes") or []
-    nodes = given["nodes"] or [node["name"] for node in in_cluster if node["role"] == "control_plane"]
-    servers, problems = [], {}
-    for name in sorted(hosts):
-        result = plain(hostvars.get(name, {}).get(given["register"]) or {})
-        if "keys" not in result:
-            problems[name] = problem_of(result)[1]
-            continue
+    servers = []
+    for name, result in key_results(given, hostvars, given["register"]).items():
         loaded = None if result["loaded"] is None else parse_keys(result["loaded"])
         servers.append(rotation.ApiServerKeys(name, parse_keys(result["keys"]), loaded, result["rest"]))
-    problems |= dict.fromkeys(
-        sorted(set(nodes) - set(hosts)), "a control plane of the cluster that is not in the inventory"
-    )
-    if problems or not servers:
-        raise RefusedError(
-            "The encryption keys of all control planes must be known",
-            where=", ".join(problems) or "the group kube_control_plane",
-            found="; ".join(f"{name}: {problem}" for name, problem in problems.items()) or "no control plane",
-            next_step="Make these hosts reachable. Remove a permanently lost host with "
-            + playbook_command("remove_node", node="NAME"),
-        )
     return servers
 
 
@@ -115,8 +94,9 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, given = self.validate_argument_spec(SPEC)
+        planner = enabling.decide if given["operation"] == "enable" else decide
         try:
-            plan, lines = decide(given, (task_vars or {})["hostvars"])
+            plan, lines = planner(given, (task_vars or {})["hostvars"])
         except KubeadmError as exc:
             return result | {"failed": True, **exc.result()}
         if lines:

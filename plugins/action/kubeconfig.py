@@ -8,7 +8,6 @@ from __future__ import annotations
 import base64
 import hashlib
 import os
-import tempfile
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
@@ -21,33 +20,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.modules.kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
-    DIRECTORY,
     parse_admin,
     read_replaceable,
     refreshed,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import ignore_in_git, write_private
 
 # A certificate that expires sooner is fetched again, because it may have been renewed on the control plane.
 RENEWED_SOON = timedelta(days=60)
 ADMINISTRATORS_ONLY = "/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-admin"
-
-
-def write_private(path: str, content: bytes) -> None:
-    """Replace a file atomically. It is never readable by others, not even for a moment."""
-    path = os.path.realpath(path)  # write through a symbolic link instead of replacing it
-    directory = os.path.dirname(path)
-    os.makedirs(directory, mode=0o700, exist_ok=True)
-    descriptor, temporary = tempfile.mkstemp(dir=directory, prefix=".kubeconfig-")  # mkstemp makes it 0600
-    try:
-        with os.fdopen(descriptor, "wb") as handle:
-            handle.write(content)
-            handle.flush()
-            os.fsync(handle.fileno())
-        os.replace(temporary, path)
-    except BaseException:
-        os.unlink(temporary)
-        raise
 
 
 def current(path: str) -> bytes | None:
@@ -78,19 +61,6 @@ def is_proven(path: str, ca_pem: str, endpoints: list[str]) -> bool:
         return bool(api.find(ADMINISTRATORS_ONLY))
     except (KubeadmError, OSError, ValueError):
         return False
-
-
-def ignore_in_git(dest: str, *, effects: bool) -> bool:
-    """Add a .gitignore to the default directory, wherever the inventory is. Returns whether it was missing."""
-    directory = Path(dest).parent
-    marker = directory / ".gitignore"
-    if directory.name != DIRECTORY or directory.parent == Path.home() or marker.exists():
-        return False
-    if directory.exists() and not os.access(directory, os.W_OK):
-        return False
-    if effects:
-        write_private(str(marker), b"# Credentials. Created by quorum.kubeadm.\n*\n")
-    return True
 
 
 def store(dest: str, admin: bytes, *, effects: bool) -> dict[str, Any]:
@@ -131,10 +101,13 @@ class ActionModule(ActionBase):
         dest, effects = os.path.expanduser(arguments["dest"]), not self._task.check_mode
         try:
             outcome: dict[str, Any] = {"changed": False}
+            admin = None
             ignored = ignore_in_git(dest, effects=effects)
             if not is_proven(dest, arguments.get("ca_pem") or "", arguments.get("endpoints") or []):
                 admin = self._read(arguments.get("src", "/etc/kubernetes/admin.conf"), task_vars)
-                outcome = store(dest, admin, effects=effects)
+                outcome = {"changed": False} if dest == run_kubeconfig.path() else store(dest, admin, effects=effects)
+            if effects:
+                run_kubeconfig.follow(dest, admin)
         except OSError as exc:
             step = "Set kube_kubeconfig to a path that you can write"
             error = KubeadmError("The kubeconfig cannot be written", where=dest, found=str(exc), next_step=step)

@@ -17,7 +17,7 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import derived_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.variable_options import options_from
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import component_settings, desired_settings
 
 
 class ActionModule(CollectionAction):
@@ -30,6 +30,7 @@ class ActionModule(CollectionAction):
         if options.get("desired"):
             desired = desired_settings.read(options["desired"], task_vars or {}, self._templar.template)
             options["desired"] = options["desired"] if desired else ""
+            options |= desired.pop(component_settings.HOST_QUERY, {})
         sent = time.time()
         result.update(
             self._execute_module(module_name="quorum.kubeadm.node_info", module_args=options, task_vars=task_vars)

@@ -9,7 +9,7 @@ This file and its imports must load on ansible-core 2.14, so that the version ch
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -22,8 +22,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.modules.playbook_options import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import deprecate
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
 
 MINIMUM_ANSIBLE = (2, 19)
 MAX_HOSTS_SHOWN = 3
@@ -87,6 +89,13 @@ def warn_about_aliases(playbook: str, given: GivenValues) -> None:
                 Display().warning(f"Both {name} and its old name {alias} are set. {alias} takes precedence; remove it.")
 
 
+def warn_if_skipped(playbook: str, import_tags: Collection[str]) -> None:
+    if selection.is_skipped_by_tags(import_tags, context.CLIARGS):
+        tags = f"the tags {', '.join(sorted(import_tags))}" if import_tags else "no tags"
+        cause = " ".join(selection.task_filters(context.CLIARGS))
+        Display().warning(f"quorum.kubeadm.{playbook} is skipped because of {cause}. Its import has {tags}.")
+
+
 class ActionModule(ActionBase):
     """Runs on the controller and connects to no host."""
 
@@ -104,6 +113,10 @@ class ActionModule(ActionBase):
         check_ansible_version(variables["ansible_version"])
         _validated, arguments = self.validate_argument_spec(SPEC)
         playbook = str(arguments["playbook"])
+        selection.check_task_filters(context.CLIARGS)
+        if arguments["tags_only"]:
+            warn_if_skipped(playbook, {str(tag) for tag in self._task.tags} - {"always"})
+            return
         if playbook not in specs.public_playbooks():
             raise InputError(
                 "The playbook has no argument specification",
@@ -111,6 +124,7 @@ class ActionModule(ActionBase):
                 found=f"no file {playbook}{specs.SUFFIX}",
                 next_step=f"Use one of {', '.join(specs.public_playbooks())}",
             )
+        check_inventory_files(variables.get("ansible_inventory_sources", ()), variables.get("groups", ()), self._loader)
         for folder in ignored_variable_folders(
             context.CLIARGS.get("args") or (), variables["playbook_dir"], variables.get("ansible_inventory_sources", ())
         ):
@@ -122,6 +136,11 @@ class ActionModule(ActionBase):
         given = self._given_values(list(specs.by_spelling(specs.accepted_options(playbook))), hosts, variables)
         warn_about_aliases(playbook, given)
         check_values(playbook, given, len(hosts))
+        for text in check_cluster_wide(playbook, variables):
+            Display().warning(text)
+        if limit := variables.get("ansible_limit"):
+            values = {name: list(map(json.loads, given.get(name, ()))) for name in specs.accepted_options(playbook)}
+            selection.check_limit(playbook, str(limit), hosts, variables["groups"], values)
 
     def _given_values(self, names: Sequence[str], hosts: Sequence[str], variables: Mapping[str, Any]) -> GivenValues:
         given: GivenValues = {}

@@ -30,6 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_membe
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 
 WIDTH = (100, 180)
 
@@ -49,7 +50,7 @@ class ActionModule(ActionBase):
                 result["probe_image"] = probe_image(options["image_repository"], options["variables"]["kube_version"])
             if options["operation"] == "upgrade":
                 return result | {"changed": False, "plan": self._upgrade(options)}
-            result |= self._migrate(options, tuple(map(str, inventory)), (task_vars or {})["hostvars"])
+            result |= self._migrate(options, tuple(map(str, inventory)), task_vars or {})
             if self._task.check_mode:
                 result["members"] = []
             return add_old_results("pod_network_plan", result | {"changed": False})
@@ -62,8 +63,9 @@ class ActionModule(ActionBase):
         return asdict(plan)
 
     def _migrate(
-        self, options: Mapping[str, Any], inventory: tuple[str, ...], hostvars: Mapping[str, Any]
+        self, options: Mapping[str, Any], inventory: tuple[str, ...], task_vars: Mapping[str, Any]
     ) -> dict[str, Any]:
+        pools = read_pools([*options["control_planes"], *options["workers"]], task_vars)
         request = MigrationRequest(
             parse_pod_network(options["variables"]),
             tuple(options["control_planes"]),
@@ -71,21 +73,23 @@ class ActionModule(ActionBase):
             options["others"],
             options["last"],
             inventory,
+            pools,
         )
         running = parse_networks(options["running"])
         plan = plan_migration(request, running)
         findings = [*plan.findings, *blocked(options["drains"], plan.nodes, options["policy"])]
-        findings += drain_warnings(plan.nodes, hostvars)
+        findings += drain_warnings(plan.nodes, task_vars["hostvars"])
         is_fatal = any(finding.level == FATAL for finding in findings)
         width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
         color = constants.COLOR_ERROR if is_fatal else constants.COLOR_OK
         self._display.display(report.findings_text(findings, len(request.names), width), color=color)
         if is_fatal:
             return {"failed": True, "msg": report.failure_text(findings)}
-        self._display.display(migration_text(plan, running.nodes))
-        summary = plan.as_dict()
+        self._display.display("\n".join([migration_text(plan, running.nodes), *pools.describe(plan.nodes, plan.nodes)]))
+        summary = plan.as_dict() | {"serial": pools.serial(plan.nodes)}
         groups = {
             "kube_migration_all": request.names if summary["has_work"] else (),
             "kube_migration_nodes": plan.nodes,
+            "kube_roll_resume": sorted(pools.pending - set(plan.nodes)),
         }
         return {"plan": summary, "members": group_members(groups)}

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import os
 import shutil
@@ -23,10 +24,12 @@ from ansible_collections.quorum.kubeadm.plugins.modules.run_lock import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import state_directory
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import controller_lock, lock_process
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import controller_lock, lock_process, lock_relay
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import state as run_state
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_client import NoCredentialsError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 
-RELEASE_SECONDS = 5.0
+RELEASE_SECONDS, POLL_SECONDS = 5.0, 0.01
 
 
 def locks_directory() -> str:
@@ -51,6 +54,8 @@ def lock_job(given: dict[str, Any]) -> dict[str, Any]:
         "since": run_lock.format_time(datetime.now(timezone.utc)),
         "cluster": given["endpoints"][0],
         "kubeconfig": os.path.abspath(given["kubeconfig"]) if given["kubeconfig"] else "",
+        "run_kubeconfig": run_kubeconfig.path() if given["kubeconfig"] else "",
+        "relays": given["relays"],
         "endpoints": given["endpoints"],
         "locks": locks_directory(),
         "state": state_directory(),
@@ -79,10 +84,16 @@ def acquire(given: dict[str, Any]) -> dict[str, Any]:
 def read_holder(given: dict[str, Any]) -> dict[str, Any]:
     """Report the holder in check mode, which neither takes the lock nor is blocked by it."""
     holder, warning = controller_lock.read_holder(locks_directory(), given["endpoints"][0]), ""
-    path = given["kubeconfig"]
-    if not holder and path and os.path.exists(path):
+    path = given["kubeconfig"] and run_kubeconfig.in_use(given["kubeconfig"])
+    if not holder and (given["relays"] or os.path.exists(path)):
         try:
-            holder = run_lease.read_holder(open_api({**given, "timeout": 0}, dry_run=True))
+            holder = run_lease.read_holder(
+                lock_relay.RelayClients(given["relays"], given["kubeconfig"], given["endpoints"]).open()
+                if given["relays"]
+                else open_api({**given, "kubeconfig": path, "timeout": 0}, dry_run=True)
+            )
+        except NoCredentialsError:
+            holder = None
         except KubeadmError as exc:
             warning = f"It is not known whether another run is changing this cluster. {exc}"
     if holder:
@@ -97,13 +108,26 @@ def release() -> dict[str, Any]:
     held = run_state.read(directory)
     if not held:
         return {"changed": False, "held": False}
-    with contextlib.suppress(ProcessLookupError):
-        os.kill(held["pid"], signal.SIGTERM)
+    process = held["pid"], held.get("started", "")
+    if run_state.is_alive(*process):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(held["pid"], signal.SIGTERM)
     deadline = time.monotonic() + RELEASE_SECONDS
-    while run_state.is_alive(held["pid"]) and time.monotonic() < deadline:
-        time.sleep(lock_process.POLL_SECONDS)
-    shutil.rmtree(directory)
+    while run_state.is_alive(*process) and time.monotonic() < deadline:
+        time.sleep(POLL_SECONDS)
+    shutil.rmtree(directory, ignore_errors=True)
     return {"changed": False, "held": False}
+
+
+@atexit.register
+def release_at_exit() -> None:
+    """Keep ansible-playbook alive until the Lease is released, whether the run has passed or failed.
+
+    A job's container and SSH agent end with ansible-playbook, which would leave the lock process no time. A last task
+    would not run after a failure. Ansible imports this file in its main process, and its workers skip exit handlers.
+    """
+    if (run_state.read(state_directory()) or {}).get("watched") == os.getpid():
+        release()
 
 
 class ActionModule(CollectionAction):
@@ -116,11 +140,17 @@ class ActionModule(CollectionAction):
         try:
             if given["state"] == "host_locked":
                 return result | self._lock_host(task_vars)
+            given["relays"] = [self._describe(name, task_vars or {}) for name in dict.fromkeys(given["via"])]
             if self._task.check_mode:
                 return result | read_holder(given)
             return result | (acquire(given) if given["state"] == "held" else release())
         except KubeadmError as exc:
             return result | {"failed": True, **exc.result()}
+
+    def _describe(self, name: str, task_vars: dict[str, Any]) -> dict[str, Any]:
+        # Like delegate_to, this accepts an address that is not in the inventory.
+        variables = task_vars["hostvars"][name] if name in task_vars["groups"]["all"] else {"ansible_host": name}
+        return lock_relay.describe_host(name, variables, self._task, self._connection)
 
     def _lock_host(self, task_vars: dict[str, Any] | None) -> dict[str, Any]:
         directory = state_directory()

@@ -33,7 +33,12 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import plan_inputs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import VARIABLES, addon_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.published import read_for_plan
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings, inputs_digest, role_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
+    desired_settings,
+    inputs_digest,
+    role_arguments,
+    run_kubeconfig,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
@@ -42,6 +47,10 @@ HOST_VARIABLES = (
     "ansible_host",
     "kube_node_labels",
     "kube_node_taints",
+    "kube_host_swap",
+    "kubelet_cloud_provider",
+    "kubelet_config",
+    "kubelet_extra_args",
     "kube_lb_vrid",
     "kube_lb_health_port",
 )
@@ -93,7 +102,7 @@ def api_endpoints(cluster: Mapping[str, Any], hosts: Mapping[str, Mapping[str, A
 
 def read_settings(cluster: Mapping[str, Any], endpoints: list[str]) -> dict[str, Any]:
     """The cluster's stored settings and the desired ones, for a run without control planes."""
-    parameters = {"kubeconfig": os.path.expanduser(str(cluster["kube_kubeconfig"])), "endpoints": endpoints}
+    parameters = {"kubeconfig": run_kubeconfig.in_use(str(cluster["kube_kubeconfig"])), "endpoints": endpoints}
     try:
         stored = read_stored(open_api({**parameters, "timeout": 3}, dry_run=True), ("cluster",))
     except (KubeadmError, OSError):
@@ -110,7 +119,7 @@ def read_kubeconfig(
     checked if the controller cannot reach the API.
     """
     control_planes = [name for name, host in hosts.items() if "control_plane" in host["groups"]]
-    path = str(cluster.get("kube_kubeconfig") or "")
+    path = run_kubeconfig.in_use(str(cluster.get("kube_kubeconfig") or ""))
     ca_pem = kubeconfig_ca(path)
     if not ca_pem or any(name in nodes for name in control_planes):
         return {}
@@ -195,7 +204,7 @@ def with_kubeconfig_findings(
     """Check the file that site will write, unless the cluster has a CA that is not known yet."""
     ca_pem = str(rules.get("restore_ca") or preflight.plan.ca_pem or "")
     path = os.path.expanduser(str(cluster.get("kube_kubeconfig") or ""))
-    if not path or (not ca_pem and (rules.get("restores") or preflight.plan.state != NEW)):
+    if path in ("", run_kubeconfig.path()) or (not ca_pem and (rules.get("restores") or preflight.plan.state != NEW)):
         return preflight
     endpoints = [str(cluster.get("kube_vip") or ""), str(own.get("kube_control_plane_endpoint") or "")]
     return preflight.with_findings(check_destination(path, ca_pem, endpoints))
@@ -210,7 +219,12 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         mapping = {"type": "dict", "required": True}
         _validated, options = self.validate_argument_spec(
-            {"cluster": mapping, "members": mapping, "rules": {"type": "dict", "default": {}}}
+            {
+                "cluster": mapping,
+                "members": mapping,
+                "rules": {"type": "dict", "default": {}},
+                "report_only": {"type": "bool", "default": False},
+            }
         )
         variables = task_vars or {}
         hosts, nodes = read_hosts(variables, options["members"])
@@ -238,11 +252,12 @@ class ActionModule(ActionBase):
             nodes,
         )
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
-        self._show(preflight, summary(known["pod_network"]))
+        if not options["report_only"]:
+            self._show(preflight, summary(known["pod_network"]))
         if self._connection.transport == "ssh" and not self._connection.get_option("pipelining"):
             self._display.warning(NO_PIPELINING)
         result.update(changed=False, findings=[finding.as_dict() for finding in preflight.findings])
-        if preflight.fatal:
+        if preflight.fatal and not options["report_only"]:
             result.update(failed=True, msg=report.failure_text(preflight.findings))
         else:
             result["plan"] = {**preflight.plan.as_dict(), "openings": preflight.openings}
@@ -261,7 +276,7 @@ class ActionModule(ActionBase):
             return addon_variables(variables, self._templar.template) | given
 
         def connect() -> KubeApi:
-            path = os.path.expanduser(str(cluster.get("kube_kubeconfig") or ""))
+            path = run_kubeconfig.in_use(str(cluster.get("kube_kubeconfig") or ""))
             return open_api(
                 {"kubeconfig": path, "endpoints": api_endpoints(cluster, hosts), "timeout": 3}, dry_run=True
             )

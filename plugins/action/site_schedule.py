@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.filter.kubeadm_documents import control_plane_schedulable
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kubelet import joining_defaults
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import SoftwareDelivery
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
@@ -48,10 +49,12 @@ class ActionModule(PlanAction):
         busy = (name for name in plan["hosts"] if name not in idle)
         nodes = {name: result_of(hostvars[name], [PREFLIGHT_FACTS]).get("node") or {} for name in busy}
         schedule = SiteSchedule(plan, layout, nodes, parse_request(options, task_vars))
+        known = [*nodes.values(), *(result.get("node") or {} for result in options["other_nodes"])]
+        kubelet_defaults = joining_defaults(known, is_new=plan["state"] == NEW and not options["restores"])
 
         def inputs(name: str) -> dict[str, Any]:
             receipts = {"proven": nodes.get(name, {}).get("receipts") or {}, "inputs": planned["inputs"].get(name, "")}
-            found = {**schedule.inputs(name), "receipts": receipts}
+            found = {**schedule.inputs(name), "receipts": receipts, "kubelet_defaults": kubelet_defaults}
             if name in layout["control_planes"]:
                 found["schedulable"] = control_plane_schedulable(name, hostvars, task_vars["groups"])
             return found

@@ -24,7 +24,6 @@ class ActionModule(PlanAction):
         context = StageContext(
             task_vars["hostvars"],
             groups=task_vars["groups"],
-            api_via=options["api_via"],
             facts={result["__monitor"]: result for result in options["monitors"]},
             plan=result_of(task_vars, [SITE_PLAN]).get("plan") or {},
             replaced=options["replaced"],

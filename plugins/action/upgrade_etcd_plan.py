@@ -9,23 +9,39 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.filter.etcd_status import etcd_upgrade_refusal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.modules.upgrade_etcd_plan import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 
 
-def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str) -> dict[str, Any]:
+def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str, pools: Pools | None = None) -> dict[str, Any]:
     """The leader goes last, so that the upgrade causes only one election."""
     if refusal := etcd_upgrade_refusal(etcd, version):
         return {"failed": True, "msg": refusal}
     outdated = [member for member in etcd["members"] if member["version"] != component(version, "etcd")]
     names = [member["name"] for member in sorted(outdated, key=lambda member: bool(member["leader"]))]
-    return {"members": group_members({"kube_upgrade_etcd": names, "kube_upgrade_etcd_snapshot": names[:1]})}
+    pools = pools or Pools()
+    names = pools.select(names)[0]
+    groups = {
+        "kube_upgrade_etcd": names,
+        "kube_upgrade_etcd_snapshot": names[:1],
+        "kube_roll_resume": sorted(pools.pending - set(names)),
+    }
+    return {"members": group_members(groups)}
 
 
 class ActionModule(PlanAction):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        return plan_etcd_upgrade(options["etcd"], options["version"])
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        pools = read_pools(task_vars.get("ansible_play_hosts") or (), task_vars)
+        result = plan_etcd_upgrade(options["etcd"], options["version"], pools)
+        if "members" in result:
+            names = [member["name"] for member in result["members"] if member["group"] == "kube_upgrade_etcd"]
+            title = f"Upgrade etcd to {component(options['version'], 'etcd')}, one member at a time"
+            lines = [f"{title}: {', '.join(names) or 'nothing to do'}.", *pools.describe((), names)]
+            self._display.display("\n".join(lines))
+        return result

@@ -21,6 +21,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.identity import check_identity
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import (
+    check_address,
+    lost_addresses,
+    settings_before_move,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host_checks, removed_features
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.addons import addon_findings
@@ -36,6 +41,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import BALANCER_STATE, PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 WIDTH = (100, 180)
@@ -59,6 +65,7 @@ SPEC: dict[str, Any] = {
     "addons": MAPPING,
     "allow_unsupported_addons": {"type": "bool", "default": False},
     "settings_only": {"type": "bool", "default": False},
+    "runtime_only": {"type": "bool", "default": False},
     "restart": LIST,
     "etcd_hosts": LIST,
     "image_repository": {"type": "str", "default": REGISTRY},
@@ -113,6 +120,8 @@ def inputs_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Upgra
         restart=tuple(options["restart"]),
         etcd_hosts=tuple(options["etcd_hosts"]),
         image_repository=options["image_repository"],
+        pools=read_pools([*options["control_planes"], *options["workers"]], task_vars),
+        runtime_only=options["runtime_only"],
     )
 
 
@@ -141,8 +150,10 @@ def check_inventory(inputs: UpgradeInputs) -> Iterator[Finding]:
     for name, raw in inputs.hosts.items():
         node = parse_node_info(name, raw)
         yield from check_identity(name, "", node, inputs.inventory)
+        yield from check_address(name, (), node, inputs.inventory)
         if node.settings and name in inputs.control_planes:
-            yield from live_inputs.find_differences(name, node.settings, playbook, inputs.inventory)
+            settings = settings_before_move(node.settings, node) if lost_addresses(node) else node.settings
+            yield from live_inputs.find_differences(name, settings, playbook, inputs.inventory)
 
 
 def check_addons(inputs: UpgradeInputs, addons: Mapping[str, Any], *, allowed: bool) -> Iterator[Finding]:

@@ -138,7 +138,7 @@ class ActionModule(OldNamesAction):
     def failure_text(options: Mapping[str, Any]) -> str:
         left = ", ".join(options["left"]) or "none"
         return (
-            f"{options['problem']}\nThe upgrade stopped at {options['node']}. Not finished: {left}. "
+            f"{options['problem']}\nThe run stopped at {options['node']}. Not finished: {left}. "
             f"The other nodes were not changed. Next: Fix this problem, then run the same playbook again. It continues "
             f"with {options['node']}. Record: {options['path']}.md"
         )

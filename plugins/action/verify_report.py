@@ -16,6 +16,9 @@ from ansible.utils.display import Display
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import check_address, lost_addresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import (
     HostResults,
     check_etcd,
@@ -104,6 +107,21 @@ def judge_certificates(
     return [fine.result(), *certificate_table.for_verify(rows)]
 
 
+def check_addresses(
+    nodes: Iterable[str], results: Mapping[str, Any], task_vars: Mapping[str, Any]
+) -> list[dict[str, str]]:
+    """A node that has lost its address is broken. One whose address has changed only in the inventory still works."""
+    inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
+    rows = []
+    for name in nodes:
+        if ((results.get(name) or {}).get("kubernetes") or {}).get("node_ip"):
+            node = parse_node_info(name, results[name])
+            status = "fail" if lost_addresses(node) else "warn"
+            found = check_address(name, [address_of(name, task_vars["hostvars"][name])], node, inventory)
+            rows += [Row("addresses", name, status, one.found, one.next_step).result() for one in found]
+    return rows
+
+
 def registered(names: Iterable[str], hostvars: Mapping[str, Any], register: str) -> dict[str, Any]:
     """Return each host's registered result, skipping hosts that have none."""
     results = {name: hostvars[name].get(register) for name in names if name in hostvars}
@@ -151,6 +169,7 @@ class ActionModule(ActionBase):
         backup_hosts = dict.fromkeys((*args["etcd_members"], *args["control_planes"]))
         args["backups"] = registered(backup_hosts, values["hostvars"], args["backup_register"])
         rows, notes = check_cluster(args, HostResults(results, nodes, tuple(args["balancers"]), errors, machines))
+        rows += check_addresses(nodes, results, values)
         rows += judge_certificates(args, values["ansible_play_hosts_all"], values["hostvars"])
         seconds = {**(args["cluster"].get("seconds") or {}), **(args["addons"].get("seconds") or {})}
         document = verify_table.document(rows, notes, seconds)

@@ -263,7 +263,7 @@ class CallbackModule(DefaultCallback):
         variables = play.get_variable_manager().get_vars(play=play)
         batch = variables["ansible_play_batch"]
         total = len(variables["ansible_play_hosts_all"]) if play.serial else len(batch)
-        self._reporter.check_mode = bool(variables["ansible_check_mode"])
+        self._reporter.check_mode = bool(variables["ansible_check_mode"]) or play.check_mode is True
         self._list_changes = bool(variables["ansible_check_mode"] or variables["ansible_diff_mode"])
         self._reporter.play_started(play.get_name(), batch, total)
 

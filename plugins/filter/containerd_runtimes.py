@@ -24,9 +24,19 @@ FIELDS = (
 )  # fmt: skip
 
 
+def _toml(value: Any) -> str:
+    if value is None:
+        raise AnsibleFilterError("containerd_runtimes: a setting has no value. Give it one, or remove it")
+    if isinstance(value, Mapping):
+        return f"{{{', '.join(_lines(value))}}}"
+    if isinstance(value, (list, tuple)):
+        return f"[{', '.join(map(_toml, value))}]"
+    # Strings, numbers and booleans are written alike in JSON and TOML.
+    return json.dumps(value, ensure_ascii=False)
+
+
 def _lines(fields: Mapping[str, Any]) -> list[str]:
-    # Strings, numbers, booleans and lists are written alike in JSON and TOML.
-    return [f"{json.dumps(name)} = {json.dumps(value, ensure_ascii=False)}" for name, value in fields.items()]
+    return [f"{json.dumps(str(name))} = {_toml(value)}" for name, value in fields.items()]
 
 
 def _runtime(name: str, runtime: Any) -> list[str]:
@@ -38,6 +48,8 @@ def _runtime(name: str, runtime: Any) -> list[str]:
     if not isinstance(runtime, Mapping) or set(runtime) - set(FIELDS):
         found = sorted(set(runtime) - set(FIELDS)) if isinstance(runtime, Mapping) else repr(runtime)[:80]
         raise AnsibleFilterError(f"containerd_runtimes.{name}: containerd has no {found}. Use {', '.join(FIELDS)}")
+    if not isinstance(runtime.get("options") or {}, Mapping):
+        raise AnsibleFilterError(f"containerd_runtimes.{name}.options must be a mapping, like {{BinaryName: /bin/x}}")
     kind = runtime.get("runtime_type", RUNC)
     # The kubelet uses the systemd cgroup driver, so every runc-compatible runtime must use it too.
     options = {**({"SystemdCgroup": True} if kind == RUNC else {}), **(runtime.get("options") or {})}

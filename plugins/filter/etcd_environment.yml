@@ -15,7 +15,7 @@ DOCUMENTATION:
     _input:
       description:
         - C(name) and C(address) of the member, and C(profile), C(heartbeat_ms), C(election_ms), C(quota_mib),
-          C(compaction_mode), C(compaction_retention), C(metrics_urls) and C(extra_env) as in the role etcd.
+          C(max_request_kib), C(compaction_mode), C(compaction_retention), C(metrics_urls) and C(extra_env) as in the role etcd.
       type: dict
       required: true
 

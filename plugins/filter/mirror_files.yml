@@ -11,7 +11,7 @@ DOCUMENTATION:
   description:
     - Returns one C(hosts.toml) for each registry, and the mirrors' certificates, in the format of
       M(quorum.kubeadm.host_config).
-  positional: logins
+  positional: logins, sources
   options:
     _input:
       description:
@@ -19,9 +19,14 @@ DOCUMENTATION:
       type: dict
       required: true
     logins:
-      description: C(username) and C(password) by the mirror's host, with the port if its URL has one.
+      description: C(username) and C(password) by the host of a mirror or registry, with the port if its URL has one.
       type: dict
       default: {}
+    sources:
+      description: Other URLs that a login can be meant for. A login that nothing uses causes a warning.
+      type: list
+      elements: str
+      default: []
 
 EXAMPLES: |
   - name: Mirrors | Write the files

@@ -15,8 +15,10 @@ from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import encoding_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import misnamed_groups, no_hosts_error
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.selection import check_task_filters
 
 # With these options Ansible runs nothing, and may have no inventory.
 LISTINGS = ("syntax", "listhosts", "listtasks", "listtags")
@@ -64,6 +66,14 @@ def unreadable_inventory(sources: Sequence[str]) -> str:
     return ""
 
 
+def _refuse_task_filters() -> None:
+    """Tags can skip any task, but not the template of a play's hosts."""
+    try:
+        check_task_filters(context.CLIARGS)
+    except InputError as exc:
+        raise AnsibleFilterError(str(exc)) from None
+
+
 def require_hosts(
     names: Sequence[str], groups: Mapping[str, Sequence[str]], hosts: Sequence[str], reason: str = ""
 ) -> Sequence[str]:
@@ -74,6 +84,7 @@ def require_hosts(
     limit = str(options.get("subset") or "")
     if any(options.get(name) for name in LISTINGS):
         return names
+    _refuse_task_filters()
     # The implicit localhost is in no group.
     if "localhost" in names and (not limit or "localhost" in re.split(r"[,:]", limit)):
         return names

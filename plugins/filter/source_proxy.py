@@ -14,6 +14,8 @@ from ansible.errors import AnsibleFilterError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.proxies import Proxy, direct_hosts, parse_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.environment import env_file
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.registries import parse_registries
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 # systemd reads it as root. `systemctl show` shows any user the path, but not the content.
 PATH = "/etc/default/quorum-kubeadm-proxy"
@@ -24,16 +26,17 @@ def _encode(text: str) -> str:
 
 
 def _mirror_urls(mirrors: Mapping[str, Any]) -> Iterator[str]:
-    for mirror in mirrors.values():
-        yield from (str(endpoint.get("url") or "") for endpoint in mirror.get("endpoints") or [])
+    """A registry without mirrors is reached directly under the same rules as a mirror."""
+    for registry in parse_registries(plain(mirrors)):
+        yield from (one.url for one in registry.mirrors or registry.endpoints)
 
 
 def source_proxy(url: str | None, given: Mapping[str, Any]) -> dict[str, Any]:
     """`option` for modules that download, and `files` and `absent` for host_config."""
     if not str(url or "").strip():
         return {"option": {}, "files": [], "absent": [PATH]}
-    urls = [*(given.get("urls") or []), *_mirror_urls(given.get("registry_mirrors") or {})]
     try:
+        urls = [*(given.get("urls") or []), *_mirror_urls(given.get("registry_mirrors") or {})]
         proxy = Proxy(parse_url(str(url)), direct_hosts({**given, "urls": urls}))
     except KubeadmError as exc:
         raise AnsibleFilterError(str(exc)) from exc

@@ -17,6 +17,7 @@ description:
     extension.
   - Other inventory files may share a directory, so C(-i prod.yml) gets C(prod.config). If C(config) already points to
     this cluster, it stays in use.
+  - In a read-only project without that file, the path is a temporary file that is deleted when the run exits.
 options:
   _terms:
     description: The addresses and names of the cluster's API endpoint.
@@ -44,6 +45,7 @@ from ansible.errors import AnsibleUndefinedVariable
 from ansible.plugins.lookup import LookupBase
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
 
 
@@ -57,4 +59,5 @@ class LookupModule(LookupBase):
             host = variables["hostvars"][control_planes[0]]
         if not host.get("inventory_file"):
             raise AnsibleUndefinedVariable("Set kube_kubeconfig: this host does not come from an inventory file")
-        return [default_path(str(host["inventory_file"]), sources, [str(term) for term in terms])]
+        path = default_path(str(host["inventory_file"]), sources, [str(term) for term in terms])
+        return [run_kubeconfig.unless_read_only(path)]

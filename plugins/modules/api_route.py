@@ -22,6 +22,14 @@ options:
     type: list
     elements: str
     required: true
+  kubeconfig:
+    description: The administrator's kubeconfig on the controller, to check whether the run has working credentials.
+    type: path
+  only_if_listening:
+    description: URLs of API servers. If none listens, the run needs no credentials, because it creates the cluster.
+    type: list
+    elements: str
+    default: []
   timeout:
     description: Seconds to wait for the first answer.
     type: float
@@ -44,6 +52,10 @@ reached:
   description: Whether one of the machines has answered.
   returned: success
   type: bool
+needs_credentials:
+  description: Whether O(kubeconfig) is missing, unreadable, expired or for another cluster.
+  returned: success
+  type: bool
 """
 
 from typing import Any
@@ -52,6 +64,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 SPEC: dict[str, Any] = {
     "endpoints": {"type": "list", "elements": "str", "required": True},
+    "kubeconfig": {"type": "path"},
+    "only_if_listening": {"type": "list", "elements": "str", "default": []},
     "timeout": {"type": "float", "default": 2.0},
 }
 

@@ -114,6 +114,8 @@ cluster:
         - The state of C(coredns) and C(kube-proxy), or null for one that does not exist. Each has C(image), the pod
           counts C(wanted), C(updated) and C(ready), and C(complete), which is true if all pods are updated and ready.
           Null if not requested.
+        - C(coredns) also has C(kept), a JSON patch with its custom resources and scheduling, and C(discarded), the
+          names of other manual changes, which an upgrade discards.
       type: dict
     deprecated_apis:
       description:

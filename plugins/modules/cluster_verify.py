@@ -79,6 +79,10 @@ options:
     description: Test the pod network with probe pods. Skipped in check mode, because it creates objects.
     type: bool
     default: true
+  performance:
+    description: Also measure the API's latency and the probe pods' startup time. A missed target is a warning.
+    type: bool
+    default: false
   image:
     description: Image of the probe pods. It must be Kubernetes' C(agnhost). It is pulled only where it is missing.
     type: str
@@ -141,7 +145,8 @@ rows:
   contains:
     check:
       description: Name of the check, one of C(nodes), C(zones), C(leases), C(api), C(probe pods), C(pod network),
-        C(service), C(dns), C(add-ons), C(webhooks), C(drills), C(tokens), C(kubeadm-certs).
+        C(service), C(dns), C(add-ons), C(webhooks), C(drills), C(tokens), C(kubeadm-certs), C(api latency),
+        C(pod startup).
       type: str
     subject:
       description: The node or address that was checked, or all nodes if the check passed.
@@ -182,10 +187,18 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cluster, old_probes, probe_pods
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cluster, old_probes, performance, probe_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.clients import ApiClients, clean_termination
+
+
+def measure(clients: ApiClients, probe: probe_pods.ProbePods | None) -> list[Row]:
+    """Runs after the cluster has settled. The client does not retry, so that a retry cannot count as latency."""
+    api = clients.new_client()
+    rows = performance.check_api_latency(api, api.endpoint, time.monotonic)
+    return rows + (performance.check_pod_startup(api, probe.spec.namespace) if probe else [])
 
 
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -224,12 +237,13 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     )
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])
+        rows = result.rows + (measure(clients, probe) if params["performance"] and checks.nodes else [])
     finally:
         if probe is not None:
             probe.close(clients.persistent_client())
     return {
         "changed": False,
-        "rows": [row.result() for row in result.rows],
+        "rows": [row.result() for row in rows],
         "nodes": cluster.node_summaries(checks.nodes),
         "has_addons": checks.has_addons,
         "seconds": result.seconds,
@@ -251,6 +265,7 @@ SPEC: dict[str, Any] = {
     "addons": {"type": "dict", "default": {}},
     "report_addons": {"type": "bool", "default": True},
     "probe_pods": {"type": "bool", "default": True},
+    "performance": {"type": "bool", "default": False},
     "image": {"type": "str", "default": "registry.k8s.io/e2e-test-images/agnhost:2.66.1"},
     "sample": {"type": "int", "default": 6},
     "joined": {"type": "list", "elements": "str", "default": []},

@@ -96,8 +96,6 @@ kept:
   type: str
 """
 
-import base64
-import binascii
 import secrets
 import time
 from dataclasses import asdict
@@ -118,15 +116,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import
 
 def parse_source(source_b64: str) -> dict[str, str]:
     """The secrets in another host's file, by key name."""
-    if not source_b64:
-        return {}
-    try:
-        document = load_yaml(base64.b64decode(source_b64, validate=True).decode())
-    except (binascii.Error, ValueError):
-        raise InputError(
-            "source_b64 is not a base64-encoded encryption configuration", found="neither JSON nor YAML"
-        ) from None
-    return dict(parse(document, "source_b64").secrets)
+    return dict(encryption_host.decode_config(source_b64).secrets) if source_b64 else {}
 
 
 def new_secrets(config: EncryptionConfig, params: dict[str, Any]) -> dict[str, str]:

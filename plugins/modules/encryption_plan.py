@@ -20,12 +20,20 @@ description:
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 options:
+  operation:
+    description:
+      - V(enable) plans how a cluster starts to encrypt, from the results of M(quorum.kubeadm.encryption_enable). Its
+        plan has the C(donor) of the key, and the hosts that can be C(checked) for a safe restart up front.
+    type: str
+    choices: [rotate, enable]
+    default: rotate
   stage:
     description:
       - The next step. Before V(promote) all API servers must read O(new). Before V(rewrite) all of them must encrypt
-        with it. Before V(drop) no value in etcd may need another key.
+        with it. Before V(drop) no value in etcd may need another key. V(finish) is the last stage of
+        O(operation=enable), and requires that no Secret in etcd is plaintext.
     type: str
-    choices: [begin, promote, rewrite, drop]
+    choices: [begin, promote, rewrite, drop, finish]
     required: true
   hosts:
     description: Names of all control planes in the inventory.

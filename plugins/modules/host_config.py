@@ -127,6 +127,12 @@ options:
       - This node's labels. On every start, the kubelet resets some labels, such as the zone, to their values at join
         time. On a node that has joined, this option updates those values in C(/var/lib/kubelet/kubeadm-flags.env).
     type: dict
+  kubelet_config:
+    description:
+      - Settings from which to write the kubelet's drop-in files. The keys C(config), C(cluster_config),
+        C(cluster_defaults), C(extra_args), C(reserve_resources) and C(graceful_shutdown) are the variables of the
+        C(kubelet) role without their prefix. The installed kubelet validates the files before they are written.
+    type: dict
   units:
     description: systemd units to enable, start, stop or mask.
     type: list
@@ -229,6 +235,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipt
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import SPEC, apply_plan, make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, labeller
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_validation import validate_dropins
 
 
 def main() -> None:
@@ -237,6 +244,8 @@ def main() -> None:
     files = Files(host, check_mode=module.check_mode, label=labeller(module))
     try:
         plan = make_plan(host, files, module.params)
+        if plan.files.changed:
+            validate_dropins(host, plan.kubelet)
         for warning in files.validate(plan.files):
             module.warn(warning)
         apply_plan(host, files, plan, module.params["timeout"], effects=not module.check_mode)

@@ -45,9 +45,11 @@ options:
         type: str
         default: ""
       protocol:
-        description: The protocol. Empty for all protocols.
+        description:
+          - The protocol. Empty for all protocols.
+          - V(cilium-proxy) stands for the packets that Cilium has marked for its L7 proxy. It needs nftables.
         type: str
-        choices: ["", tcp, udp, vrrp]
+        choices: ["", tcp, udp, vrrp, esp, cilium-proxy]
         default: ""
       ports:
         description: Port ranges, each given as its first and last port. Empty for all ports.
@@ -93,7 +95,7 @@ SPEC: dict[str, Any] = {
             "place": {"type": "str", "required": True},
             "source": {"type": "str", "default": ""},
             "destination": {"type": "str", "default": ""},
-            "protocol": {"type": "str", "default": "", "choices": ["", "tcp", "udp", "vrrp"]},
+            "protocol": {"type": "str", "default": "", "choices": ["", "tcp", "udp", "vrrp", "esp", "cilium-proxy"]},
             "ports": {"type": "list", "elements": "list", "default": []},
         },
     }

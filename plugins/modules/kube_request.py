@@ -74,20 +74,12 @@ send_error:
   type: dict
 """
 
-import base64
 from typing import Any
-from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import (
-    HttpsTransport,
-    Request,
-    SendError,
-    tls_context,
-)
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.relay import send_request
 
 SPEC: dict[str, Any] = {
     "kubeconfig": {"type": "path", "required": True},
@@ -100,24 +92,8 @@ SPEC: dict[str, Any] = {
 
 
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
-    config = load(params["kubeconfig"])
-    token = {"Authorization": f"Bearer {config.token}"} if config.token else {}
-    body = None if params["body"] is None else base64.b64decode(params["body"])
-    endpoint = params["endpoint"] or config.server.rstrip("/")
-    # The caller has already added the path of an endpoint that it knows.
-    prefix = "" if params["endpoint"] else urlsplit(endpoint).path
-    request = Request(params["method"], prefix + params["target"], body, {**params["headers"], **token})
-    try:
-        answer = HttpsTransport(tls_context(config), config.tls_server_name).send(endpoint, request)
-    except SendError as exc:
-        return {"changed": False, "send_error": {"reason": exc.reason, "certificate": exc.certificate}}
-    return {
-        "changed": request.method != "GET" and not check_mode,
-        "status": answer.status,
-        "reason": answer.reason,
-        "headers": dict(answer.headers),
-        "content": base64.b64encode(answer.body).decode(),
-    }
+    result = send_request(params)
+    return {"changed": "status" in result and params["method"] != "GET" and not check_mode, **result}
 
 
 def main() -> None:

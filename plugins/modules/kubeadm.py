@@ -137,7 +137,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.api_server import wait_for_new_etcd
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.disabled_addons import documents_for
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.disabled_addons import UPLOADS, documents_for
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.etcd_certificates import (
     ACTIONS,
     CA,
@@ -199,6 +199,8 @@ def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
     """Returns the plan, its steps and kubeadm's output."""
     params = module.params
     documents = documents_for(params["action"], params["config"])
+    if params["action"] in (*UPLOADS, "api_server"):
+        documents = StaticPodHost().with_inherited_flags(documents)
     plan = plan_kubeadm(host, params["action"], documents)
     executed: KubeadmPlan = replace(plan, commands=()) if module.check_mode else plan
     token = params["token"] or (unused_token() if params["action"] == "init" else "")

@@ -45,7 +45,7 @@ options:
     type: float
     default: 90.0
   serving:
-    description: Whether Thanos also serves with the certificate. One that does not allow this is replaced.
+    description: Whether Thanos or Alertmanager serves with the certificate. One that does not allow this is replaced.
     type: bool
     default: false
   request:

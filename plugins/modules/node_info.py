@@ -91,6 +91,16 @@ options:
     description: Name of the variable with a control plane's desired settings, which are returned with the running ones.
     type: str
     default: ""
+  file_digests:
+    description:
+      - The SHA-256 of each file that belongs in C(/etc/kubernetes/component-files), by path. The action plugin sets it
+        from O(desired).
+    type: dict
+  host_paths:
+    description: Paths that the volumes of the control plane need. The action plugin sets them from O(desired).
+    type: list
+    elements: str
+    default: []
   variables:
     description:
       - Maps options of this module to the names of the variables that hold their values. An entry overrides the option
@@ -120,6 +130,7 @@ node:
     - C(init), C(cgroup), C(python), C(delivered) (C(resolv_conf) for pods, C(nameservers) by file, C(package_lock),
       C(ca_certificates), C(kubelet_args) by file).
     - C(os) (id, version, codename, name, family, arch, kernel), C(time) (epoch, synchronized).
+    - C(component_files) (C(changes) against O(file_digests) by path, and the O(host_paths) that are C(missing)).
     - C(cpu_count), C(memory_mib).
     - C(swap) (devices), C(packages) by name, C(installed_packages).
     - C(release_arch) (V(amd64) or V(arm64)), C(keepalived_subsecond_checks).
@@ -136,6 +147,7 @@ node:
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
       C(node_name) by its kubelet's certificate, C(etcd_start) (C(without_data), whether the member then V(refuses),
       V(bootstraps) or V(rejoins), C(has_log), and C(pending_flags) of its manifest; null without a member),
+      C(node_ip) and C(node_ip_overridden) of the kubelet, C(kubelet_edits) (manual changes to its service's files),
       C(etcd_initial), V(new) or V(existing) while the first start of an external etcd's member is unfinished).
     - C(receipts) (the digest and inputs of every receipt that is still valid).
     - C(firewall) (C(chains) with the rules that decide on connections to the host and through it, C(client), the
@@ -172,9 +184,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.delivered import read_delivered
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kernel import read_kernel
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import read_kubelet_service
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import read_units
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import compare_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, host_queries, running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
@@ -198,6 +212,8 @@ SPEC: dict[str, Any] = {
     "receipts": {"type": "bool", "default": False},
     "upgrade": {"type": "bool", "default": False},
     "desired": {"type": "str", "default": ""},
+    "file_digests": {"type": "dict", "no_log": True},
+    "host_paths": {"type": "list", "elements": "str", "default": []},
     # The action plugin has replaced it by the variables' values.
     "variables": {"type": "dict"},
 }
@@ -226,9 +242,10 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "packages": facts.read_packages(host, params["packages"]),
         "kernel": read_kernel(host, params["kernel_modules"]),
         "units": {name: units[f"{name}.service"].info() for name in UNITS},
-        "kubernetes": read_kubernetes(host),
+        "kubernetes": read_kubernetes(host) | read_kubelet_service(host),
         "receipts": valid_receipts,
         "origin": read_origin(host),
+        "component_files": compare_files(host, params.get("file_digests"), params.get("host_paths") or ()),
         "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
         "firewall": firewall.read_firewall(host, units),
     }

@@ -25,6 +25,10 @@ options:
     description: Name of a public playbook, such as V(upgrade).
     type: str
     required: true
+  tags_only:
+    description: Only warn if the tags of the run skip the playbook.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -48,7 +52,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}}
+SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}, "tags_only": {"type": "bool", "default": False}}
 
 
 def main() -> None:

@@ -29,6 +29,13 @@ options:
     type: list
     elements: dict
     required: true
+  upgrades:
+    description:
+      - Also apply the changes that this collection has made to the pods of the running release, which restarts them.
+      - Otherwise, Cilium's other components get the checksum of their configuration only when that changes, and a
+        running Calico keeps installing its own copies of the CNI plugins.
+    type: bool
+    default: false
 attributes:
   check_mode:
     details: The API server does a dry run.
@@ -79,12 +86,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.network_reco
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.restarts import without_new_restarts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networks import RELEASES
 
 SPEC: dict[str, Any] = dict(
     ARGUMENTS,
     provider={"type": "str", "choices": ["calico", "cilium"], "required": True},
     objects={"type": "list", "elements": "dict", "required": True},
+    upgrades={"type": "bool", "default": False},
 )
 
 
@@ -92,6 +101,8 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     provider, objects = params["provider"], manifest.flatten(params["objects"])
     manifest.refuse_duplicates(objects)
     api = open_api(params, dry_run=check_mode)
+    if not params["upgrades"]:
+        objects = without_new_restarts(api.find, objects)
     return apply_network(api, provider, RELEASES[provider].version, objects, params["timeout"])
 
 

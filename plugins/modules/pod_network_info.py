@@ -48,7 +48,8 @@ network:
     - C(pool) is Cilium's dedicated pod CIDR. C(is_second) is true if Cilium runs alongside another provider.
       C(policies) is the number of NetworkPolicies.
     - C(nodes) shows whether each node's pods use Cilium (C(switched)), whether an interrupted run has cordoned it
-      (C(cordoned)), and how many pods have addresses C(inside) and C(outside) of C(pool).
+      (C(cordoned)), and how many pods have addresses C(inside) and C(outside) of C(pool). C(tainted) and
+      C(agent_down) are true if it has Cilium's taint, and if its Cilium agent is not ready.
   returned: success
   type: dict
   sample: {versions: {flannel: 0.28.4}, other_releases: [], pool: "", is_second: false, policies: 0, nodes: {}}

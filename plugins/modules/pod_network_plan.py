@@ -90,6 +90,7 @@ plan:
     - For an upgrade C(provider), and the versions C(running) and C(target).
     - For a migration C(target), the provider; C(nodes), C(done) and C(later), node names in order; C(pool), Cilium's
       pod CIDR; C(has_work) (formerly C(works)), whether there is anything to do.
+    - C(serial), the sizes of the batches.
     - C(prepares), whether Cilium must start alongside flannel; C(node_config) enables it on labeled nodes.
     - C(finishes), whether the provider in C(removed) is removed. C(leftovers), the files that it leaves on nodes.
   returned: success

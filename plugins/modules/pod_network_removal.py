@@ -14,7 +14,7 @@ author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
   - The last step of a migration between flannel and Cilium. Deletes the provider's objects, its record and the
-    migration's node labels.
+    migration's node labels. Removing Cilium also removes its taint from the nodes.
   - Fails if a pod still uses this network, or if the other network does not serve all nodes yet.
   - Cilium's CustomResourceDefinitions are kept, because your policies may depend on them.
 options:

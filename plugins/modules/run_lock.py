@@ -43,11 +43,17 @@ options:
     default: []
   kubeconfig:
     description:
-      - The administrator's kubeconfig on the controller. The file need not exist yet.
-      - Leave it empty if the controller cannot reach the API. Runs on different controllers then cannot detect each
-        other.
+      - The administrator's kubeconfig on the controller, or on the hosts of O(via). The file need not exist yet.
+      - Without it, runs on different controllers cannot detect each other.
     type: path
     default: ""
+  via:
+    description:
+      - Control planes that relay the requests, for a controller that cannot reach the API. They are tried in this
+        order, with their connection and become settings from the inventory.
+    type: list
+    elements: str
+    default: []
   claim:
     description: The run that locks the host. Set by the action plugin.
     type: dict
@@ -113,6 +119,7 @@ SPEC = {
     "state": {"type": "str", "choices": ["held", "host_locked", "released"], "default": "held"},
     "endpoints": {"type": "list", "elements": "str", "default": []},
     "kubeconfig": {"type": "path", "default": ""},
+    "via": {"type": "list", "elements": "str", "default": []},
     "claim": {"type": "dict", "default": {}},
 }
 

@@ -32,6 +32,10 @@ options:
     description: Thresholds and exceptions. The defaults are those of the C(kube_preflight) role.
     type: dict
     default: {}
+  report_only:
+    description: Return the findings and the plan without printing them, and do not fail if a finding is fatal.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -213,6 +217,7 @@ def main() -> None:
             "cluster": {"type": "dict", "required": True},
             "members": {"type": "dict", "required": True},
             "rules": {"type": "dict", "default": {}},
+            "report_only": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

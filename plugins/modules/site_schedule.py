@@ -51,6 +51,11 @@ options:
     description: The host that was chosen to call the Kubernetes API before the plan was known.
     type: str
     default: "localhost"
+  other_nodes:
+    description: Results of M(quorum.kubeadm.node_info) for control planes outside the play.
+    type: list
+    elements: dict
+    default: []
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -100,6 +105,7 @@ SPEC: dict[str, Any] = {
     "restores": {"type": "str", "default": ""},
     "images_early": {"type": "bool", "default": False},
     "api_reached_from": {"type": "str", "default": "localhost"},
+    "other_nodes": {"type": "list", "elements": "dict", "default": []},
 }
 
 

@@ -19,10 +19,6 @@ options:
     description: The hosts to check, by stage.
     type: dict
     required: true
-  api_via:
-    description: The host that calls the Kubernetes API.
-    type: str
-    default: "localhost"
   monitors:
     description: Results of a M(quorum.kubeadm.node_info) loop over monitors, with C(__monitor) as the loop variable.
     type: list
@@ -66,7 +62,6 @@ from ansible.module_utils.basic import AnsibleModule
 
 SPEC: dict[str, Any] = {
     "stages": {"type": "dict", "required": True},
-    "api_via": {"type": "str", "default": "localhost"},
     "monitors": {"type": "list", "elements": "dict", "default": []},
     "replaced": {"type": "str", "default": ""},
     "operation": {"type": "str", "default": ""},

@@ -27,6 +27,23 @@ options:
     type: list
     elements: dict
     required: true
+  files:
+    description:
+      - All files that belong in C(/etc/kubernetes/component-files). Others there are removed. If omitted, the files are
+        left alone.
+      - A component whose files differ is restarted. They are replaced while it is stopped, and rolled back together
+        with the manifests.
+    type: list
+    elements: dict
+    suboptions:
+      path:
+        description: Path of the file, in the directory of its component.
+        type: str
+        required: true
+      secret_b64:
+        description: The content in base64. It is never shown.
+        type: str
+        required: true
   kubeadm:
     description: Path of the kubeadm binary that generates the manifests. Its version must match O(config).
     type: str
@@ -99,6 +116,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ComponentFileUpdate, decode
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
@@ -162,22 +180,30 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     resumed = bool(pods.saved_manifests()) or (read_marker(host) or {}).get("action") == ACTION
     generated = pods.generate_manifests(params["kubeadm"], params["config"], KUBEADM_SECONDS)
     desired = with_member_flags(generated, {**pods.saved_manifests(), **current})
-    plan = plan_static_pods(current, desired, params["restart"])
+    given = params.get("files")
+    files = ComponentFileUpdate(
+        Host(), None if given is None else decode({one["path"]: one["secret_b64"] for one in given})
+    )
+    plan = plan_static_pods(current, desired, [*params["restart"], *files.components])
     seconds: dict[str, float] = {}
     if not module.check_mode and (plan.start or resumed):
         require_images(plan)
         runner = StaticPodRunner(pods, params["timeout"])
         write_marker(host, ACTION, time.time())
         renew = params["renew_certificates"] and plan.start and host.exists(CA_KEY)
-        runner.run(
-            plan, (lambda: renew_certificates(host, params["kubeadm"], params["config"])) if renew else (lambda: None)
-        )
+
+        def while_stopped() -> None:
+            files.apply()
+            if renew:
+                renew_certificates(host, params["kubeadm"], params["config"])
+
+        runner.run(plan, while_stopped, files.restore)
         remove_marker(host)
         seconds = runner.seconds
     components = plan.start
     return {
         "changed": bool(components or guard.after),
-        "steps": guard.steps() + plan.steps(),
+        "steps": guard.steps() + files.steps() + plan.steps(),
         "components": list(components),
         "touches_etcd": plan.touches_etcd,
         "resumed": resumed,
@@ -201,6 +227,14 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "config": {"type": "list", "elements": "dict", "required": True},
+            "files": {
+                "type": "list",
+                "elements": "dict",
+                "options": {
+                    "path": {"type": "str", "required": True},
+                    "secret_b64": {"type": "str", "required": True, "no_log": True},
+                },
+            },
             "kubeadm": {"type": "str", "default": "/usr/bin/kubeadm"},
             "restart": {"type": "list", "elements": "str", "choices": list(COMPONENTS), "default": []},
             "renew_certificates": {"type": "bool", "default": False},

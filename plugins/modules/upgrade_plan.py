@@ -92,6 +92,10 @@ options:
     description: Only apply changed settings. All nodes must run O(version) already.
     type: bool
     default: false
+  runtime_only:
+    description: With O(settings_only), the nodes are restarted to upgrade containerd.
+    type: bool
+    default: false
   restart:
     description: With O(settings_only), the nodes to restart.
     type: list
@@ -147,6 +151,7 @@ plan:
       snapshot and upgrade the add-ons.
     - C(has_work) (formerly C(works)), whether there is anything to do. C(addons), the outdated add-ons.
       C(old_images), the images that each node role no longer needs.
+    - C(serial), the sizes of the workers' batches. C(operation), one of V(upgrade), V(restart) and V(containerd).
     - C(updates), the objects that kubeadm will update, for a dry run with M(quorum.kubeadm.kube_apply).
   returned: when the cluster could be read
   type: dict
@@ -186,6 +191,7 @@ def main() -> None:
             "addons": {"type": "dict", "default": {}},
             "allow_unsupported_addons": {"type": "bool", "default": False},
             "settings_only": {"type": "bool", "default": False},
+            "runtime_only": {"type": "bool", "default": False},
             "restart": {"type": "list", "elements": "str", "default": []},
             "etcd_hosts": {"type": "list", "elements": "str", "default": []},
             "image_repository": {"type": "str", "default": "registry.k8s.io"},

@@ -186,6 +186,7 @@ def test_same_init_configuration() -> None:
         etcd_image_tag=f"{PLACES['ETCD_VERSION']}-0",
         encryption_algorithm=VALUES["kube_control_plane_encryption_algorithm"],
         audit=VALUES["kube_control_plane_audit"],
+        new_cluster=True,
         kubelet=LAB["kube_control_plane_kubelet_config"],
         kube_proxy=LAB["kube_control_plane_kube_proxy_config"],
     )

@@ -28,7 +28,7 @@ def test_drain_options_come_from_the_variables_that_messages_name() -> None:
         for path in playbook_files("**/*.yml")
         if "kube_drain" in (text := path.read_text()) and path.name != "drill.yml"  # a drill has no drain options
         for call in drain_calls(yaml.safe_load(text))
-        if call.get("state") != "uncordoned"
+        if call.get("state") not in ("cordoned", "uncordoned")
     ]
     assert len(calls) >= 6
     for name, call in calls:

@@ -64,7 +64,8 @@ VARIABLES = (
 @cache
 def environment() -> jinja2.Environment:
     made = jinja2.nativetypes.NativeEnvironment(trim_blocks=True, undefined=jinja2.StrictUndefined)
-    made.filters |= AnsibleFilters().filters()
+    # Ansible's `default` recognizes only the undefined values of its own templating.
+    made.filters |= {**AnsibleFilters().filters(), "default": made.filters["default"]}
     for path in (ROOT / "plugins" / "filter").glob("*.py"):
         found = importlib.import_module(f"{COLLECTION}.{path.stem}").FilterModule().filters()
         made.filters |= {f"quorum.kubeadm.{name}": call for name, call in found.items()}

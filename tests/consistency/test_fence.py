@@ -13,20 +13,25 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
-    "playbook_options",
+    "playbook_options", "run_credentials",
+    "component_files_info",
     "addon_verify", "web_request",
+    "diff_report", "drift_info", "drift_plan",
+    "machine_info", "machine_wait", "power_plan",
     "thanos_bucket", "thanos_info", "thanos_plan",
     "api_host", "backup_plan", "monitoring_plan", "site_outcome", "site_schedule", "stage_check", "verify_plan",
     "api_route", "bundle_make", "certificate_info", "certificate_report", "cluster_info", "cluster_layout",
     "cluster_verify", "cluster_version", "control_plane_info", "drill_plan", "drill_report", "endpoint_check",
     "encryption_plan", "encryption_stored", "etcd_gate", "etcd_info", "kubeconfig", "node_info",
     "pod_network_info", "pod_network_plan",
-    "drain_options", "etcd_space_plan", "migration_check", "roll_scope", "upgrade_etcd_plan",
+    "drain_options", "etcd_space_plan", "migration_check", "roll_options", "roll_scope", "upgrade_etcd_plan",
     "recover_plan", "removal_plan", "renewal_plan", "reset_plan", "reset_report", "restore_plan", "run_lock",
     "restore_cluster_plan", "restore_report", "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
 }  # fmt: skip
 # These playbooks change no cluster, are imported by ones that do, or only validate before importing one (add_nodes).
-WITHOUT = {"bundle", "certificates", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
+WITHOUT = {"bundle", "certificates", "diff", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
+# This touches no machine, and must be able to revoke access while another run holds the lock.
+WITHOUT |= {"kubeconfig"}
 PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in WITHOUT)
 TAKES = "tasks/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
@@ -52,6 +57,13 @@ def test_the_table_has_every_module_that_shares_the_action_once() -> None:
 
 @pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)
 def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
+    if path.stem == "startup":
+        # It can take the lock only once the machines are up. Until then, it changes nothing.
+        names = [next((key for key in task if "." in key), "") for task in tasks(path)]
+        steps = [task.get("ansible.builtin.import_tasks") for task in tasks(path)]
+        before = {name.rpartition(".")[2] for name in names[: steps.index(TAKES)] if name.startswith("quorum.")}
+        assert before <= LOOKS
+        return
     play = next(
         play for play in load(path) if play.get("ansible.builtin.import_playbook") not in ("start.yml", "layout.yml")
     )

@@ -19,6 +19,7 @@ OUTCOME, MEASURED = "reports the outcome of a change", "judges a measurement tha
 # For each task, why no plan can detect the problem up front. If a plan can, check it there and add a case to
 # test_validate_first_plays.py.
 LATE = {
+    "Cordon | Stop if the backup has failed": OUTCOME,
     "Drill | Stop if requests are already failing": MEASURED,
     "Drill | Stop if the machine did not respond": OUTCOME,
     "Hosts | Check for leftovers": OUTCOME,
@@ -27,7 +28,7 @@ LATE = {
     "Report | Fail if the result is not as expected": OUTCOME,
     "Role | Refuse to run outside the playbooks": "no playbook runs it",
     "join | Report both errors": OUTCOME,
-    "timer | Check that the timer and playbooks can share the cluster's lock": "for direct use; site checks it first",
+    "roll_task_files | Stop because a task failed": OUTCOME,
     "watched | Stop if clients are already waiting": MEASURED,
 }
 
@@ -37,7 +38,8 @@ def names(entries: list[dict[str, Any]], directory: Path) -> Iterator[str]:
     for task in entries:
         yield task["name"]
         yield from names(task.get("block", []), directory)
-        for path in (directory / task[key] for key in INCLUDES if key in task):
+        for include in (task[key] for key in INCLUDES if key in task):
+            path = directory / (include["file"] if isinstance(include, dict) else include)
             if path.exists():
                 yield from names(load(path), path.parent)
 

@@ -19,8 +19,8 @@ LEVELS = (
     ("host", "kube", "releases"),
     ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
     ("certificates", "encryption", "reset", "site", "snapshot", "verify"),
-    ("backup", "preflight", "removal", "upgrade"),
-    ("drills", "monitoring", "restore"),
+    ("backup", "core_addons", "preflight", "removal", "upgrade"),
+    ("drift", "drills", "monitoring", "power", "restore"),
 )
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}
 

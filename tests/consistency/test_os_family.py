@@ -34,7 +34,8 @@ def included(task: dict[str, Any]) -> Iterator[Path]:
     """The playbooks' task files that a task may include."""
     for key in (key for key in TASKS if key in task):
         target = task[key]["file"] if isinstance(task[key], dict) else task[key]
-        names = [any_text(Path(target).name)]
+        # The collection's own task files are named with their suffix. Any other is the user's.
+        names = [any_text(Path(target).name)] if target.endswith(".yml") else []
         if variable := re.fullmatch(r"{{ (\w+) }}\.yml", target):
             # If the name is just a variable, use the names that the playbooks assign to it.
             parts = [part.get("vars") or {} for playbook in PLAYBOOKS for part in read(playbook)]

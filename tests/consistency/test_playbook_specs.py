@@ -25,9 +25,11 @@ ROLE_VARIABLES = {name: option for role in ROLES for name, option in options(rol
 MAGIC = {"groups", "hostvars", "ansible_failed_task"}
 # These are read by a shared part, but have no effect in this playbook.
 UNUSED = {
+    "diff": {"addon_wait_seconds"},
     "remove_node": {"replace_anew"},
     "replace_node": {"remove_confirm_even", "remove_confirm_no_tolerance"},
     "upgrade": {"restart_nodes", "restart_pods"},
+    "upgrade_etcd": {"roll_pools", "roll_batches"},
     "upgrade_containerd": {"restart_nodes", "restart_pods"},
 }
 

@@ -38,6 +38,7 @@ EDGE = {
     "host/file_cache",
     "host/files",
     "host/host",
+    "host/kubelet_validation",
     "host/live_settings",
     "host/lock",
     "host/network_probes",

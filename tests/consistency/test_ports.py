@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import ports as pt
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import IP_PROTOCOLS
 from tests.consistency.repo import ROOT
 
 PAGE = ROOT / "docs" / "requirements.md"
@@ -26,8 +27,8 @@ def expected(port: pt.Port) -> tuple[str, str, str]:
     """The first three cells of the port's row."""
     low, high = port.ports
     number = (
-        "IP protocol 112 (VRRP)"
-        if port.protocol == "vrrp"
+        f"IP protocol {IP_PROTOCOLS[port.protocol]} ({port.protocol.upper()})"
+        if port.protocol in IP_PROTOCOLS
         else f"{low}{f' to {high}' if high > low else ''}/{port.protocol}"
     )
     variable = f"`{port.variable}`, " if port.variable else ""

@@ -45,6 +45,16 @@ MAGIC = {
     "item",
     "now",
 }
+# These variables of the etcd role also tune a stacked etcd.
+ETCD_TUNING = {
+    "etcd_profile",
+    "etcd_heartbeat_ms",
+    "etcd_election_ms",
+    "etcd_quota_mib",
+    "etcd_max_request_kib",
+    "etcd_compaction_mode",
+    "etcd_compaction_retention",
+}
 WRITEBACK = "vm.dirty_background_bytes"
 EXPRESSIONS = ("when", "failed_when", "changed_when", "until", "that")
 
@@ -162,6 +172,8 @@ def loop_variable(task: dict[str, Any]) -> str:
 def test_names_that_a_role_reads_are_its_own_or_shared(role: str) -> None:
     # The shared variable kube_api_endpoint defaults to the control plane's endpoint.
     shared = {*options(SHARED), *(["kube_control_plane_endpoint"] if role == SHARED else [])}
+    if role == "kube_control_plane":
+        shared |= ETCD_TUNING
     for path, text in expressions(role):
         for name in undeclared(text):
             own = name.startswith((f"{role}_", f"__{role}_", "ansible_"))

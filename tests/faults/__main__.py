@@ -38,6 +38,7 @@ from tests.faults import (
     losses,
     metrics_server,
     networks,
+    operations,
     ordinary,
     ordinary_cases,
     pairs,
@@ -233,6 +234,12 @@ def with_addons(settings: lab_settings.Settings, work: Path, args: argparse.Name
     yield from map(asdict, addons.AddonCampaign(site, args.points or (), reuse=kept(settings, args)).steps())
 
 
+def operated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Change settings, reboot, upgrade and replace nodes."""
+    site = Site(settings, operations.MACHINES, work)
+    yield from map(asdict, operations.rows(site, args.points or (), reuse=kept(settings, args)))
+
+
 def validated_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Validate the add-ons that the lab cannot run against an API server."""
     yield from map(asdict, untested_addons.rows(settings.cache, work, args.points or args.point or ()))
@@ -285,6 +292,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     ),
     "addons": with_addons,
     "untested-addons": validated_addons,
+    "operations": operated,
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()
     ),
@@ -354,7 +362,7 @@ def main() -> int:
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="keep the lab afterwards; addons, alerts, anywhere-*, conformance, drills and vm also reuse a kept one",
+        help="keep the lab; addons, alerts, anywhere-*, conformance, drills, operations and vm also reuse a kept one",
     )
     parser.add_argument(
         "--focus",

@@ -16,6 +16,7 @@ from bench.tables import source_line, table, upgrade_of
 from lab.debian import SUITES
 from tests.faults import (
     addons,
+    operations,
     report_alerts,
     report_conformance,
     report_networks,
@@ -32,7 +33,7 @@ SUMMARY = Path(__file__).resolve().parent / "RESULTS.md"
 TARGET = FAULTS
 RESULTS = RESULTS_DIR / "faults"
 # These campaigns are long and usually run in parts. Their raw results are committed, so any clone can add a part.
-LONG = ("addons", "alerts", "conformance", "drills", "networks", "queries", "untested-addons")
+LONG = ("addons", "alerts", "conformance", "drills", "networks", "operations", "queries", "untested-addons")
 COMMITTED = TARGET.parent
 
 
@@ -447,6 +448,7 @@ SECTIONS: dict[str, Section] = {
     "metrics-server": report_runs.metrics_server,
     "addons": addons.section,
     "untested-addons": untested_addons.section,
+    "operations": operations.section,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,
     "vm": vm.section,

@@ -60,6 +60,7 @@ SUBJECTS = {
     "metrics-server": "metrics-server and an autoscaler",
     "addons": "The add-on catalog: proofs, pruning, removal, restores and availability",
     "untested-addons": "The add-ons that the lab cannot run, applied to an API server without nodes",
+    "operations": "Reboots, settings that survive upgrades, drift and teams",
     "networks": "flannel and Cilium with IPv4, IPv6 and dual-stack; migration",
     "conformance": "The Kubernetes conformance suite",
     "vm": "A worker in an emulated VM",
@@ -69,7 +70,7 @@ SUBJECTS = {
 }
 ETCD_ONLY = ("etcd-truth", "snapshot-flips")
 # Each row of these campaigns has its own Kubernetes version.
-MIXED_VERSIONS = ("addons", "untested-addons")
+MIXED_VERSIONS = ("addons", "operations", "untested-addons")
 PLANNED = re.compile(r"(\d+) of (\d+) planned points")
 PENDING = re.compile(r"not (?:run|caused) yet", re.IGNORECASE)
 

@@ -66,11 +66,15 @@ RULES = f"""*nat
 -A POSTROUTING -m comment --comment "flanneld masq" -j FLANNEL-POSTRTG
 -A POSTROUTING -s 10.244.0.5/32 -m comment --comment "name: \\"cbr0\\" id: \\"c1\\"" -j {POD_CHAIN}
 -A KUBE-SERVICES -d 10.96.0.1/32 -p tcp -m tcp --dport 443 -j KUBE-MARK-MASQ
+-A KUBE-SERVICES ! -s 10.244.0.0/16 -d 10.96.0.10/32 -j KUBE-MARK-MASQ
 -A KUBE-MARK-MASQ -j MARK --set-xmark 0x4000/0x4000
 -A MINE-KUBE-LIKE -p tcp -j REDIRECT --to-ports 8081
 COMMIT
 *filter
 :KUBE-FIREWALL - [0:0]
+:cali-pri-kns.kube-system - [0:0]
+-A FORWARD -m comment --comment "cali:S93hcgKJrXEqnTfs" -m mark --mark 0x10000/0x10000 -j ACCEPT
+-A cali-pri-kns.kube-system -m comment --comment "cali:J1TyxtHWd0qaBGK-" -j RETURN
 -A INPUT -m comment --comment "a person's own" -s 203.0.113.0/24 -j DROP
 -A INPUT -j KUBE-FIREWALL
 COMMIT
@@ -175,6 +179,26 @@ def network() -> None:
     must("nft", "add", "table", "ip", "kube-proxy-mine")
 
 
+def routes() -> None:
+    """Create the routes of all three pod networks, and similar ones of the user."""
+    write("/run/flannel/subnet.env", "FLANNEL_NETWORK=10.244.0.0/16\n")
+    write("/var/lib/calico/nodename", "cp1")
+    must("ip", "link", "add", "cilium_host", "type", "bridge")
+    must("ip", "link", "set", "docker0", "up")
+    via = "via 192.0.2.11 dev docker0"
+    for command in (
+        f"route add 10.244.1.0/24 {via}",
+        f"route add 10.244.2.0/24 {via} proto kernel",
+        f"route add 10.244.3.0/26 {via} proto bird",
+        "route add blackhole 10.244.4.0/26 proto 80",
+        "route add local default dev lo table 2004",
+        "rule add fwmark 0x200/0xf00 priority 9 table 2004",
+        f"route add 198.51.100.0/24 {via}",
+        f"route add 203.0.113.0/24 {via} proto bird",
+    ):
+        must("ip", *command.split())
+
+
 def legacy() -> bool:
     """Create chains in the legacy iptables tables, if the kernel supports them."""
     done = subprocess.run(["iptables-legacy", "-t", "nat", "-N", "KUBE-LEGACY"], capture_output=True, check=False)
@@ -209,6 +233,8 @@ def seen() -> dict[str, Any]:
     return {
         "links": [link["ifname"] for link in json.loads(must("ip", "-j", "link"))],
         "addresses": sorted(re.findall(r"inet (\S+)", must("ip", "addr"))),
+        "routes": [route["dst"] for route in json.loads(must("ip", "-j", "route"))],
+        "routing_tables": [rule["table"] for rule in json.loads(must("ip", "-j", "rule"))],
         "netns": sorted(os.listdir("/run/netns")),
         "chains": sorted({name for text in saves for name in re.findall(r"^:(\S+) -", text, re.MULTILINE)}),
         "rules": sorted(line for text in saves for line in text.splitlines() if line.startswith("-A")),
@@ -222,6 +248,7 @@ def whole(podman: bool) -> dict[str, Any]:
     """A reset that is refused, run in check mode, run for real, and run again."""
     files()
     network()
+    routes()
     has_legacy = legacy()
     if podman:
         must("iptables-restore", "--noflush", text=PODMAN)

@@ -23,6 +23,8 @@ from tests.promtool import program
 from tests.unit.plays.rehearsal import Rehearsal, watched
 
 SEVERITY = {alert.name: alert.severity for alert in ALERTS}
+# Debian's build reads its templates from /usr/share, and the package is not installed.
+OWN_SHARE = ["unshare", "-rm", "sh", "-ec", 'mount --rbind "${0%/bin/*}/share" /usr/share; exec "$0" "$@"']
 
 
 def ask(server: Server, path: str, body: object = None) -> Any:
@@ -37,9 +39,7 @@ def alertmanager(tmp_path: Path) -> Iterator[Server]:
     (tmp_path / "config.yml").write_text(json.dumps(alertmanager_config({})))
     address = f"{LOOPBACK}:{free_port()}"
     flags = ["--config.file=config.yml", "--storage.path=data", "--cluster.listen-address="]
-    # Debian's build reads its templates from /usr/share, and the package is not installed.
-    own_share = ["unshare", "-rm", "sh", "-ec", 'mount --rbind "${0%/bin/*}/share" /usr/share; exec "$0" "$@"']
-    argv = [*own_share, program("prometheus-alertmanager"), *flags, f"--web.listen-address={address}"]
+    argv = [*OWN_SHARE, program("prometheus-alertmanager"), *flags, f"--web.listen-address={address}"]
     server = Server.start("alertmanager", f"http://{address}", argv, tmp_path)
 
     def status() -> object:

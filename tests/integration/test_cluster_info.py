@@ -91,7 +91,12 @@ def test_what_an_upgrade_must_know(cluster: Cluster, module: Run) -> None:
     info = module("cluster_info", endpoints=[cluster.url, dead], upgrade=True)["cluster"]
     assert info["control_plane_pods"]["cp-info"] == {"kube-scheduler": "registry.k8s.io/kube-scheduler:v1.36.3"}
     coredns = {"image": "registry.k8s.io/coredns/coredns:v1.14.2", "wanted": 2, "updated": 0, "ready": 0}
-    assert info["addons"] == {"coredns": {**coredns, "complete": False}, "kube-proxy": None}
+    kept = info["addons"]["coredns"]["kept"]
+    assert {"op": "add", "path": "/spec/template/spec/containers/0/resources", "value": {}} in kept
+    assert info["addons"] == {
+        "coredns": {**coredns, "complete": False, "kept": kept, "discarded": []},
+        "kube-proxy": None,
+    }
     assert {
         "group": "",
         "version": "v1",

@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import NO_ENDPOINT, RelayTransport
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.relay import NO_ENDPOINT, RelayTransport
 from tests.integration.support import run_module
 
 SECRET = {

@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import format_documents
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import SITE, find_differences
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import SITE, UPGRADE, find_differences
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import STORED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
 from tests.integration.servers import program
@@ -75,4 +75,5 @@ def test_no_difference_to_what_kubeadm_has_made(tmp_path: Path, inputs: dict[str
         found["stored"][name] = yaml.safe_load(maps[path.rpartition("/")[2]][key])
     settings = parse_settings({"running": found, "desired": wanted})
     assert settings
-    assert list(find_differences("cp1", settings, SITE)) == []
+    # A playbook does not compare what it applies itself.
+    assert [one for playbook in (SITE, UPGRADE) for one in find_differences("cp1", settings, playbook)] == []

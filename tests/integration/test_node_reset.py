@@ -60,6 +60,8 @@ def test_everything_of_ours_goes_and_nothing_else() -> None:
     assert after["links"] == OTHERS
     assert after["addresses"] == ["127.0.0.1/8", "192.0.2.10/24"]
     assert f"{VIP}/32" in found["before"]["addresses"]
+    assert after["routes"] == ["192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24"]
+    assert after["routing_tables"] == ["local", "main", "default"]
     assert after["netns"] == ["cni-mine", "mine"]
     assert OUR_NETNS in found["before"]["netns"]
     assert after["chains"] == ["MINE-KUBE-LIKE"]

@@ -29,7 +29,10 @@ FILES = {
     "/etc/kubernetes/pki/apiserver.crt": "apiserver.crt",
     "/var/lib/kubelet/config.yaml": "kubelet-config",
 }
-ETCD = "kind: Pod\nspec:\n  containers:\n  - command:\n    - etcd\n    image: registry.k8s.io/etcd:3.6.16-0\n"
+ETCD = (
+    "kind: Pod\nspec:\n  containers:\n  - command:\n    - etcd\n    - --snapshot-count=10000\n"
+    "    image: registry.k8s.io/etcd:3.6.16-0\n"
+)
 FLANNEL = '{"Network": "10.244.0.0/16", "EnableNFTables": false, "Backend": {"Type": "vxlan"}}'
 # The inputs from the preflight_world inventory, combined with the role defaults.
 INPUTS: dict[str, Any] = {
@@ -106,9 +109,10 @@ def desired(address: str = "10.0.0.21", bind_port: int = 6443, **inputs: Any) ->
 
 
 def settings(change: Any = lambda _running: None, **inputs: Any) -> ControlPlaneSettings:
-    """change: modifies the running settings. inputs: the current inventory values."""
+    """change: modifies the running settings. inputs: the current inventory values, and other keys of node_info."""
     found = running()
     change(found)
-    parsed = parse_settings({"running": found, "desired": desired(**inputs)})
+    node = {name: inputs.pop(name, None) for name in ("component_files", "etcd")}
+    parsed = parse_settings({**node, "running": found, "desired": desired(**inputs)})
     assert parsed
     return parsed

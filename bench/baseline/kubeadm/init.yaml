@@ -41,6 +41,8 @@ apiServer:
     - {name: audit-log-maxsize, value: "100"}
     - {name: audit-log-path, value: /var/log/kubernetes/audit/audit.log}
     - {name: audit-policy-file, value: /etc/kubernetes/audit/policy.yaml}
+    - {name: default-not-ready-toleration-seconds, value: "45"}
+    - {name: default-unreachable-toleration-seconds, value: "45"}
     - {name: encryption-provider-config, value: /etc/kubernetes/encryption/config.yaml}
     - {name: profiling, value: "false"}
     - {name: shutdown-watch-termination-grace-period, value: "3s"}

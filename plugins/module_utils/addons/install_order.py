@@ -5,15 +5,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
 from ..errors import InputError
 from .release import VARIABLE, AddonRelease
 
+# Until an add-on with this capability has initialized the nodes, the pods of the others cannot be scheduled.
+CLOUD_PROVIDER = "cloud-provider"
+
 
 def _providers(name: str, addons: Sequence[AddonRelease]) -> list[str]:
     return [one.name for one in addons if name in (one.name, *one.provides)]
+
+
+def _with_dependencies(names: Sequence[str], before: Mapping[str, Sequence[str]]) -> list[str]:
+    return [one for name in names for one in (*_with_dependencies(before[name], before), name)]
 
 
 def install_order(addons: Sequence[AddonRelease], catalog: Callable[[], Sequence[AddonRelease]]) -> list[str]:
@@ -38,7 +45,9 @@ def install_order(addons: Sequence[AddonRelease], catalog: Callable[[], Sequence
         found = " -> ".join(reversed(exc.args[1]))
         step = "Remove one of these dependencies from requires or after"
         raise InputError("The add-ons depend on each other", where=VARIABLE, found=found, next_step=step) from None
+    first = _with_dependencies(_providers(CLOUD_PROVIDER, addons), before)
     ordered: list[str] = []
     while len(ordered) < len(before):
-        ordered.append(next(name for name in before if name not in ordered and set(before[name]) <= set(ordered)))
+        ready = (name for name in (*first, *before) if name not in ordered and set(before[name]) <= set(ordered))
+        ordered.append(next(ready))
     return ordered

@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Mapping
 from typing import Any
 
+from .input_types import as_dict
 from .validators import CHECK_NAME, NotAllowedError, text, truth, whole
 
 PERCENT = re.compile(r"(\d{1,3}(?:\.\d{1,3})?)%", re.ASCII)
@@ -56,3 +58,12 @@ def kubelet_config(value: Any) -> dict[str, Any]:
         "failCgroupV1": truth(config["failCgroupV1"]),
         "resolvConf": str(config["resolvConf"] or ""),
     }
+
+
+def node_config(value: Any) -> dict[str, Any]:
+    """Those of the same fields that one node sets. Invalid ones are left to the checks of kubelet_config."""
+    found = {}
+    for key in KUBELET_DEFAULTS:
+        with contextlib.suppress(KeyError, ValueError):
+            found[key] = kubelet_config({key: as_dict(value)[key]})[key]
+    return found

@@ -36,6 +36,8 @@ WAITS: dict[str, dict[str, int]] = {
     "certificate_renewal": {"timeout": 120},
     "cluster_info": KUBE_API,
     "cluster_verify": {"timeout": 120},
+    "core_addons": {**KUBE_API, "wait_seconds": 180},
+    "encryption_enable": {"timeout": 120},
     "encryption_rewrite": KUBE_API,
     "encryption_stored": {"timeout": 30},
     "endpoint_check": {"timeout": 30},

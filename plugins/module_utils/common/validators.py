@@ -29,8 +29,11 @@ INTERFACE = re.compile(r"[A-Za-z0-9][A-Za-z0-9._@-]{0,14}", re.ASCII)
 CLUSTER_NAME = re.compile(r"[A-Za-z0-9](?:[-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?", re.ASCII)
 RELEASE = re.compile(r"\d{1,2}\.\d{1,3}\.\d{1,3}(?:-(?:alpha|beta|rc)\.\d{1,2})?", re.ASCII)
 HOST_PATH = re.compile(r"(?:/[A-Za-z0-9_@+=,.-]{1,255}){1,32}/?", re.ASCII)
-# Paths on the controller may contain spaces and non-ASCII letters, as home directories often do.
-LOCAL_PATH = re.compile(r"(?:[\w@+=,.~][\w@+=,.~ -]{0,254})?(?:/[\w@+=,.~ -]{1,255}){0,64}")
+# A file on the controller may have spaces and non-ASCII letters in its name. Its directories, which the user may not
+# have chosen, may also have brackets, apostrophes and the like. No shell ever sees the path.
+IN_FILE_NAME = re.compile(r"[\w@+=,.~ \u0300-\u036f-]")
+NAME_MAX = 255
+NOT_IN_DIRECTORY = '$`;|<>"*?{}'
 # Unlike a mistyped IP address, a DNS name neither starts with two numbers nor ends with one.
 NAME_WITH_DOMAIN = re.compile(r"(?!\d+\.\d+\.).*\.[^.\d][^.]*")
 REPOSITORY = re.compile(
@@ -199,9 +202,16 @@ def address_or_name(value: Any) -> addresses.Address | str:
 
 def local_path(value: Any) -> str:
     """A path on the controller."""
-    path = text(LOCAL_PATH, "a path without .. and without shell characters")(value)
-    if not path or ".." in path.split("/"):
-        raise NotAllowedError("a path without .. and without shell characters")
+    path = text(re.compile("[^- ].{0,4095}", re.DOTALL), "a path")(value)
+    directory, _slash, name = path.rpartition("/")
+    wrong = [one for one in directory if one in NOT_IN_DIRECTORY or not one.isprintable()]
+    wrong += [one for one in name if not IN_FILE_NAME.fullmatch(one)]
+    wrong += [".."] if ".." in path.split("/") else []
+    wrong += ["//"] if "//" in path else []
+    if wrong:
+        raise NotAllowedError(f"a path without {wrong[0]!r}")
+    if not name or max(map(len, path.split("/"))) > NAME_MAX:
+        raise NotAllowedError(f"a path that ends with a name, and has no name of more than {NAME_MAX} characters")
     return str(path)
 
 

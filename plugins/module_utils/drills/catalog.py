@@ -86,10 +86,11 @@ DRILLS = {
         Drill(
             "worker_lost",
             WORKER,
-            "the kubelet and containerd are killed and kept down; the containers keep running",
-            "containerd and the kubelet are started",
+            "the kubelet is killed and kept down; the containers keep running",
+            "the kubelet is started",
             70,
-            services=(KilledService("kubelet.service"), KilledService("containerd.service")),
+            # containerd keeps running. It reads the containers' output, and without it they would block when they log.
+            services=(KilledService("kubelet.service"),),
         ),
         Drill(
             INGRESS,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import signal
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any
@@ -54,13 +55,18 @@ class DrillHost:
         for path in (PROGRAM, STATE):
             os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
         write_file(PROGRAM, program, 0o755)
-        for path, text in unit_files(drill.seconds).items():
+        for path, text in unit_files(self._uptime() + drill.seconds).items():
             write_file(path, text, 0o644)
         write_file(STATE, drill.as_text(), 0o600)
-        self._systemctl("daemon-reload")
         # The timer starts the service. Enabling it also covers a reboot.
-        self._systemctl("enable", SERVICE)
+        self._systemctl("enable", "--no-reload", SERVICE)
+        self._systemctl("daemon-reload")
         self._systemctl("start", TIMER)
+
+    def _uptime(self) -> float:
+        """The seconds since systemd started. In a container, that can be long after the kernel's boot."""
+        started = self._systemctl("show", "--value", "--property=UserspaceTimestampMonotonic")
+        return time.monotonic() - int(started) / 1e6
 
     def rollback_problem(self) -> str:
         units = read_units(self._host, [SERVICE, TIMER])
@@ -143,11 +149,12 @@ class DrillHost:
     def _api(self, drill: ArmedDrill) -> KubeApi:
         return open_api({"kubeconfig": KUBELET_CONF, "endpoints": list(drill.endpoints), "timeout": 30}, dry_run=False)
 
-    def _systemctl(self, *words: str) -> None:
+    def _systemctl(self, *words: str) -> str:
         result = self._host.run(["systemctl", *words], SYSTEMCTL_SECONDS)
         if result.code:
             step = "Check the log on the machine: journalctl -b"
             raise CommandError(f"systemctl {words[0]} failed", where=words[-1], found=result.text, next_step=step)
+        return result.out
 
 
 def _delete(path: str) -> None:

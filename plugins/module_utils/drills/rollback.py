@@ -50,7 +50,8 @@ TIMER_TEXT = """\
 Description=End a drill of the Kubernetes cluster
 
 [Timer]
-OnActiveSec={seconds}s
+# Each daemon-reload would restart OnActiveSec.
+OnStartupSec={deadline:.1f}s
 AccuracySec=100ms
 """
 
@@ -83,6 +84,6 @@ def parse_armed(text: str) -> ArmedDrill:
         raise InputError("The drill's state file cannot be read", where=STATE, found=str(exc), next_step=step) from exc
 
 
-def unit_files(seconds: int) -> dict[str, str]:
-    """Return the content of each unit file by path."""
-    return {f"{UNITS}/{SERVICE}": SERVICE_TEXT, f"{UNITS}/{TIMER}": TIMER_TEXT.format(seconds=seconds)}
+def unit_files(deadline: float) -> dict[str, str]:
+    """Return the content of each unit file by path. deadline: the rollback's time in seconds since systemd started."""
+    return {f"{UNITS}/{SERVICE}": SERVICE_TEXT, f"{UNITS}/{TIMER}": TIMER_TEXT.format(deadline=deadline)}

@@ -9,9 +9,10 @@ import base64
 import hashlib
 import json
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..common.commands import playbook_command
 from ..errors import InputError, RefusedError
 
 KEY_BYTES = 32
@@ -34,6 +35,8 @@ class EncryptionConfig:
     document: Mapping[str, Any]
     secrets: Mapping[str, str] = field(repr=False)
     resources: tuple[str, ...] = ()
+    # False while encryption is being enabled: the file lists the identity provider first, and `document` lists it last.
+    encrypts: bool = True
 
     @property
     def keys(self) -> tuple[EncryptionKey, ...]:
@@ -48,6 +51,10 @@ class EncryptionConfig:
         """Render the file with these keys in this order. `new_secrets` supplies keys that it does not have yet."""
         secrets = {**new_secrets, **self.secrets}
         return json.dumps(_with_keys(self.document, {name: secrets[name] for name in order}), indent=2) + "\n"
+
+    def switched(self, *, encrypts: bool) -> str:
+        """Render the file so that the API server writes encrypted values, or plaintext. It reads both either way."""
+        return json.dumps(_with_identity(self.document, first=not encrypts), indent=2) + "\n"
 
 
 def key_mark(secret: str) -> str:
@@ -83,11 +90,27 @@ def encrypts_secrets(text: str) -> bool:
     return "EncryptionConfiguration" in text and "secrets" in text and "secret" in text.replace("secrets", "")
 
 
-def parse(document: Any, where: str) -> EncryptionConfig:
-    """Parse a configuration, refusing one whose keys cannot be rotated. Errors never quote its contents."""
+def parse(document: Any, where: str, *, enabling: bool = False) -> EncryptionConfig:
+    """Parse a configuration, refusing one whose keys cannot be rotated. Errors never quote its contents.
+
+    enabling: also accept one that decrypts, but does not encrypt yet.
+    """
     if not isinstance(document, Mapping) or document.get("kind") != "EncryptionConfiguration":
         raise InputError("The encryption configuration is not valid", where=where, found="a different kind of document")
     entries = document.get("resources") or []
+    if entries and all(_kinds(entry) == ["identity", "secretbox"] for entry in entries):
+        if not enabling:
+            raise RefusedError(
+                "Encryption at rest is not fully enabled",
+                where=where,
+                found="the identity provider comes first",
+                next_step=f"Finish that first: {playbook_command('enable_encryption')}",
+            )
+        return replace(parse(_with_identity(document, first=False), where), encrypts=False)
+    return _parse_entries(document, entries, where)
+
+
+def _parse_entries(document: Mapping[str, Any], entries: Sequence[Any], where: str) -> EncryptionConfig:
     lists = [_keys(entry, where) for entry in entries]
     if not lists or any(list(one.items()) != list(lists[0].items()) for one in lists):
         raise RefusedError(
@@ -107,10 +130,14 @@ def parse(document: Any, where: str) -> EncryptionConfig:
     return EncryptionConfig(document, lists[0], resources)
 
 
+def _kinds(entry: Any) -> list[str]:
+    providers = (entry.get("providers") if isinstance(entry, Mapping) else None) or []
+    return [next(iter(one), "") if isinstance(one, Mapping) else "" for one in providers]
+
+
 def _keys(entry: Any, where: str) -> dict[str, str]:
     """The secrets of an entry's single secretbox provider, by key name."""
-    providers = (entry.get("providers") if isinstance(entry, Mapping) else None) or []
-    kinds = [next(iter(one), "") if isinstance(one, Mapping) else "" for one in providers]
+    kinds = _kinds(entry)
     if sorted(kinds) not in (["secretbox"], ["identity", "secretbox"]):
         raise RefusedError(
             "Only secretbox keys can be rotated",
@@ -118,7 +145,7 @@ def _keys(entry: Any, where: str) -> dict[str, str]:
             found=f"providers {', '.join(map(str, kinds)) or 'none'}",
             next_step=_ROTATE_MANUALLY,
         )
-    listed = providers[kinds.index("secretbox")]["secretbox"].get("keys") or []
+    listed = entry["providers"][kinds.index("secretbox")]["secretbox"].get("keys") or []
     found = {str(one["name"]): str(one["secret"]) for one in listed}
     if kinds[0] != "secretbox" or not found or len(found) != len(listed):
         raise RefusedError(
@@ -139,3 +166,13 @@ def _with_keys(document: Mapping[str, Any], secrets: Mapping[str, str]) -> dict[
 
     entries = [{**one, "providers": [provider(each) for each in one["providers"]]} for one in document["resources"]]
     return {**document, "resources": entries}
+
+
+def _with_identity(document: Mapping[str, Any], *, first: bool) -> dict[str, Any]:
+    """A copy of the document with the identity provider first or last. The first provider is used for writes."""
+
+    def providers(entry: Mapping[str, Any]) -> list[Any]:
+        others = [one for one in entry["providers"] if "identity" not in one]
+        return [{"identity": {}}, *others] if first else [*others, {"identity": {}}]
+
+    return {**document, "resources": [{**entry, "providers": providers(entry)} for entry in document["resources"]]}

@@ -9,9 +9,12 @@ when its container started.
 
 from __future__ import annotations
 
+import base64
+import binascii
 import os
 import time
 
+from ..common.commands import playbook_command
 from ..errors import InputError
 from ..host.atomic_write import leftovers
 from ..kube.kubeconfig import load_yaml
@@ -23,7 +26,7 @@ from .config import EncryptionConfig, parse
 SLACK = 2.0
 
 
-def read_config(path: str) -> EncryptionConfig:
+def read_config(path: str, *, enabling: bool = False) -> EncryptionConfig:
     """Read the file. Errors never contain any of its contents."""
     try:
         with open(path, encoding="utf-8") as stream:
@@ -33,16 +36,28 @@ def read_config(path: str) -> EncryptionConfig:
             "The encryption configuration cannot be read",
             where=path,
             found=exc.strerror or type(exc).__name__,
-            next_step="Restore it from another control plane or from a backup. Secrets cannot be read without its keys",
+            next_step="Restore it from another control plane or from a backup. Secrets cannot be read without its "
+            f"keys. If the cluster was created without encryption, run {playbook_command('enable_encryption')}",
         ) from None
     except ValueError:
         raise InputError(
             "The encryption configuration cannot be read", where=path, found="neither JSON nor YAML"
         ) from None
-    return parse(document, path)
+    return parse(document, path, enabling=enabling)
 
 
-def read_loaded_config(path: str, proc: str = "/proc") -> EncryptionConfig | None:
+def decode_config(source_b64: str, *, enabling: bool = False) -> EncryptionConfig:
+    """Parse another host's file, as the slurp module returns it."""
+    try:
+        document = load_yaml(base64.b64decode(source_b64, validate=True).decode())
+    except (binascii.Error, ValueError):
+        raise InputError(
+            "source_b64 is not a base64-encoded encryption configuration", found="neither JSON nor YAML"
+        ) from None
+    return parse(document, "source_b64", enabling=enabling)
+
+
+def read_loaded_config(path: str, proc: str = "/proc", *, enabling: bool = False) -> EncryptionConfig | None:
     """The running API server's configuration. None if it is not running; without keys if it cannot be determined."""
     running = processes(API)
     if not running:
@@ -52,7 +67,7 @@ def read_loaded_config(path: str, proc: str = "/proc") -> EncryptionConfig | Non
     try:
         # The file may have been edited in place after the process read it.
         edited = os.stat(mounted).st_mtime > process_start_time(running[0], proc) + SLACK
-        return unknown if edited else read_config(mounted)
+        return unknown if edited else read_config(mounted, enabling=enabling)
     except (OSError, InputError):
         return unknown
 

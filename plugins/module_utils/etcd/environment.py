@@ -26,6 +26,9 @@ MIN_ELECTION_HEARTBEATS, MAX_ELECTION_MS = 5, 50_000
 # etcd logs a warning above this size: the database needs as much memory, and takes minutes to defragment or to copy to
 # a new member.
 MAX_QUOTA_MIB = 8192
+# etcd's default request size, which Kubernetes relies on, and the largest that etcd recommends.
+DEFAULT_REQUEST_KIB, MAX_REQUEST_KIB = 1536, 10240
+REQUEST_VARIABLE = "ETCD_MAX_REQUEST_BYTES"
 MODES = ("periodic", "revision")
 RETENTION = re.compile(r"\d{1,9}[hms]?", re.ASCII)
 REVISIONS = re.compile(r"\d{1,9}", re.ASCII)
@@ -59,6 +62,7 @@ class EtcdInputs:
     heartbeat_ms: int = 0  # 0 uses the profile's value
     election_ms: int = 0  # 0 uses the profile's value
     quota_mib: int = 2048
+    max_request_kib: int = DEFAULT_REQUEST_KIB
     compaction_mode: str = "periodic"
     compaction_retention: str = "0"
     metrics_urls: list[str] = field(default_factory=list)
@@ -102,6 +106,14 @@ def problems(inputs: EtcdInputs) -> list[str]:
         (
             not 64 <= inputs.quota_mib <= MAX_QUOTA_MIB,
             f"a quota of {inputs.quota_mib} MiB is not between 64 and {MAX_QUOTA_MIB}",
+        ),
+        (
+            not DEFAULT_REQUEST_KIB <= inputs.max_request_kib <= MAX_REQUEST_KIB,
+            f"etcd_max_request_kib {inputs.max_request_kib} is not between {DEFAULT_REQUEST_KIB} and {MAX_REQUEST_KIB}",
+        ),
+        (
+            inputs.max_request_kib != DEFAULT_REQUEST_KIB and REQUEST_VARIABLE in inputs.extra_env,
+            f"etcd_extra_env: {REQUEST_VARIABLE} is also set by etcd_max_request_kib",
         ),
         (inputs.compaction_mode not in MODES, f"etcd_compaction_mode is not one of {', '.join(MODES)}"),
         (
@@ -168,6 +180,8 @@ def _managed_variables(inputs: EtcdInputs) -> dict[str, str]:
         "ETCD_HEARTBEAT_INTERVAL": str(heartbeat),
         "ETCD_ELECTION_TIMEOUT": str(election),
         "ETCD_QUOTA_BACKEND_BYTES": str(inputs.quota_mib << 20),
+        # Left out by default, because a new line in the file would restart every running member.
+        REQUEST_VARIABLE: "" if inputs.max_request_kib == DEFAULT_REQUEST_KIB else str(inputs.max_request_kib << 10),
         "ETCD_AUTO_COMPACTION_MODE": inputs.compaction_mode,
         "ETCD_AUTO_COMPACTION_RETENTION": str(inputs.compaction_retention),
         METRICS_VARIABLE: ",".join(inputs.metrics_urls),

@@ -89,7 +89,7 @@ def _condition(field: str, value: str) -> Iterator[Condition]:
     if field == rl.PORTS:
         yield field, tuple(port_range(part) for part in value.split(","))
     elif field == rl.PROTOCOLS and value != "all":
-        yield field, (rl.VRRP if value == "112" else value,)
+        yield field, (rl.protocol_name(value),)
     elif field in (rl.SOURCES, rl.DESTINATIONS):
         yield field, tuple(str(rl.network(part)) for part in value.split(","))
     elif field == rl.INTERFACES:

@@ -24,6 +24,7 @@ _PAYLOAD = {
 _META = {"iif": rl.INTERFACES, "iifname": rl.INTERFACES, "l4proto": rl.PROTOCOLS}
 _TRANSPORT = {"tcp": ("tcp",), "udp": ("udp",), "th": ("tcp", "udp")}
 _FAMILIES = {"ip": 4, "ip6": 6, "ipv4": 4, "ipv6": 6}
+_PROXY_MATCH = {"op": "==", "left": {"&": [{"meta": {"key": "mark"}}, rl.PROXY_MASK]}, "right": rl.PROXY_MARK}
 _DEPTH = 5
 _LONG = 100
 
@@ -83,7 +84,9 @@ class Table:
             yield from rl.undecided(rule)
 
     def _conditions(self, name: str, value: Any) -> Iterator[Condition]:
-        if name == "match":
+        if name == "match" and value == _PROXY_MATCH:
+            yield rl.PROTOCOLS, (rl.PROXY,)
+        elif name == "match":
             yield from self._match(value["left"], self._values(value["right"]), negated=value["op"] == "!=")
         elif name == "vmap" and "ct" in value["key"]:
             yield rl.STATES, tuple(entry[0] for entry in self._values(value["data"]))
@@ -136,4 +139,4 @@ def _field_values(field: str, value: Any) -> list[Any]:
             return [f"{value['prefix']['addr']}/{value['prefix']['len']}"]
         ends: tuple[Any, Any] = ipaddress.ip_address(low), ipaddress.ip_address(high)
         return [str(found) for found in ipaddress.summarize_address_range(*ends)]
-    return [rl.VRRP if value == 112 else str(value)]
+    return [rl.protocol_name(value)]

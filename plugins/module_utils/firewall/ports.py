@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from .rules import VRRP
+from .rules import ESP, IP_PROTOCOLS, PROXY, VRRP
 
 CONTROLLER, CLIENTS, PODS = "controller", "clients", "pods"
 MACHINES, NODES, CONTROL_PLANES = "machines", "nodes", "control planes"
@@ -23,6 +23,7 @@ THANOS = "thanos"
 # The inventory has no load balancers: clients, or an external load balancer, connect directly to the API servers.
 DIRECT_API = "direct API"
 CILIUM, CILIUM_POOL, CALICO_VXLAN, CALICO_BGP = "cilium", "cilium pool", "calico vxlan", "calico bgp"
+GENEVE, CILIUM_WIREGUARD, IPSEC, HUBBLE, MUTUAL_AUTH = "geneve", "cilium wireguard", "ipsec", "hubble", "mutual auth"
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,8 @@ class Port:
     checked: bool = True
     # Whether the user must add the rule manually. The collection never changes rules for the SSH port.
     by_hand: bool = False
+    # 4 or 6 if only that IP family uses the port.
+    family: int = 0
 
 
 TABLE = (
@@ -51,9 +54,15 @@ TABLE = (
     Port((CONTROL_PLANES, PODS, MONITORS), NODES, "tcp", (10250, 10250)),
     Port((LOAD_BALANCERS,), LOAD_BALANCERS, VRRP),
     Port((NODES,), NODES, "udp", (8472, 8472), feature=VXLAN),
-    Port((NODES,), NODES, "udp", (51820, 51820), feature=WIREGUARD),
+    Port((NODES,), NODES, "udp", (51820, 51820), feature=WIREGUARD, family=4),
+    Port((NODES,), NODES, "udp", (51821, 51821), feature=WIREGUARD, family=6),
     Port((NODES,), NODES, "udp", (8473, 8473), feature=CILIUM_POOL),
     Port((NODES,), NODES, "tcp", (4240, 4240), feature=CILIUM),
+    Port((NODES,), NODES, "udp", (6081, 6081), feature=GENEVE),
+    Port((NODES,), NODES, "udp", (51871, 51871), feature=CILIUM_WIREGUARD),
+    Port((NODES,), NODES, ESP, feature=IPSEC),
+    Port((NODES, PODS), NODES, "tcp", (4244, 4244), "hubble.listenAddress", HUBBLE),
+    Port((NODES,), NODES, "tcp", (4250, 4250), "authentication.mutual.port", MUTUAL_AUTH),
     Port((NODES,), NODES, "udp", (4789, 4789), feature=CALICO_VXLAN),
     Port((NODES,), NODES, "tcp", (179, 179), feature=CALICO_BGP),
     Port((MEMBERS,), MEMBERS, "tcp", (22, 22), "etcd_backup_ssh_port", BACKUP_PEERS, by_hand=True),
@@ -97,7 +106,7 @@ def needs(address: str, around: Surroundings, table: Iterable[Port] = TABLE) -> 
     for row in table:
         if not row.checked or address not in around.addresses.get(row.target, ()):
             continue
-        if row.feature and row.feature not in around.features:
+        if (row.feature and row.feature not in around.features) or row.family not in (0, 6 if ":" in address else 4):
             continue
         port = around.ports.get(row.variable)
         sources = dict.fromkeys(one for role in row.sources for one in around.addresses.get(role, ()))
@@ -108,6 +117,8 @@ def needs(address: str, around: Surroundings, table: Iterable[Port] = TABLE) -> 
 
 def port_text(protocol: str, ports: tuple[int, int]) -> str:
     low, high = ports
-    if protocol == VRRP:
-        return "VRRP (IP protocol 112)"
+    if protocol in IP_PROTOCOLS:
+        return f"{protocol.upper()} (IP protocol {IP_PROTOCOLS[protocol]})"
+    if protocol == PROXY:
+        return "the packets for Cilium's L7 proxy"
     return f"{low}/{protocol}" if low == high else f"{low}-{high}/{protocol}"

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ..host.host import Host
 from . import firewalld, iptables, nftables, ufw
@@ -32,7 +32,7 @@ def _ufw(host: Host) -> tuple[Chain, ...]:
 
 
 def _firewalld(host: Host) -> tuple[Chain, ...]:
-    """Read firewalld's zones. Policies and direct rules are detected but not parsed."""
+    """Read firewalld's zones and policies. Direct rules are detected but not parsed."""
 
     def services(name: str) -> Iterator[tuple[str, str]]:
         paths = [f"{folder}/services/{name}.xml" for folder in ("/etc/firewalld", "/usr/lib/firewalld")]
@@ -41,9 +41,9 @@ def _firewalld(host: Host) -> tuple[Chain, ...]:
         for other in included:
             yield from services(other)
 
-    settings = host.read_text("/etc/firewalld/firewalld.conf") or ""
-    default = re.search(r"^DefaultZone=(\S+)", settings, re.MULTILINE)
+    default, settings = firewalld.parse_settings(host.read_text("/etc/firewalld/firewalld.conf") or "")
     direct = host.read_text("/etc/firewalld/direct.xml") or ""
-    listing = host.run(["firewall-cmd", "--list-all-zones"])
-    has_more = bool(listing.code or host.names("/etc/firewalld/policies") or "<rule" in direct)
-    return firewalld.parse_chains(listing.out, default.group(1) if default else "public", services, has_more=has_more)
+    zones, policies = (host.run(["firewall-cmd", f"--list-all-{kind}"]) for kind in ("zones", "policies"))
+    has_more = bool(zones.code or policies.code or "<rule" in direct)
+    chains = firewalld.parse_chains(zones.out, default, services, policies=policies.out, has_more=has_more)
+    return tuple(replace(chain, settings=settings) for chain in chains)

@@ -20,7 +20,15 @@ from ..common.addresses import Network, is_inside
 FIREWALLD, UFW, NFTABLES, IPTABLES, IP6TABLES = "firewalld", "ufw", "nftables", "iptables", "ip6tables"
 INPUT, FORWARD = "input", "forward"
 OPEN, CLOSED, UNSURE = "open", "closed", "unsure"
-VRRP = "vrrp"
+VRRP, ESP = "vrrp", "esp"
+# The numbers of the IP protocols that have no ports.
+IP_PROTOCOLS = {VRRP: 112, ESP: 50}
+# A pseudo-protocol: the packets that Cilium has marked for its L7 proxy, whatever their destination.
+PROXY = "cilium-proxy"
+PROXY_MASK, PROXY_MARK = 0xF00, 0x200
+# Placeholders among firewalld's rules, which match no traffic: where a zone's new rich rule takes effect, where a new
+# source of the trusted zone takes effect, and one of the collection's rules as it was written.
+RULE_SLOT, SOURCE_SLOT, RECORD = "rule slot", "source slot", "record"
 # The network of all addresses, by IP family.
 EVERYWHERE = {4: "0.0.0.0/0", 6: "::/0"}
 # The comment of every rule that this collection adds.
@@ -38,6 +46,11 @@ def network(text: str) -> Network:
     return ipaddress.ip_network(text, strict=False)
 
 
+def protocol_name(value: object) -> str:
+    return next((name for name, number in IP_PROTOCOLS.items() if str(number) == str(value)), str(value))
+
+
+@lru_cache(maxsize=100000)
 def is_within(one: str, other: str) -> bool:
     """Whether `one` is a subnet of `other`. False if their IP families differ."""
     inner, outer = network(one), network(other)
@@ -77,8 +90,12 @@ class Rule:
     # Whether the collection added the rule, and its nftables handle.
     owned: bool = False
     handle: int = 0
-    # firewalld's zone.
+    # firewalld's zone, and the priority of a rich rule.
     place: str = ""
+    priority: int = 0
+    # For messages: how the user knows a rule that drops.
+    text: str = ""
+    placeholder: str = ""
 
 
 @dataclass(frozen=True)
@@ -86,6 +103,9 @@ class Decision:
     state: str
     # The zone or chain that made the decision.
     place: str
+    # The outcome if none of the rules that are not understood matches, and the rule that decides it, if any.
+    accepts: bool = True
+    rule: Rule | None = None
 
 
 @dataclass(frozen=True)
@@ -103,6 +123,8 @@ class Chain:
     lasting: bool = True
     # 4 or 6 if the chain only sees that IP family, otherwise 0.
     family: int = 0
+    # Global settings that drop traffic regardless of the rules, as NAME=VALUE.
+    settings: tuple[str, ...] = ()
 
     @property
     def matters(self) -> bool:
@@ -113,18 +135,17 @@ class Chain:
         if self.family not in (0, connection.family):
             return Decision(OPEN, self.place)
         possible: set[bool] = set()
-        place = self.place
+        last = None
         for rule in self.rules:
             fits = _fits(rule, connection)
-            if fits == CLOSED:
-                continue
-            possible.add(rule.accepts)
-            place = rule.place or self.place
             if fits == OPEN:
+                last = rule
                 break
-        else:
-            possible.add(self.accepts)
-        return Decision(UNSURE if len(possible) > 1 else OPEN if True in possible else CLOSED, place)
+            if fits == UNSURE:
+                possible.add(rule.accepts)
+        accepts = last.accepts if last else self.accepts
+        state = UNSURE if possible - {accepts} else OPEN if accepts else CLOSED
+        return Decision(state, last.place if last and last.place else self.place, accepts, last)
 
     def without_owned(self) -> Chain:
         return replace(self, rules=tuple(rule for rule in self.rules if not rule.owned))
@@ -140,10 +161,13 @@ class Chain:
 def parse_chains(rows: Iterable[Mapping[str, Any]]) -> tuple[Chain, ...]:
     """The inverse of Chain.as_dict."""
     return tuple(
-        Chain(**{**row, "rules": tuple(Rule(**{key: _frozen(value) for key, value in rule.items()})
-                                       for rule in row["rules"])})
+        Chain(**{**row, "settings": tuple(row.get("settings", ())), "rules": tuple(map(_parse_rule, row["rules"]))})
         for row in rows
-    )  # fmt: skip
+    )
+
+
+def _parse_rule(row: Mapping[str, Any]) -> Rule:
+    return Rule(**{key: _frozen(value) for key, value in row.items()})
 
 
 def _frozen(value: Any) -> Any:
@@ -152,10 +176,12 @@ def _frozen(value: Any) -> Any:
 
 def _fits(rule: Rule, connection: Traffic) -> str:
     """OPEN if the rule definitely matches, CLOSED if it definitely does not, otherwise UNSURE."""
+    # Most rules of a large cluster are for other sources, so that is tested first.
+    if rule.placeholder or (rule.sources and not any(is_within(connection.source, one) for one in rule.sources)):
+        return CLOSED
     checks: tuple[tuple[Any, Any, Callable[[Any, Any], bool]], ...] = (
         (rule.protocols, connection.protocol, lambda one, given: bool(one == given)),
         (rule.ports, connection.port, lambda one, given: bool(one[0] <= given <= one[1])),
-        (rule.sources, connection.source, lambda one, given: is_within(given, one)),
         (rule.destinations, connection.destination, lambda one, given: is_within(given, one)),
         (rule.families, connection.family, lambda one, given: bool(one == given)),
         (rule.interfaces, connection.interface, lambda one, given: fnmatchcase(given, one)),

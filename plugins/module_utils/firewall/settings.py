@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common import validators as read
-from ..common.input_types import as_list
-from . import ports
+from ..common.input_types import as_dict, as_list
+from . import cilium_values, ports
 from .rules import network
 
 CHECK, MANAGE, IGNORE = "check", "manage", "ignore"
@@ -20,14 +20,17 @@ _PORTS = ("etcd_backup_ssh_port", "kube_bundle_share_port")
 NAMES = (
     "kube_host_firewall", "kube_host_firewall_clients", "kube_cni", "kube_cni_flannel_backend",
     "kube_cni_cilium_routing", "kube_cni_cilium_pod_cidr", "kube_cni_calico_backend", "etcd_backup_enabled",
-    "etcd_backup_peers", "kube_bundle_file", "kube_bundle_share", "kube_monitor_thanos", *_PORTS,
+    "etcd_backup_peers", "kube_bundle_file", "kube_bundle_share", "kube_monitor_thanos", "kube_cni_cilium_values",
+    "kube_cni_cilium_l7", "kube_proxy", *_PORTS,
 )  # fmt: skip
 # By pod network: the variable that selects its backend, and the features that each backend needs.
+# Cilium's features depend on its Helm values.
 POD_NETWORKS: dict[str, tuple[str, dict[str, tuple[str, ...]]]] = {
     "flannel": ("kube_cni_flannel_backend", {"vxlan": (ports.VXLAN,), "wireguard": (ports.WIREGUARD,)}),
-    "cilium": ("kube_cni_cilium_routing", {"vxlan": (ports.VXLAN, ports.CILIUM), "native": (ports.CILIUM,)}),
+    "cilium": ("kube_cni_cilium_routing", {"vxlan": (), "native": ()}),
     "calico": ("kube_cni_calico_backend", {"vxlan": (ports.CALICO_VXLAN,), "bgp": (ports.CALICO_BGP,)}),
 }
+_ROUTED = ("host-gw", "native", "bgp")
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,13 @@ class FirewallSettings:
     # A second pod CIDR, if any.
     pods: str = ""
     ports: Mapping[str, int] = field(default_factory=dict, hash=False)
+    # Whether pod traffic crosses the nodes' network without encapsulation.
+    routed: bool = False
+    # Whether Cilium redirects traffic to its L7 proxy, and the IP family that its tunnel prefers.
+    proxy: bool = False
+    underlay: int = 4
+    # Whether kube-proxy translates the addresses of Services.
+    kube_proxy: bool = True
 
 
 def _value(values: Mapping[str, Any], name: str, reader: read.Reader, default: Any) -> Any:
@@ -51,16 +61,39 @@ def _value(values: Mapping[str, Any], name: str, reader: read.Reader, default: A
         return default
 
 
-def _of_pod_network(values: Mapping[str, Any]) -> tuple[str, ...]:
-    provider = str(values.get("kube_cni", "flannel"))
-    variable, needed = POD_NETWORKS.get(provider, ("", {}))
-    found = needed.get(str(values.get(variable, ports.VXLAN)), ())
-    if not values.get("kube_cni_cilium_pod_cidr"):
-        return found
-    if provider == "cilium":
-        return tuple(ports.CILIUM_POOL if one == ports.VXLAN else one for one in found)
-    # A migration to Cilium needs both.
-    return (*found, ports.CILIUM_POOL, ports.CILIUM) if provider == "flannel" else found
+def _provider(values: Mapping[str, Any]) -> str:
+    return str(values.get("kube_cni", "flannel"))
+
+
+def _backend(values: Mapping[str, Any]) -> str:
+    variable, _needed = POD_NETWORKS.get(_provider(values), ("", {}))
+    return str(values.get(variable, ports.VXLAN))
+
+
+def _has_cilium(values: Mapping[str, Any]) -> bool:
+    """A pool next to flannel announces a migration, which needs the ports of both."""
+    provider = _provider(values)
+    return provider == "cilium" or (provider == "flannel" and bool(values.get("kube_cni_cilium_pod_cidr")))
+
+
+def _chart_values(values: Mapping[str, Any]) -> Mapping[str, Any]:
+    try:
+        return as_dict(values.get("kube_cni_cilium_values") or {})
+    except (TypeError, ValueError):
+        return {}  # Variable validation reports the error.
+
+
+def _of_pod_network(values: Mapping[str, Any]) -> Iterator[str]:
+    provider = _provider(values)
+    if provider != "cilium":
+        yield from POD_NETWORKS.get(provider, ("", {}))[1].get(_backend(values), ())
+    if _has_cilium(values):
+        chart, is_native = _chart_values(values), _backend(values) == "native"
+        tunnel = cilium_values.tunnel(chart, is_native=is_native)
+        if tunnel:
+            yield ports.CILIUM_POOL if values.get("kube_cni_cilium_pod_cidr") and not is_native else tunnel
+        yield ports.CILIUM
+        yield from cilium_values.features(chart)
 
 
 def _features(values: Mapping[str, Any]) -> Iterator[str]:
@@ -90,11 +123,17 @@ def _clients(value: Any) -> list[str]:
 def parse_settings(values: Mapping[str, Any]) -> FirewallSettings:
     """values: the host's inventory variables that are listed in NAMES."""
     clients = _clients(values.get("kube_host_firewall_clients"))
+    given = {name: _value(values, name, read.port, 0) for name in _PORTS if name in values}
+    chart = _chart_values(values)
     return FirewallSettings(
         mode=_value(values, "kube_host_firewall", read.choice(CHECK, MANAGE, IGNORE), CHECK),
         clients=tuple(filter(_is_network, clients)),
         invalid_clients=tuple(one for one in clients if not _is_network(one)),
         features=tuple(_features(values)),
         pods=str(_value(values, "kube_cni_cilium_pod_cidr", read.optional(read.ipv4_network), "")),
-        ports={name: _value(values, name, read.port, 0) for name in _PORTS if name in values},
+        ports={**given, **cilium_values.custom_ports(chart)},
+        routed=_backend(values) in _ROUTED,
+        proxy=_has_cilium(values) and _value(values, "kube_cni_cilium_l7", read.truth, False),
+        underlay=6 if cilium_values.value_at(chart, "underlayProtocol") == "ipv6" else 4,
+        kube_proxy=_value(values, "kube_proxy", read.truth, values.get("kube_cni") != "cilium"),
     )

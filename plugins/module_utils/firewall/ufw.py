@@ -59,4 +59,12 @@ def _rules(before: str, rules: str, family: int, hook: str) -> Iterator[Rule]:
     for section in rules.split(_RULE):
         first, _newline, lines = section.partition("\n")
         for rule in iptables.parse_rules(lines, f"{prefix}-user-{hook}"):
-            yield replace(rule, owned=_COMMENT in first.split())
+            yield replace(rule, owned=_COMMENT in first.split(), text="" if rule.accepts else _text(first))
+
+
+def _text(header: str) -> str:
+    """Describe a rule in the words of the ufw command, given the line that precedes it in user.rules."""
+    words = ["any" if word in rl.EVERYWHERE.values() else word for word in header.split()] + ["any"] * 6
+    action, protocol, port, destination, _source_port, source = words[:6]
+    details = "".join(f" {name} {value}" for name, value in (("port", port), ("proto", protocol)) if value != "any")
+    return f"ufw {action.replace(':', ' ')} from {source} to {destination}{details}"

@@ -8,7 +8,7 @@ from __future__ import annotations
 import base64
 import binascii
 import os
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.kubelet_labels import updated_flags
@@ -21,6 +21,7 @@ from .file_specs import FilePlan, FileSpec, check_path, parse_spec
 from .files import Files
 from .host import Host
 from .kernel import Kernel
+from .kubelet_dropins import DropInPlan, plan_dropins
 from .live_settings import (
     LiveSetting,
     apply_settings,
@@ -88,6 +89,7 @@ SPEC: dict[str, Any] = {
     "hostname": {"type": "str"},
     "keep_runtimes": {"type": "bool", "default": False},
     "kubelet_labels": {"type": "dict"},
+    "kubelet_config": {"type": "dict"},
     "units": {"type": "list", "elements": "dict", "default": [], "options": UNIT_OPTIONS},
     "packages": {"type": "list", "elements": "str", "default": []},
     "receipt": receipts.OPTION,
@@ -106,6 +108,7 @@ class HostConfigPlan:
     missing: tuple[str, ...] = ()
     # System users, which are created first.
     users: tuple[str, ...] = ()
+    kubelet: DropInPlan = field(default_factory=DropInPlan)
 
     def steps(self) -> list[str]:
         settings = [setting.text for setting in self.settings]
@@ -177,11 +180,13 @@ def make_plan(host: Host, files: Files, params: dict[str, Any]) -> HostConfigPla
     if params.get("kubelet_labels") is not None:
         flags = updated_flags(host.read_text(KUBELET_FLAGS) or "", params["kubelet_labels"])
         desired += replaced_content(host, KUBELET_FLAGS, flags)
-    file_plan = files.plan(directories, desired, params["absent"])
+    kubelet = plan_dropins(host, params.get("kubelet_config"))
+    desired += kubelet.files
+    file_plan = files.plan([*directories, *kubelet.directories], desired, [*params["absent"], *kubelet.absent])
     file_plan.absent += _pruned(host, params.get("prune") or [], desired, file_plan.absent)
     new_units = {path.rpartition("/")[2] for path in (spec.path for spec in desired) if path.startswith(UNIT_FOLDERS)}
     unit_plan = _unit_plan(host, file_plan, units, new_units, check_mode=files.check_mode)
-    return HostConfigPlan(file_plan, tuple(settings), unit_plan, missing, users)
+    return HostConfigPlan(file_plan, tuple(settings), unit_plan, missing, users, kubelet)
 
 
 def _pruned(host: Host, kinds: list[str], desired: list[FileSpec], absent: list[str]) -> list[str]:

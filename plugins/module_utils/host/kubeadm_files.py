@@ -19,6 +19,8 @@ from .kubernetes import manifest_image
 MANIFESTS = "/etc/kubernetes/manifests"
 COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
+# Exists from the first step of enable_encryption until no Secret in etcd is plaintext.
+ENCRYPTION_MARKER = "/etc/kubernetes/encryption/enabling"
 # HTTP headers for the static pod URL, which may contain credentials.
 SECRET_FIELDS = ("staticPodURLHeader",)
 # Matches secret-looking flags. The kubelet has some through its embedded cAdvisor.

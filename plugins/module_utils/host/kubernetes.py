@@ -15,6 +15,7 @@ from ..errors import InputError
 from .etcd_start import read_etcd_start
 from .file_cache import FileCache
 from .host import Host
+from .kubelet_facts import read_kubelet_facts
 
 MARKER = "/etc/kubernetes/quorum-kubeadm.json"
 BUNDLE_STATE = "/var/lib/quorum-kubeadm/bundle.json"
@@ -184,5 +185,6 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "etcd_data": directory_state(host, "/var/lib/etcd"),
         "etcd_initial": initial,
         "etcd_start": read_etcd_start(host, marker["action"] if marker else "", initial),
+        "kubelet": read_kubelet_facts(host),
         "pods_dir": directory_state(host, "/var/lib/kubelet/pods"),
     }

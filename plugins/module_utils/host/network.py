@@ -57,7 +57,8 @@ def parse_addresses(text: str) -> tuple[list[dict[str, Any]], dict[str, str]]:
             if entry.get("local"):
                 family = 6 if entry.get("family") == "inet6" else 4
                 prefix = int(entry.get("prefixlen", 0))
-                addresses.append({"interface": name, "address": entry["local"], "prefix": prefix, "family": family})
+                row = {"interface": name, "address": entry["local"], "prefix": prefix, "family": family}
+                addresses.append({**row, "mtu": int(link["mtu"])} if "mtu" in link else row)
     return addresses, macs
 
 

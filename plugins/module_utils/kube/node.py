@@ -11,6 +11,7 @@ from typing import Any
 
 from .workloads import LABEL
 
+UNINITIALIZED = "node.cloudprovider.kubernetes.io/uninitialized"
 ZONE_LABEL = "topology.kubernetes.io/zone"
 # This marks nodes that a drain has excluded from load balancers. A label that anyone else has set stays.
 EXCLUSION_ANNOTATION = "quorum.kubeadm/excluded-from-load-balancers"
@@ -34,6 +35,8 @@ class Node:
     heartbeat: str = ""
     # Whether a drain has excluded it from load balancers.
     excluded: bool = False
+    # Whether it waits for a cloud controller manager.
+    uninitialized: bool = False
 
 
 def read_node(raw: Mapping[str, Any]) -> Node:
@@ -49,6 +52,7 @@ def read_node(raw: Mapping[str, Any]) -> Node:
         zone=str((meta.get("labels") or {}).get(ZONE_LABEL, "")),
         address=str(addresses.get("InternalIP", "")),
         cordoned=bool((raw.get("spec") or {}).get("unschedulable")),
+        uninitialized=any(one.get("key") == UNINITIALIZED for one in (raw.get("spec") or {}).get("taints") or ()),
         heartbeat=str(ready.get("lastHeartbeatTime") or ""),
         excluded=EXCLUSION_ANNOTATION in (meta.get("annotations") or {}) and LABEL in (meta.get("labels") or {}),
     )

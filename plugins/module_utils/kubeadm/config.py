@@ -10,14 +10,17 @@ and log.
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields
 from typing import Any
 
 from ..common import kubelet_labels
-from ..common.addresses import first
+from ..common.addresses import first, is_address
+from ..common.flag_values import invalid, render_flags
 from ..common.urls import host_port
 from ..errors import InputError
+from . import tolerations
 
 Document = dict[str, Any]
 
@@ -28,6 +31,9 @@ AUDIT_LOG_DIR = "/var/log/kubernetes/audit"
 WATCH_GRACE = "3s"
 ENCRYPTION_CONFIG = "/etc/kubernetes/encryption/config.yaml"
 ETCD_METRICS = "http://127.0.0.1:2381"
+AUDIT_RETENTION = {"max_age_days": 30, "max_backups": 10, "max_size_mb": 100}
+CERTIFICATE_NAME = re.compile(r"(?:\*\.)?[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)*", re.ASCII)
+API_ARGS, TOLERATION = "kube_control_plane_api_server_args", "kube_control_plane_toleration_seconds"
 
 
 @dataclass(frozen=True)
@@ -50,14 +56,21 @@ class ClusterInputs:
     encryption_algorithm: str = "ECDSA-P256"
     audit: Mapping[str, Any] = field(default_factory=dict)
     encryption_at_rest: bool = True
-    api_server_args: Mapping[str, str] = field(default_factory=dict)
-    controller_manager_args: Mapping[str, str] = field(default_factory=dict)
-    scheduler_args: Mapping[str, str] = field(default_factory=dict)
+    api_server_args: Mapping[str, Any] = field(default_factory=dict)
+    controller_manager_args: Mapping[str, Any] = field(default_factory=dict)
+    scheduler_args: Mapping[str, Any] = field(default_factory=dict)
     kubelet: Mapping[str, Any] = field(default_factory=dict)
     kube_proxy: Mapping[str, Any] = field(default_factory=dict)
     # Host and port at which clients reach the API, "" for the VIP. kubeadm puts the host into the certificates.
     endpoint: str = ""
     proxy_disabled: bool = False
+    # The results of components.build and stacked_flags.
+    volumes: Mapping[str, list[Document]] = field(default_factory=dict)
+    file_flags: Mapping[str, str] = field(default_factory=dict)
+    etcd_args: Mapping[str, str] = field(default_factory=dict)
+    # 0 selects the default, which depends on whether these documents create a cluster.
+    toleration_seconds: int = 0
+    new_cluster: bool = False
 
 
 @dataclass(frozen=True)
@@ -125,17 +138,59 @@ def _volume(name: str, path: str, *, read_only: bool, kind: str) -> dict[str, An
     return {"name": name, "hostPath": path, "mountPath": path, "readOnly": read_only, "pathType": kind}
 
 
+def _cert_sans(inputs: ClusterInputs) -> list[str]:
+    """The VIP has its own check."""
+    for name in inputs.cert_sans:
+        if name != inputs.vip and not (
+            isinstance(name, str) and (is_address(name) or CERTIFICATE_NAME.fullmatch(name))
+        ):
+            step = "Write a list with one DNS name or IP address per entry, without a scheme or port"
+            raise invalid("kube_control_plane_cert_sans", f"{str(name)[:80]!r} is not a name or an address", step)
+    return sorted(set(inputs.cert_sans))
+
+
+def _count(variable: str, name: str, value: Any) -> int:
+    if not re.fullmatch(r"[0-9]{1,9}", str(value)):
+        raise invalid(variable, f"{name} is {str(value)[:40]!r}", "Set it to a whole number")
+    return int(value)
+
+
+def _audit_retention(given: Mapping[str, Any]) -> dict[str, int]:
+    variable, unknown = "kube_control_plane_audit", sorted(map(str, set(given) - set(AUDIT_RETENTION)))
+    if unknown:
+        step = f"Use only {', '.join(AUDIT_RETENTION)}. The policy belongs in kube_control_plane_audit_policy"
+        raise invalid(variable, f"it has the unknown key {unknown[0][:60]}", step)
+    return {name: _count(variable, name, value) for name, value in {**AUDIT_RETENTION, **given}.items()}
+
+
+def _dedicated_flags(inputs: ClusterInputs) -> dict[str, Any]:
+    """The flags that follow from other variables. Overriding one would silently ignore that variable."""
+    seconds = _count(TOLERATION, "it", inputs.toleration_seconds)
+    flags: dict[str, Any] = {**inputs.file_flags, **dict.fromkeys(tolerations.FLAGS if seconds else (), seconds)}
+    twice = sorted(set(flags) & set(inputs.api_server_args))
+    if twice:
+        raise invalid(API_ARGS, f"the flag {twice[0]} is also set by a dedicated variable", "Remove the flag")
+    defaults = dict.fromkeys(tolerations.FLAGS if inputs.new_cluster else (), tolerations.NEW_CLUSTER_SECONDS)
+    return {**defaults, **flags}
+
+
+def _component(inputs: ClusterInputs, name: str, variable: str, flags: Mapping[str, Any]) -> Document:
+    document = {"extraArgs": render_flags(variable, {"profiling": False, **flags})}
+    return {**document, "extraVolumes": list(inputs.volumes[name])} if name in inputs.volumes else document
+
+
 def _api_server(inputs: ClusterInputs) -> Document:
     # Without the watch grace period, open watches delay the API server's shutdown by the full 30 s.
     args: dict[str, Any] = {"profiling": False, "shutdown-watch-termination-grace-period": WATCH_GRACE}
     volumes = []
     if inputs.audit:
+        retention = _audit_retention(inputs.audit)
         args |= {
             "audit-policy-file": AUDIT_POLICY,
             "audit-log-path": f"{AUDIT_LOG_DIR}/audit.log",
-            "audit-log-maxage": inputs.audit["max_age_days"],
-            "audit-log-maxbackup": inputs.audit["max_backups"],
-            "audit-log-maxsize": inputs.audit["max_size_mb"],
+            "audit-log-maxage": retention["max_age_days"],
+            "audit-log-maxbackup": retention["max_backups"],
+            "audit-log-maxsize": retention["max_size_mb"],
         }
         volumes += [
             _volume("audit-policy", AUDIT_POLICY, read_only=True, kind="File"),
@@ -144,9 +199,10 @@ def _api_server(inputs: ClusterInputs) -> Document:
     if inputs.encryption_at_rest:
         args["encryption-provider-config"] = ENCRYPTION_CONFIG
         volumes.append(_volume("encryption", ENCRYPTION_CONFIG, read_only=True, kind="File"))
+    volumes += inputs.volumes.get("kube-apiserver", ())
     document: Document = {
-        "certSANs": sorted(set(inputs.cert_sans)),
-        "extraArgs": _args({**args, **inputs.api_server_args}),
+        "certSANs": _cert_sans(inputs),
+        "extraArgs": render_flags(API_ARGS, {**args, **_dedicated_flags(inputs), **inputs.api_server_args}),
     }
     if volumes:
         document["extraVolumes"] = volumes
@@ -160,9 +216,12 @@ def _etcd(inputs: ClusterInputs) -> Document:
     local: Document = {"dataDir": inputs.etcd_data_dir}
     if inputs.etcd_image_tag:
         local["imageTag"] = inputs.etcd_image_tag
+    args = dict(inputs.etcd_args)
     if ":" in first(inputs.service_cidr):
         # kubeadm would use [::1], but the metrics and health checks expect 127.0.0.1.
-        local["extraArgs"] = _args({"listen-metrics-urls": ETCD_METRICS})
+        args["listen-metrics-urls"] = ETCD_METRICS
+    if args:
+        local["extraArgs"] = _args(args)
     return {"local": local}
 
 
@@ -185,8 +244,13 @@ def cluster_configuration(inputs: ClusterInputs) -> Document:
             "dnsDomain": inputs.dns_domain,
         },
         "apiServer": _api_server(inputs),
-        "controllerManager": {"extraArgs": _args({"profiling": False, **inputs.controller_manager_args})},
-        "scheduler": {"extraArgs": _args({"profiling": False, **inputs.scheduler_args})},
+        "controllerManager": _component(
+            inputs,
+            "kube-controller-manager",
+            "kube_control_plane_controller_manager_args",
+            inputs.controller_manager_args,
+        ),
+        "scheduler": _component(inputs, "kube-scheduler", "kube_control_plane_scheduler_args", inputs.scheduler_args),
         "etcd": _etcd(inputs),
         **proxy,
     }

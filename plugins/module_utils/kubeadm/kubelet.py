@@ -9,6 +9,8 @@ import os
 
 from ..errors import CommandError
 from ..host.host import Host
+from ..host.kubelet_dropins import UNIT_DROP_IN
+from ..host.kubelet_facts import FOLDER
 from ..host.systemd import LOG_LINES, Unit, read_units
 from .run import redact
 
@@ -23,6 +25,9 @@ STARTUP_FILES = (
     "/etc/sysconfig/kubelet",
     "/etc/systemd/system/kubelet.service",
     "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf",
+    UNIT_DROP_IN,
+    # Writing or removing a drop-in file changes the directory's modification time.
+    FOLDER,
 )
 RESTART_SECONDS = 90.0
 

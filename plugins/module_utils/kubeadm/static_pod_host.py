@@ -22,11 +22,10 @@ from ..host.host import Host
 from ..host.network_probes import API_TIMEOUT
 from .host import KubeadmHost
 from .run import find_document, format_documents, redact
-from .static_pods import API, COMPONENTS, ETCD
+from .static_pods import API, COMPONENTS, ETCD, SAVED_MANIFESTS
+from .tolerations import with_inherited
 
 MANIFESTS = "/etc/kubernetes/manifests"
-# Known-good manifests, saved while new ones are tried. Outside MANIFESTS, where the kubelet reads every file.
-SAVED_MANIFESTS = "/var/lib/quorum-kubeadm/manifests"
 SCRATCH_DIR = "/run/quorum-kubeadm"
 LOG_PATTERN = "/var/log/pods/kube-system_{component}-*/{component}/*.log"
 LOG_LINES = 20
@@ -114,8 +113,13 @@ class StaticPodHost:
         kubelet = Host().journal("kubelet", LOG_LINES).splitlines()
         return redact("\n".join([*lines, *(f"kubelet: {line[:300]}" for line in kubelet)]))
 
+    def with_inherited_flags(self, documents: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        """The documents, with the defaults that this cluster was created with."""
+        return with_inherited(documents, {**self.saved_manifests(), **self.manifests()}.get(API, ""))
+
     def generate_manifests(self, kubeadm: str, documents: list[dict[str, Any]], timeout: float) -> dict[str, str]:
         """Generate manifests by component with a kubeadm dry run, which changes nothing on the host."""
+        documents = self.with_inherited_flags(documents)
         os.makedirs(SCRATCH_DIR, mode=0o700, exist_ok=True)
         folder = tempfile.mkdtemp(dir=SCRATCH_DIR, prefix="manifests.")
         try:

@@ -21,6 +21,8 @@ from ..errors import CommandError
 ETCD, API = "etcd", "kube-apiserver"
 # In start order. They stop in reverse order, so that etcd outlives its clients.
 COMPONENTS = (ETCD, API, "kube-controller-manager", "kube-scheduler")
+# Known-good manifests, saved while new ones are tried. The kubelet reads every file in its own directory.
+SAVED_MANIFESTS = "/var/lib/quorum-kubeadm/manifests"
 POLL_SECONDS = 0.2
 # The kubelet gives a static pod 30 s to stop before it kills it. If it is still running later, we stop it ourselves.
 KUBELET_SECONDS, TERMINATE_SECONDS = 45.0, 10.0
@@ -93,8 +95,13 @@ class StaticPodRunner:
     sleep: Callable[[float], None] = time.sleep
     seconds: dict[str, float] = field(default_factory=dict)
 
-    def run(self, plan: StaticPodPlan, between: Callable[[], None] = lambda: None) -> None:
-        """`between` runs while the components are stopped. Rolls back when they do not become healthy."""
+    def run(
+        self, plan: StaticPodPlan, between: Callable[[], None] = lambda: None, undo: Callable[[], None] = lambda: None
+    ) -> None:
+        """Rolls back when the components do not become healthy.
+
+        `between` runs while the components are stopped, and `undo` while they are stopped again for a rollback.
+        """
         began = self.clock()
         # Include those that an interrupted run has stopped: their processes may still be running.
         self._stop(plan, [name for name in reversed(plan.start) if name != ETCD])
@@ -106,7 +113,7 @@ class StaticPodRunner:
             began = self.clock()
             self._start(plan.start, plan.manifests)
         except CommandError as exc:
-            self._roll_back(exc)
+            self._roll_back(exc, undo)
         self.seconds["start"] = round(self.clock() - began, 1)
         self.pods.delete_saved()
 
@@ -165,7 +172,7 @@ class StaticPodRunner:
                 self.pods.stop_processes(name, by_force=waited >= kubelet_seconds + TERMINATE_SECONDS)
             self.sleep(POLL_SECONDS)
 
-    def _roll_back(self, error: CommandError) -> None:
+    def _roll_back(self, error: CommandError, undo: Callable[[], None]) -> None:
         """Start the saved manifests. Always raises, because the desired ones did not work."""
         saved = self.pods.saved_manifests()
         # These include components that an earlier, interrupted run has stopped.
@@ -174,6 +181,7 @@ class StaticPodRunner:
             self.pods.remove(name)
         try:
             self.wait_until_stopped(names)
+            undo()
             self._start(names[::-1], saved)
         except CommandError as exc:
             raise CommandError(

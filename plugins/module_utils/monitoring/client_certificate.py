@@ -31,7 +31,7 @@ keyUsage=critical,digitalSignature
 extendedKeyUsage=clientAuth
 authorityKeyIdentifier=keyid
 """
-# With Thanos, a monitor also serves the other one.
+# With Thanos or gossip over TLS, a monitor also serves the other one.
 SERVING_EXTENSIONS = EXTENSIONS.replace("clientAuth", "clientAuth,serverAuth") + f"subjectAltName=DNS:{SERVER_NAME}\n"
 REQUEST = "-----BEGIN CERTIFICATE REQUEST-----"
 DAY = 86400.0
@@ -51,7 +51,7 @@ def renewal_reason(pem: str | None, ca_pem: str, now: datetime, within_days: flo
     if signer not in signers:
         return "it was signed by another CA"
     if serving and SERVER_NAME.encode() not in der:
-        return "it is not valid for Thanos"
+        return "it is not valid for serving"
     left = (end - now).total_seconds()
     # Even a short-lived certificate is not renewed before two thirds of its lifetime have passed.
     is_due = left <= min(within_days * DAY, (end - start).total_seconds() / 3)

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..errors import InputError
 from .jobs import ALERTMANAGER_PORT, MonitoredCluster, scrape_configs
 from .thanos import REPLICA_LABEL
 
@@ -50,12 +52,38 @@ def prometheus_config(cluster: MonitoredCluster, monitor: str) -> dict[str, Any]
     return config
 
 
+def check_receivers(receivers: Mapping[str, Any]) -> None:
+    """Refuse receivers that no alert would reach. They contain passwords, so only short plain keys are quoted."""
+    for key, receiver in receivers.items():
+        if key not in SEVERITIES:
+            shown = key if re.fullmatch(r"[A-Za-z_-]{1,20}", str(key)) else "one of its keys"
+            raise InputError(
+                f"No alert has the severity {shown}, so this receiver would never be notified",
+                where="kube_monitor_receivers",
+                next_step=f"Use the keys {', '.join(SEVERITIES)}",
+            )
+        parts = {name: one for name, one in receiver.items() if name != "name"} if isinstance(receiver, Mapping) else {}
+        is_valid = parts and all(
+            str(name).endswith("_configs") and isinstance(one, list) for name, one in parts.items()
+        )
+        if receiver and not is_valid:
+            raise InputError(
+                f"{key} is not an Alertmanager receiver",
+                where="kube_monitor_receivers",
+                next_step="Write it like {webhook_configs: [{url: 'https://example.org/page'}]}",
+            )
+
+
 def alertmanager_config(receivers: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
     """Return alertmanager.yml. `receivers` maps a severity to an Alertmanager receiver."""
+    check_receivers(receivers)
     chosen = [severity for severity in SEVERITIES if receivers.get(severity)]
     quick = {"group_wait": "0s", "group_interval": "1m", "repeat_interval": "5m"}
+    # Only a monitor's own Prometheus sees its programs. In one group, the two monitors' different alerts would replace
+    # each other in the shared notification log, and be sent again every group_interval.
+    separate = {"routes": [{"matchers": ['program!=""'], "group_by": [*SAME_HOST, "alertname"]}]}
     routes = [
-        {"matchers": [f'severity="{severity}"'], "receiver": severity, **(quick if severity == NONE else {})}
+        {"matchers": [f'severity="{severity}"'], "receiver": severity, **(quick if severity == NONE else separate)}
         for severity in chosen
     ]
     return {

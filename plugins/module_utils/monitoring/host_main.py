@@ -14,9 +14,10 @@ from ..backup.status import METRICS as BACKUP_METRICS
 from ..backup.status import metrics as backup_metrics
 from ..backup.status import parse_status
 from ..certificates.certificate import metrics as certificate_metrics
-from ..certificates.inventory import certificate_locations
+from ..certificates.inventory import MONITOR, certificate_locations
 from ..certificates.read import read_certificates
 from ..certificates.timer_report import REPORT_METRICS
+from ..common.http_client import probe
 from ..errors import KubeadmError
 from ..host.systemd import read_units
 from ..kubeadm.host import KubeadmHost
@@ -30,11 +31,21 @@ from .host_status import (
     certificate_statuses,
     host_metrics,
     parse_config,
+    prometheus_metric,
 )
+from .jobs import PROMETHEUS_PORT
 
 STATE_DIR = "/var/lib/quorum-kubeadm"
 UNITS = ["quorum-kubeadm-certificates.service"]
 PORT_SECONDS = 3.0
+PROMETHEUS_UNIT = "quorum-kubeadm-prometheus.service"
+
+
+def prometheus_ready(host: KubeadmHost, roles: Sequence[str], port: int = PROMETHEUS_PORT) -> bool | None:
+    """None unless this host is a monitor on which the collection runs Prometheus."""
+    if MONITOR not in roles or read_units(host, [PROMETHEUS_UNIT])[PROMETHEUS_UNIT].enabled != "enabled":
+        return None
+    return probe(f"http://127.0.0.1:{port}/-/ready", PORT_SECONDS)[0] == 200
 
 
 def collect(host: KubeadmHost, config: HostMetricsConfig) -> Mapping[str, str]:
@@ -47,7 +58,8 @@ def collect(host: KubeadmHost, config: HostMetricsConfig) -> Mapping[str, str]:
     backups = parse_status(host.read_text(f"{STATE_DIR}/{BACKUP_STATUS}"))
     return {
         REPORT_METRICS: certificate_metrics(certificates),
-        FILE: host_metrics(certificates, read_marker(host), stopped, units),
+        FILE: host_metrics(certificates, read_marker(host), stopped, units)
+        + prometheus_metric(prometheus_ready(host, config.roles)),
         **({BACKUP_METRICS: backup_metrics(backups)} if backups else {}),
     }
 

@@ -149,3 +149,11 @@ def host_metrics(
         ("unit_failed", "Whether the last run of this service failed.", units),
     )
     return "".join(gauge(f"{PREFIX}_{name}", text, samples) for name, text, samples in gauges)
+
+
+def prometheus_metric(ready: bool | None) -> str:
+    """Prometheus listens on loopback, so the other monitor reads its state from here. None if the host runs none."""
+    samples: list[tuple[dict[str, str], float]] = [] if ready is None else [({}, float(ready))]
+    return (
+        gauge(f"{PREFIX}_prometheus_ready", "Whether this monitor's Prometheus is ready.", samples) if samples else ""
+    )

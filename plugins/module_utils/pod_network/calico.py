@@ -15,7 +15,12 @@ from ..releases.pod_networks import RELEASES
 from .settings import CALICO, VXLAN, PodNetwork
 
 Object = dict[str, Any]
-NODE = "calico-node"
+NODE, INSTALLER, CONFIG = "calico-node", "install-cni", "calico-config"
+SKIP_BINARIES = "SKIP_CNI_BINARIES"
+# Calico's image has copies of these plugins, which the collection installs and verifies.
+OWN_BINARIES = ("flannel", "host-local", "loopback", "portmap", "tuning")
+MTU_ANNOTATION = "quorum.kubeadm/mtu"
+MIN_MTU, MAX_MTU = 576, 65535
 
 
 def _environment(network: PodNetwork) -> dict[str, str]:
@@ -39,6 +44,34 @@ def _endpoint(network: PodNetwork) -> Object:
     }
 
 
+def _set_environment(container: Object, given: dict[str, str]) -> None:
+    if given:
+        kept = [entry for entry in container.get("env") or () if entry["name"] not in given]
+        container["env"] = [*kept, *({"name": name, "value": value} for name, value in given.items())]
+
+
+def parse_mtu(network: PodNetwork) -> int:
+    """0 if Calico detects the MTU."""
+    if not (network.mtu == "0" or (network.mtu.isdecimal() and MIN_MTU <= int(network.mtu) <= MAX_MTU)):
+        raise InputError(
+            "Calico cannot use this MTU",
+            where="kube_cni_calico_mtu",
+            found=network.mtu[:40],
+            next_step=f"Give a whole number from {MIN_MTU} to {MAX_MTU}, or 0 to let Calico detect it",
+        )
+    return int(network.mtu)
+
+
+def _set_mtu(obj: Object, mtu: str) -> None:
+    """Calico reads the ConfigMap only at startup, so an annotation restarts it."""
+    named = obj["kind"], obj["metadata"]["name"]
+    if named == ("ConfigMap", CONFIG):
+        obj["data"]["veth_mtu"] = mtu
+    elif named == ("DaemonSet", NODE):
+        meta = obj["spec"]["template"].setdefault("metadata", {})
+        meta["annotations"] = {**(meta.get("annotations") or {}), MTU_ANNOTATION: mtu}
+
+
 def fit_manifest(published: Iterable[Object], network: PodNetwork) -> list[Object]:
     """Pin the images and configure the pool. `published` is the upstream manifest for this backend."""
     objects = copy.deepcopy(list(published))
@@ -54,8 +87,10 @@ def fit_manifest(published: Iterable[Object], network: PodNetwork) -> list[Objec
         )
     for one in found if not network.bundled else ():
         one["image"] = pins.get(one["image"], one["image"])
-    for one in nodes:
-        given = _environment(network)
-        kept = [entry for entry in one.get("env") or () if entry["name"] not in given]
-        one["env"] = [*kept, *({"name": name, "value": value} for name, value in given.items())]
+    environments = {NODE: _environment(network), INSTALLER: {SKIP_BINARIES: ",".join(OWN_BINARIES)}}
+    for one in found:
+        _set_environment(one, environments.get(one.get("name", ""), {}))
+    mtu = parse_mtu(network)
+    for obj in objects if mtu else ():
+        _set_mtu(obj, str(mtu))
     return [_endpoint(network), *objects]

@@ -34,10 +34,14 @@ POOL_PORT = 8473
 # As the secondary pod network, Cilium writes no CNI configuration and does not drop traffic from unknown pods.
 SECOND: Mapping[str, Any] = {
     "cni": {"customConf": True, "uninstall": False},
-    "operator": {"unmanagedPodWatcher": {"restart": False}},
+    # Only the operator removes its taint, so it would outlive a rollback.
+    "operator": {"unmanagedPodWatcher": {"restart": False}, "setNodeTaints": False},
     "policyEnforcementMode": "never",
     "bpf": {"hostLegacyRouting": True},
 }
+# The other components also read their settings only at startup. The operator creates a feature's CRDs only then.
+_ROLL = {"rollOutPods": True}
+RESTARTS = {"operator": _ROLL, "envoy": _ROLL, "hubble": {"relay": _ROLL, "ui": _ROLL}, "standaloneDnsProxy": _ROLL}
 SECRET = re.compile(r"key|token|passw|secret|cert", re.IGNORECASE)
 
 
@@ -63,7 +67,7 @@ def own_values(network: PodNetwork) -> Values:
         "rollOutCiliumPods": True,
         "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}},
     }
-    values |= _families(network)
+    values = merge(values, RESTARTS) | _families(network)
     if network.pool:
         values["ipam"] = {"mode": "cluster-pool", "operator": {"clusterPoolIPv4PodCIDRList": [network.pool]}}
         values |= {"tunnelPort": POOL_PORT} if network.routing != NATIVE else {}
@@ -116,6 +120,14 @@ def chart_values(network: PodNetwork) -> Values:
             next_step=f"Remove them, and set {', '.join(dict.fromkeys(OWNED[path] for path in taken))}",
         )
     return merge(merge(own_values(network), network.values), SECOND if network.is_second else {})
+
+
+def missing_families(network: PodNetwork) -> list[str]:
+    """The IP families of the cluster that Cilium would not serve with these settings."""
+    given = dict(leaves(merge(own_values(network), network.values)))
+    served = {"IPv4": given.get("ipv4.enabled", True), "IPv6": given.get("ipv6.enabled", False)}
+    needed = ("IPv6" if ":" in one else "IPv4" for one in split(network.pod_cidr))
+    return [family for family in needed if not served[family]]
 
 
 def _shown(path: str, value: Any) -> str:

@@ -12,12 +12,13 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ..common.addresses import overlap, split
 from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.pools import Pools
 from ..common.text_tables import natural
 from .running import SERVED_LABEL, NodeNetwork, RunningNetworks
 from .settings import CILIUM, FLANNEL, VXLAN, PodNetwork
@@ -60,6 +61,7 @@ class MigrationRequest:
     # The last node of this run; "" for all.
     until: str = ""
     inventory: tuple[str, ...] = ()
+    pools: Pools = field(default_factory=Pools)
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -128,13 +130,15 @@ def plan_migration(request: MigrationRequest, running: RunningNetworks) -> Migra
     target = request.network.provider
     findings = [*_possible(request, running)]
     if any(finding.level == FATAL for finding in findings) or set(running.versions) == {target}:
-        leftover = any(node.switched for node in running.nodes.values())
-        return MigrationPlan(target, tuple(findings), finishes=not findings and target == CILIUM and leftover)
+        leftover = any(node.switched if target == CILIUM else node.tainted for node in running.nodes.values())
+        return MigrationPlan(target, tuple(findings), finishes=not findings and leftover)
     todo, done = _order(request, running, target)
+    todo, deferred = request.pools.arrange(todo, [name for name in todo if running.nodes[name].cordoned])
+    # Without its agent, a node cannot reach pods that still use Cilium, so it is rolled back after the others.
+    todo = sorted(todo, key=lambda name: target == FLANNEL and running.nodes[name].agent_down)
     if request.until and request.until not in (*todo, *done):
-        findings.append(
-            fatal("", CHECK, f"migrate_until: {request.until} is not a node", f"Use one of {', '.join(todo)}")
-        )
+        problem = "is not in roll_only" if request.until in deferred else "is not a node"
+        findings.append(fatal("", CHECK, f"migrate_until: {request.until} {problem}", f"Use one of {', '.join(todo)}"))
     last = todo.index(request.until) + 1 if request.until in todo else 0 if request.until in done else len(todo)
     if target == CILIUM:
         findings += _consequences(request, running)
@@ -143,10 +147,10 @@ def plan_migration(request: MigrationRequest, running: RunningNetworks) -> Migra
         tuple(findings),
         tuple(todo[:last]),
         tuple(done),
-        tuple(todo[last:]),
+        (*todo[last:], *deferred),
         # Once Cilium is the primary network, it must not be demoted again, because other nodes rely on it.
         prepares=target == CILIUM and last > 0 and not is_cilium_first(running),
-        finishes=last == len(todo),
+        finishes=last == len(todo) and not deferred,
         pool=running.pool or request.network.pool,
     )
 

@@ -20,6 +20,8 @@ from .settings import CILIUM, FLANNEL
 
 Object = dict[str, Any]
 POLL_SECONDS = 1.0
+# How long a rollback waits for a Cilium agent that was ready before its restart.
+AGENT_SECONDS = 120.0
 
 
 class NodeApi(Protocol):
@@ -73,13 +75,24 @@ class NodeSwitch:
             "fieldSelector": f"spec.nodeName={self.node}",
         }
         path = f"/api/v1/namespaces/{space}/pods"
-        old = {pod.uid: pod for pod in map(Pod.parse, self.api.list(path, query))}
+        listed = self.api.list(path, query)
+        old = {pod.uid: pod for pod in map(Pod.parse, listed)}
+        # A broken agent is the usual reason for a rollback, so that requires only that the old agent has stopped.
+        is_optional = (provider, self.target) == (CILIUM, FLANNEL)
+        enough = self.clock() + min(AGENT_SECONDS, self.seconds) if any(map(is_ready, listed)) else 0.0
         self.steps.append(f"restart {provider} on {self.node}")
         for pod in old.values():
             self.api.delete(_path(pod), pod.uid)
 
         def missing() -> str:
-            ready = [pod for pod in self.api.list(path, query) if is_ready(pod) and pod["metadata"]["uid"] not in old]
+            pods = self.api.list(path, query)
+            if is_optional and self.clock() >= enough:
+                return (
+                    f"{provider}'s old pod has not stopped"
+                    if any(pod["metadata"]["uid"] in old for pod in pods)
+                    else ""
+                )
+            ready = [pod for pod in pods if is_ready(pod) and pod["metadata"]["uid"] not in old]
             return "" if ready else f"{provider}'s new pod is not ready"
 
         self._wait(missing, f"kubectl -n {space} get pods -o wide")

@@ -13,10 +13,11 @@ from ..kube.client import node_path
 from ..kube.discovery import Resource
 from ..kube.manifest import title
 from .migration import NODE_CONFIG
-from .running import SERVED_LABEL, RunningNetworks, parse_networks, read_networks
+from .running import AGENT_TAINT, SERVED_LABEL, RunningNetworks, has_agent_taint, parse_networks, read_networks
 from .settings import CILIUM, FLANNEL
 
 Object = dict[str, Any]
+CONFLICT, TRIES = 409, 5
 
 
 class RemovalApi(Protocol):
@@ -62,6 +63,23 @@ def _delete(api: RemovalApi, obj: Object) -> bool:
     return api.delete(path)
 
 
+def _remove_taint(api: RemovalApi, name: str) -> None:
+    """The patch replaces all taints, so it is repeated if another client changes the node in between."""
+    for attempt in range(1, TRIES + 1):
+        node = api.find(node_path(name))
+        if node is None:
+            return
+        kept = [taint for taint in node["spec"].get("taints") or () if taint["key"] != AGENT_TAINT]
+        version = node["metadata"].get("resourceVersion")
+        try:
+            api.patch(node_path(name), {"metadata": {"resourceVersion": version}, "spec": {"taints": kept}})
+        except ApiError as exc:
+            if exc.status != CONFLICT or attempt == TRIES:
+                raise
+        else:
+            return
+
+
 def remove_network(api: RemovalApi, provider: str, objects: Sequence[Object]) -> list[str]:
     """Delete the provider's objects in reverse order of application, and return the steps."""
     refuse_used(parse_networks(read_networks(api, nodes=True)), provider)
@@ -71,4 +89,8 @@ def remove_network(api: RemovalApi, provider: str, objects: Sequence[Object]) ->
         if SERVED_LABEL in (node["metadata"].get("labels") or {}):
             api.patch(node_path(name), {"metadata": {"labels": {SERVED_LABEL: None}}})
             steps.append(f"remove the label {SERVED_LABEL} from {name}")
+        # The operator has lost its permissions by now, so it cannot set the taint again.
+        if provider == CILIUM and has_agent_taint(node):
+            _remove_taint(api, name)
+            steps.append(f"remove the taint {AGENT_TAINT} from {name}")
     return steps

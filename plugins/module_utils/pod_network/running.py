@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Protocol
 
 from ..common.version import image_version
 from ..kube.drain_plan import CORDON_ANNOTATION
+from ..kube.node import is_ready
 from ..kube.pod_templates import containers
 from ..releases.pod_networks import RELEASES
 from .settings import CALICO, CILIUM, FLANNEL
@@ -27,6 +28,8 @@ CILIUM_CONFIG = "/api/v1/namespaces/kube-system/configmaps/cilium-config"
 POLICIES = "/apis/networking.k8s.io/v1/networkpolicies"
 # The label that Cilium's migration guide uses for migrated nodes.
 SERVED_LABEL = "io.cilium.migration/cilium-default"
+# Cilium's operator sets this taint on nodes whose agent is not ready.
+AGENT_TAINT = "node.cilium.io/agent-not-ready"
 
 
 class NetworkApi(Protocol):
@@ -48,6 +51,9 @@ class NodeNetwork:
     # The number of pods with addresses inside and outside Cilium's pool.
     inside: int = 0
     outside: int = 0
+    # Whether it has Cilium's taint, and whether its Cilium agent is not ready.
+    tainted: bool = False
+    agent_down: bool = False
 
 
 @dataclass(frozen=True)
@@ -90,19 +96,30 @@ def own_address(pod: Mapping[str, Any]) -> str:
     return str(status.get("podIP") or "")
 
 
-def _nodes(nodes: Iterable[Object], pods: Iterable[Object], pool: str) -> dict[str, NodeNetwork]:
+def has_agent_taint(node: Object) -> bool:
+    return any(taint["key"] == AGENT_TAINT for taint in (node.get("spec") or {}).get("taints") or ())
+
+
+def _is_agent(pod: Object) -> bool:
+    meta = pod.get("metadata") or {}
+    return (meta.get("namespace"), (meta.get("labels") or {}).get("k8s-app")) == DAEMONS[CILIUM]
+
+
+def _nodes(nodes: Iterable[Object], pods: Sequence[Object], pool: str) -> dict[str, NodeNetwork]:
     counts: dict[str, list[int]] = {}
     for pod in pods:
         address = own_address(pod)
         if address:
             counts.setdefault(pod["spec"]["nodeName"], [0, 0])[not is_inside(address, pool)] += 1
+    down = {pod["spec"].get("nodeName") for pod in pods if _is_agent(pod) and not is_ready(pod)}
     found = {}
     for node in nodes:
         meta = node["metadata"]
         inside, outside = counts.get(meta["name"], (0, 0))
         switched = (meta.get("labels") or {}).get(SERVED_LABEL) == "true"
+        cordoned = CORDON_ANNOTATION in (meta.get("annotations") or {})
         found[meta["name"]] = NodeNetwork(
-            switched, CORDON_ANNOTATION in (meta.get("annotations") or {}), inside, outside
+            switched, cordoned, inside, outside, has_agent_taint(node), meta["name"] in down
         )
     return found
 

@@ -37,6 +37,7 @@ OWN: dict[str, tuple[read.Reader, Any]] = {
     "kube_cni_cilium_pod_cidr": (read.optional(read.ipv4_network), ""),
     "kube_cni_is_second": (read.truth, False),
     "kube_cni_calico_backend": (read.choice(VXLAN, BGP), VXLAN),
+    "kube_cni_calico_mtu": (str, 0),
     "kube_cni_nodes": (read.whole(1, 100000), 2),
 }
 SHARED: dict[str, tuple[read.Reader, Any]] = {
@@ -78,6 +79,8 @@ class PodNetwork:
     # Whether Cilium runs alongside another provider and serves only migrated nodes.
     is_second: bool = False
     backend: str = VXLAN
+    # Calico's MTU as given, because an invalid one must be refused. "0" leaves it to Calico.
+    mtu: str = "0"
 
     @property
     def version(self) -> str:
@@ -117,6 +120,7 @@ def parse_pod_network(values: Mapping[str, Any]) -> PodNetwork:
         pool=str(value("kube_cni_cilium_pod_cidr")),
         is_second=value("kube_cni_is_second"),
         backend=value("kube_cni_calico_backend"),
+        mtu=str(value("kube_cni_calico_mtu")),
     )
 
 

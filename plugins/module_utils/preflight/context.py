@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Callable
+from typing import Any, Callable
 
 from ..common.findings import FATAL, WARNING, Finding
+from ..common.kubelet_settings import merge
 from ..site.etcd_plan import NEW_MEMBER
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, HostInputs, SiteInputs
@@ -35,6 +36,10 @@ class PreflightContext:
     def etcd_machines(self) -> Iterator[tuple[HostInputs, NodeInfo]]:
         """The hosts of an external etcd cluster."""
         return ((host, node) for host, node in self.hosts_with_facts() if host.is_etcd_machine)
+
+    def kubelet_config(self, host: str) -> Mapping[str, Any]:
+        """The fields of this host's KubeletConfiguration that the host checks use."""
+        return merge(self.inputs.rules.kubelet_config, self.inputs.hosts[host].kubelet_config)
 
     def is_new(self, host: str) -> bool:
         """Whether this run makes the host a Kubernetes node or an etcd member."""

@@ -36,9 +36,8 @@ def _is_loopback(server: str) -> bool:
 
 def name_servers(context: PreflightContext) -> Iterator[Finding]:
     """CoreDNS forwards to its node's name servers. A loopback address points back at CoreDNS, which crash-loops."""
-    if context.inputs.rules.kubelet_config.get("resolvConf"):
-        return
-    for host, _node, delivered in _delivered(context.kubernetes_hosts()):
+    hosts = (one for one in context.kubernetes_hosts() if not context.kubelet_config(one[0].name)["resolvConf"])
+    for host, _node, delivered in _delivered(hosts):
         path, known = delivered.resolv_conf, delivered.nameservers
         servers = known.get(path)
         if servers is None or (servers and not any(map(_is_loopback, servers))):

@@ -13,17 +13,18 @@ from typing import Any
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..firewall import ports as pt
 from ..firewall import rules as rl
-from ..firewall.commands import by_hand
+from ..firewall.commands import ahead_of, by_hand
+from ..firewall.firewalld import REVERSE_PATH, STRICT_FORWARD, TRUSTED
 from ..firewall.openings import Opening, Target, Verdict, evaluate, owned_openings, with_openings
-from ..firewall.settings import IGNORE, MANAGE
-from ..pod_network.settings import FLANNEL
+from ..firewall.settings import IGNORE, MANAGE, FirewallSettings
+from ..pod_network.settings import CILIUM, FLANNEL
 from ..site.etcd_plan import EXTERNAL
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
 from ..site.plan import NEW
 from .context import Check, PreflightContext
 
-SOURCES_SHOWN = 3
+BLOCKERS_SHOWN = 3
 # A role for the nodes' secondary addresses in a dual-stack cluster.
 SECOND_NODES = "second nodes"
 
@@ -36,8 +37,9 @@ class _Cluster:
     addresses: dict[str, tuple[str, ...]]
     # The network of each address.
     networks: dict[str, str]
-    # Connections between pods on different nodes, one per IP family.
-    pods: tuple[rl.Traffic, ...]
+    # The pod network and its CIDRs.
+    provider: str
+    pods: tuple[str, ...]
     # Ports by variable.
     ports: dict[str, int]
     # The add-ons' rows of the port table.
@@ -75,17 +77,48 @@ def _cluster(context: PreflightContext, addons: Sequence[pt.Port]) -> _Cluster:
     addresses = {role: tuple(host.node_ip for host in named) for role, named in roles.items()}
     addresses[pt.MONITORS] = context.inputs.monitors
     addresses[pt.PODS] = tuple(map(str, context.inputs.pod_networks[:1]))
-    pods = tuple(_between_pods(str(network), context.inputs.cni) for network in context.inputs.pod_networks)
+    pods = tuple(map(str, context.inputs.pod_networks))
     ports = {"kube_api_port": context.inputs.api_port, "kube_api_bind_port": context.inputs.bind_port}
     second = tuple(host.second_ip for host in hosts if host.second_ip and host.is_kubernetes)
-    # flannel has one tunnel per IP family.
-    addresses[SECOND_NODES] = second if context.inputs.cni == FLANNEL and len(pods) > 1 else ()
-    return _Cluster(addresses, _networks(context, (*addresses[pt.MACHINES], *second)), pods, ports, tuple(addons))
+    addresses[SECOND_NODES] = second if len(pods) > 1 else ()
+    networks = _networks(context, (*addresses[pt.MACHINES], *second))
+    return _Cluster(addresses, networks, context.inputs.cni, pods, ports, tuple(addons))
 
 
-def _between_pods(network: str, provider: str) -> rl.Traffic:
-    interfaces = ("flannel-v6.1" if ":" in network else "flannel.1") if provider == FLANNEL else ""
-    return rl.Traffic(network, network, interfaces, "tcp", 9)
+def _tunnels_over(second_ip: str, settings: FirewallSettings, cluster: _Cluster) -> bool:
+    """flannel has one tunnel per IP family. Cilium has one, over IPv4 by default, whichever family is primary."""
+    is_underlay = bool(second_ip) and rl.network(second_ip).version == settings.underlay
+    return cluster.provider == FLANNEL or (cluster.provider == CILIUM and is_underlay)
+
+
+def _proxy_needs(host: HostInputs, cluster: _Cluster) -> Iterator[pt.Need]:
+    """Cilium diverts the traffic of pods with L7 policies to the host's input hook, with its addresses unchanged."""
+    if host.firewall.proxy and host.is_kubernetes:
+        yield pt.Need(rl.PROXY, (0, 0), tuple(rl.EVERYWHERE[rl.network(one).version] for one in cluster.pods))
+
+
+def _forwarded(host: HostInputs, interface: str, cluster: _Cluster) -> Iterator[rl.Traffic]:
+    """Connections to pods that pass through a node: from its pods, from other pods and, unless tunneled, from nodes."""
+    settings = host.firewall
+    if not host.is_kubernetes:
+        return
+    nodes = {*cluster.addresses[pt.NODES], *cluster.addresses[SECOND_NODES]} - {host.node_ip, host.second_ip}
+    for pods in cluster.pods:
+        arrivals = _pod_interfaces(pods, settings) if cluster.provider == FLANNEL else ("",)
+        yield from (rl.Traffic(pods, pods, one, "tcp", 9) for one in arrivals)
+        if settings.routed:
+            sources = [pods, *sorted(one for one in nodes if (":" in one) == (":" in pods))]
+            yield from (rl.Traffic(one, pods, interface, "tcp", 9) for one in sources)
+    if settings.pods:
+        yield rl.Traffic(settings.pods, settings.pods, "", "tcp", 9)
+
+
+def _pod_interfaces(pods: str, settings: FirewallSettings) -> tuple[str, ...]:
+    """The interfaces of flannel on which traffic from pods arrives."""
+    if settings.routed:
+        return ("cni0",)
+    names = ("flannel-wg", "flannel-wg-v6") if pt.WIREGUARD in settings.features else ("flannel.1", "flannel-v6.1")
+    return "cni0", names[":" in pods]
 
 
 def _networks(context: PreflightContext, addresses: Iterable[str]) -> dict[str, str]:
@@ -119,16 +152,15 @@ def _addon_needs(host: HostInputs, cluster: _Cluster) -> Iterator[pt.Need]:
 def _firewall(host: HostInputs, node: NodeInfo, cluster: _Cluster) -> _Firewall:
     settings = host.firewall
     addresses, ports = {**cluster.addresses, pt.CLIENTS: settings.clients}, {**cluster.ports, **settings.ports}
-    pods = cluster.pods
     if settings.pods:
         addresses[pt.PODS] = (*addresses.get(pt.PODS, ()), settings.pods)
-        pods = (*pods, rl.Traffic(settings.pods, settings.pods, "", "tcp", 9))
     direct = () if addresses[pt.LOAD_BALANCERS] else (pt.DIRECT_API,)
     around = pt.Surroundings(addresses, (*settings.features, *direct), ports)
-    tunnels = pt.Surroundings({pt.NODES: addresses[SECOND_NODES]}, settings.features, ports)
+    second = addresses[SECOND_NODES] if _tunnels_over(host.second_ip, settings, cluster) else ()
+    tunnels = pt.Surroundings({pt.NODES: second}, settings.features, ports)
     addons = tuple(_addon_needs(host, cluster))
     public = tuple(need for need in addons if need.sources[0] in rl.EVERYWHERE.values())
-    needs = (*pt.needs(host.node_ip, around), *pt.needs(host.second_ip, tunnels), *addons)
+    needs = (*pt.needs(host.node_ip, around), *pt.needs(host.second_ip, tunnels), *_proxy_needs(host, cluster), *addons)
     owned = owned_openings(node.firewall)
 
     def network_of(address: str) -> str:
@@ -145,14 +177,21 @@ def _firewall(host: HostInputs, node: NodeInfo, cluster: _Cluster) -> _Firewall:
     relevant = tuple(chain for chain in node.firewall if chain.family in families)
     entry = node.interface_with(host.node_ip)
     interface = entry.interface if entry else ""
-    target = Target(host.node_ip, interface, network_of, pods if host.is_kubernetes else ())
+    target = Target(host.node_ip, interface, network_of, tuple(_forwarded(host, interface, cluster)))
     if settings.mode != MANAGE:
         return _Firewall(host, relevant, needs, target, public)
-    chains = tuple(chain.without_owned() for chain in relevant)
+    # Pods stay trusted even if a policy now forwards their traffic, because they may use other ports of the host.
+    pods = {traffic.destination for traffic in target.pods}
+    kept = tuple(one for one in owned if one.place == TRUSTED and not one.protocol and one.source in pods)
+    chains = with_openings((chain.without_owned() for chain in relevant), kept)
     lasting = [chain for chain in chains if chain.lasting]
-    missing = evaluate(lasting, [need for need in needs if not need.by_hand], target).openings
-    changes = missing if set(missing) != set(owned) else None
+    missing = evaluate(lasting, [need for need in needs if not need.by_hand], target, thorough=True).openings
+    changes = (*kept, *missing) if {*kept, *missing} != set(owned) else None
     return _Firewall(host, with_openings(chains, missing), needs, target, public, changes)
+
+
+def _is_new(context: PreflightContext, found: _Firewall) -> bool:
+    return context.plan.state == NEW or context.is_new(found.host.name)
 
 
 def _level(context: PreflightContext, found: _Firewall) -> str:
@@ -161,9 +200,10 @@ def _level(context: PreflightContext, found: _Firewall) -> str:
     public = [need for need in found.verdict.closed if need in found.public]
     if not found.verdict.pods_closed and len(public) == len(found.verdict.closed):
         return WARNING
-    if context.plan.state == NEW or context.is_new(found.host.name):
+    if _is_new(context, found):
         return FATAL
-    new = {host.node_ip for host in context.inputs.hosts.values() if context.is_new(host.name)}
+    joining = [host for host in context.inputs.hosts.values() if context.is_new(host.name)]
+    new = {address for host in joining for address in (host.node_ip, host.second_ip)}
     theirs = [replace(need, sources=tuple(new & set(need.sources))) for need in found.needs]
     return FATAL if evaluate(found.chains, theirs, found.target).closed else WARNING
 
@@ -172,29 +212,59 @@ def _closed_ports(context: PreflightContext, firewalls: Iterable[_Firewall]) -> 
     for found in firewalls:
         verdict = found.verdict
         programs = " and ".join(dict.fromkeys(chain.program for chain in found.chains))
-        if verdict.openings:
-            what = [_port_texts(verdict.closed)] if verdict.closed else []
-            what += ["traffic between pods"] if verdict.pods_closed else []
-            text = f"its firewall ({programs}) blocks traffic that the cluster needs: {' and '.join(what)}"
+        if verdict.closed or verdict.pods_closed:
+            what = _traffic_text(verdict.closed, verdict.pods_closed)
+            text = f"its firewall ({programs}) blocks traffic that the cluster needs: {what}"
             yield Finding(found.host.name, "firewall", _level(context, found), text, _step(found, verdict))
-        elif verdict.unsure and (context.plan.state == NEW or context.is_new(found.host.name)):
+        elif (verdict.unsure or verdict.pods_unsure) and _is_new(context, found):
             text = f"its firewall ({programs}) has rules that preflight cannot evaluate"
-            step = f"Make sure that the other machines can reach {_port_texts(verdict.unsure)}"
-            yield warning(found.host.name, "firewall", text, step)
+            goals = [f"the other machines can reach {_traffic_text(verdict.unsure, ())}"] if verdict.unsure else []
+            goals += [f"it forwards {_traffic_text((), verdict.pods_unsure)}"] if verdict.pods_unsure else []
+            yield warning(found.host.name, "firewall", text, f"Make sure that {', and that '.join(goals)}")
 
 
-def _port_texts(needs: Sequence[pt.Need]) -> str:
-    return ", ".join(dict.fromkeys(pt.port_text(need.protocol, need.ports) for need in needs))
+def _traffic_text(needs: Sequence[pt.Need], pods: Sequence[rl.Traffic]) -> str:
+    ports = ", ".join(dict.fromkeys(pt.port_text(need.protocol, need.ports) for need in needs))
+    flows = ["traffic between pods" if one.source == one.destination else "traffic from nodes to pods" for one in pods]
+    return " and ".join(filter(None, (ports, *dict.fromkeys(flows))))
+
+
+def _commands(verdict: Verdict) -> str:
+    """How to allow the traffic manually."""
+    steps = [f"Run as root on the host: {by_hand(verdict.openings)}"] if verdict.openings else []
+    if {opening.program for opening in verdict.openings} & {rl.NFTABLES, rl.IPTABLES, rl.IP6TABLES}:
+        steps[0] += " (and add the rules to your boot-time ruleset)"
+    if verdict.overruled:
+        names = "; ".join(list(dict.fromkeys(rule.text for rule in verdict.blockers))[:BLOCKERS_SHOWN])
+        command = ahead_of(verdict.blockers, verdict.overruled)
+        alternative = f", or run as root on the host: {command}" if command else ""
+        steps.insert(0, f"Change what takes precedence over the collection's rules ({names}){alternative}")
+    return " Then: ".join(steps)
 
 
 def _step(found: _Firewall, verdict: Verdict) -> str:
-    command = f"Run as root on the host: {by_hand(verdict.openings)}"
-    programs = {opening.program for opening in verdict.openings}
-    if programs & {rl.NFTABLES, rl.IPTABLES, rl.IP6TABLES}:
-        command += " (and add the rules to your boot-time ruleset)"
-    if found.host.firewall.mode != MANAGE and all(chain.lasting for chain in found.chains):
-        return f"Set kube_host_firewall to manage to have this run open the ports. Or: {command}"
-    return command
+    if found.host.firewall.mode != MANAGE and all(chain.lasting for chain in found.chains) and not verdict.overruled:
+        return f"Set kube_host_firewall to manage to have this run open the ports. Or: {_commands(verdict)}"
+    return _commands(verdict)
+
+
+def _global_settings(context: PreflightContext, firewalls: Iterable[_Firewall]) -> Iterator[Finding]:
+    """firewalld applies these settings before any zone, so no rule can help."""
+    has_ipv6 = any(network.version == 6 for network in context.inputs.pod_networks)
+    for found in (one for one in firewalls if one.host.is_kubernetes):
+        for setting in dict.fromkeys(one for chain in found.chains for one in chain.settings):
+            name, level = setting.partition("=")[0], FATAL if _is_new(context, found) else WARNING
+            if name == REVERSE_PATH and has_ipv6:
+                # Packets from Cilium's pods arrive on another interface than the one that their route uses.
+                is_certain = context.inputs.cni == CILIUM
+                effect = f"{'drops' if is_certain else 'can drop'} IPv6 packets from pods"
+                level = level if is_certain else WARNING
+            elif name == STRICT_FORWARD and found.host.firewall.kube_proxy:
+                effect = "rejects connections to Services"
+            else:
+                continue
+            step = f"Set {name}=no in /etc/firewalld/firewalld.conf, and run firewall-cmd --reload"
+            yield Finding(found.host.name, "firewall", level, f"firewalld has {setting}, which {effect}", step)
 
 
 def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> Iterator[Finding]:
@@ -213,8 +283,8 @@ def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> It
         verdict = evaluate(opened, [need], replace(found.target, pods=()))
         if verdict.closed:
             text = f"its firewall blocks this controller ({address}) from reaching the API on port {port}"
-            step = f"Run as root on the host: {by_hand(verdict.openings)}"
-            if found.host.firewall.mode == MANAGE:
+            step = _commands(verdict)
+            if found.host.firewall.mode == MANAGE and not verdict.overruled:
                 step = f"Add {address} to kube_host_firewall_clients"
             yield warning(found.host.name, "firewall", text, step)
 
@@ -251,4 +321,8 @@ def check_firewalls(
         for found in firewalls
         if found.changes is not None
     }
-    return [*_closed_ports(context, firewalls), *_controller(context, firewalls)], openings
+    return [
+        *_closed_ports(context, firewalls),
+        *_global_settings(context, firewalls),
+        *_controller(context, firewalls),
+    ], openings

@@ -80,7 +80,7 @@ def _cgroup_v1_settings(context: PreflightContext, host: str) -> list[str]:
     rules, version = context.inputs.rules, context.inputs.version
     settings = [] if rules.allow_cgroup_v1 else ["kube_preflight_allow_cgroup_v1: true"]
     if context.plan.joins(host) and version and (version.major, version.minor) >= CGROUP_V1_ERROR:
-        if rules.kubelet_config["failCgroupV1"]:
+        if context.kubelet_config(host)["failCgroupV1"]:
             settings.append("kube_control_plane_kubelet_config: {failCgroupV1: false}")
         if not {SYSTEM_CHECK.lower(), "all"} & {name.lower() for name in context.inputs.ignored_checks}:
             settings.append(f"kube_ignore_preflight_errors: [{SYSTEM_CHECK}]")
@@ -149,10 +149,10 @@ def disk_space(context: PreflightContext) -> Iterator[Finding]:
 
 def disk_pressure(context: PreflightContext) -> Iterator[Finding]:
     """Check the thresholds at which the kubelet evicts pods or garbage-collects images."""
-    config = context.inputs.rules.kubelet_config
-    eviction, most = config["evictionHard"], config["imageGCHighThresholdPercent"]
     signals = {"nodefs.available": "/var/lib/kubelet", "imagefs.available": "/var/lib/containerd"}
     for host, node in context.kubernetes_hosts():
+        config = context.kubelet_config(host.name)
+        eviction, most = config["evictionHard"], config["imageGCHighThresholdPercent"]
         for signal, path in signals.items():
             disk = node.disks.get(path)
             least = amount(eviction.get(signal, "0"), disk.total_bytes) if disk else 0
@@ -179,11 +179,11 @@ def swap(context: PreflightContext) -> Iterator[Finding]:
     rules = context.inputs.rules
     for host, node in context.kubernetes_hosts():
         devices = ", ".join(node.swap)
-        if node.swap and rules.swap == "off":
+        if node.swap and (host.swap or rules.swap) == "off":
             yield warning(
                 host.name, "swap", f"swap is on ({devices})", "No action needed: this run turns it off permanently"
             )
-        elif node.swap and rules.kubelet_config["failSwapOn"]:
+        elif node.swap and context.kubelet_config(host.name)["failSwapOn"]:
             found = f"swap is on ({devices}) and will stay on, but the kubelet does not start with swap enabled"
             step = "Set kube_host_swap to off, or the kubelet's failSwapOn to false"
             yield Finding(host.name, "swap", context.severity(host.name), found, step)

@@ -15,6 +15,7 @@ from ..common.urls import host_port
 from ..load_balancer.vip import interface_for, vrid
 from ..site.facts import NodeInfo, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB
+from ..site.node_address import has_moved, joined_addresses, lost_addresses
 from .context import Check, PreflightContext
 from .endpoint import own_endpoint
 
@@ -93,7 +94,8 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
             yield fatal(host.name, "node-ip", f"its address {host.node_ip} is the VIP", step)
             continue
         for address in (host.node_ip, host.second_ip):
-            if address and node.addresses and not node.interface_with(address):
+            # A node that has lost its address gets more specific advice from running_cluster.addresses.
+            if address and node.addresses and not node.interface_with(address) and address not in lost_addresses(node):
                 own = _addresses_like(address, node)
                 shown = ", ".join(own[:ADDRESSES_SHOWN]) + (" ..." if len(own) > ADDRESSES_SHOWN else "")
                 found = (
@@ -227,6 +229,7 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
         allowed = {(str(inputs.vip), inputs.api_port)}
         if CONTROL_PLANE in host.groups:
             allowed |= {(name, inputs.bind_port) for name in (host.node_ip, *LOOPBACKS, "localhost")}
+            allowed |= {(name, inputs.bind_port) for name in joined_addresses(node)[:1]}
         if is_address(address) and (address, port) not in allowed:
             others = [(name, number) for name, number in sorted(allowed) if is_address(name) and name not in LOOPBACKS]
             configured = " or ".join(host_port(name, number) for name, number in others)
@@ -243,7 +246,7 @@ def api_listen_address(context: PreflightContext) -> Iterator[Finding]:
                 "kube-apiserver"[:15],
             ):
                 continue
-            if listener.address not in (*ANY_ADDRESS, host.node_ip):
+            if listener.address not in (*ANY_ADDRESS, host.node_ip) and not has_moved(node, [host.node_ip]):
                 found = f"its API server listens on {listener.address}, but kube_node_ip is {host.node_ip}"
                 yield fatal(host.name, "address-changed", found, f"Set kube_node_ip back to {listener.address}")
 

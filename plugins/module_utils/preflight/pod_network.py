@@ -11,7 +11,7 @@ from typing import Any
 from ..common.addresses import is_inside, parse_network, split
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..kube.pod_templates import images
-from ..pod_network.cilium import added_values
+from ..pod_network.cilium import added_values, missing_families
 from ..pod_network.objects import pod_networks
 from ..pod_network.settings import CALICO, CILIUM, FLANNEL, MANIFEST, PodNetwork, parse_pod_network
 
@@ -30,12 +30,23 @@ def check_pod_network(raw: Mapping[str, Any], *, new: bool) -> Iterator[Finding]
     if not network.kube_proxy and network.provider in (FLANNEL, CALICO):
         found = f"kube_proxy is false, but {network.provider} does not replace kube-proxy, so Services would not work"
         yield fatal("", CHECK, found, "Remove kube_proxy, or set kube_cni to cilium")
+    if network.provider == CILIUM:
+        yield from _cilium_families(network, FATAL if new else WARNING)
     problem = raw.get("problem")
     if problem:
         found = ": ".join(str(problem[part]) for part in ("what", "where", "found") if problem[part])
         yield fatal("", CHECK, found, str(problem["next"] or "Correct it"))
     elif network.provider == MANIFEST and raw.get("objects"):
         yield from _custom_manifest(network, raw["objects"], FATAL if new else WARNING)
+
+
+def _cilium_families(network: PodNetwork, level: str) -> Iterator[Finding]:
+    for family in missing_families(network):
+        found = f"kube_pod_cidr is {network.pod_cidr}, but Cilium would give pods no {family} address"
+        step = f"Remove {family.lower()}.enabled from kube_cni_cilium_values"
+        if network.pool and family == "IPv6":
+            step = "Remove kube_cni_cilium_pod_cidr, which is for IPv4-only clusters that migrate from flannel"
+        yield Finding("", CHECK, level, found, step)
 
 
 def _custom_manifest(network: PodNetwork, objects: Sequence[Mapping[str, Any]], level: str) -> Iterator[Finding]:

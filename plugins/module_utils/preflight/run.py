@@ -16,6 +16,7 @@ from ..site.foreign import find_foreign, foreign_api
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs
 from ..site.plan import NEW, SitePlan, plan_site
 from . import cluster as preflight_cluster
+from . import components as preflight_components
 from . import delivered as preflight_delivered
 from . import endpoint as preflight_endpoint
 from . import etcd as preflight_etcd
@@ -27,12 +28,15 @@ from . import proxies as preflight_proxies
 from . import running_cluster as preflight_running_cluster
 from . import software as preflight_software
 from .addons import addon_ports, check_addons
+from .calico import check_calico
 from .context import PreflightContext
 from .forecast import after_removal
+from .kubelet import check_cloud_provider
 from .pod_network import check_pod_network
 
 CHECKS = (
     *preflight_cluster.CHECKS,
+    *preflight_components.CHECKS,
     *preflight_delivered.CHECKS,
     *preflight_etcd.CHECKS,
     *preflight_families.CHECKS,
@@ -92,7 +96,11 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     plan = plan_site(inputs, nodes)
     others += check_pod_network(raw_inputs.get("pod_network") or {}, new=plan.state == NEW)
     context, addons = PreflightContext(inputs, nodes, plan), raw_inputs.get("addons") or {}
+    others += check_calico(context, raw_inputs.get("pod_network") or {})
     others += check_addons(addons, context)
+    if plan.state == NEW:
+        joining = (host.name for host, _node in context.kubernetes_hosts())
+        others += check_cloud_provider({name: raw_inputs["hosts"][name] for name in joining}, addons)
     others += _check_backups(raw_inputs, raw_nodes, inputs)
     if foreign.is_only_cluster:
         return PreflightResult(inputs, plan, tuple(sorted({*findings, *others}, key=_order)), {})

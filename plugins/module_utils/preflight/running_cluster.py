@@ -16,7 +16,9 @@ from ..common.x509 import same_ca
 from ..site import live_inputs
 from ..site.identity import check_identity
 from ..site.inputs import HostInputs
+from ..site.kubelet_edits import check_edits
 from ..site.node_actions import JOIN_CONTROL_PLANE
+from ..site.node_address import check_address, settings_before_move
 from ..site.plan import EXISTING, NEW
 from ..site.running_settings import ControlPlaneSettings
 from .context import Check, PreflightContext
@@ -31,6 +33,18 @@ def identities(context: PreflightContext) -> Iterator[Finding]:
         # A node of another cluster may have any name, and its CA is already reported.
         if not (context.plan.ca_pem and ca_pem) or same_ca(ca_pem, context.plan.ca_pem):
             yield from check_identity(host.name, host.node_ip, node, context.inputs.inventory)
+
+
+def addresses(context: PreflightContext) -> Iterator[Finding]:
+    for host, node in context.kubernetes_hosts():
+        if context.is_joined(host.name):
+            yield from check_address(host.name, (host.node_ip, host.second_ip), node, context.inputs.inventory)
+
+
+def manual_changes(context: PreflightContext) -> Iterator[Finding]:
+    for host, node in context.kubernetes_hosts():
+        if context.is_joined(host.name):
+            yield from check_edits(host.name, node)
 
 
 def _name_problem(name: str) -> tuple[str, str]:
@@ -69,7 +83,9 @@ def settings(context: PreflightContext) -> Iterator[Finding]:
     if context.plan.state != EXISTING:
         return
     known = {
-        host.name: node.settings for host, node in context.joined_control_planes() if node.settings is not None
+        host.name: settings_before_move(node.settings, node)
+        for host, node in context.joined_control_planes()
+        if node.settings is not None
     } or ({"": context.inputs.stored} if context.inputs.stored else {})
     for name, found in known.items():
         yield from live_inputs.find_differences(name, found, live_inputs.SITE, context.inputs.inventory)
@@ -102,4 +118,4 @@ def join_endpoint(context: PreflightContext) -> Iterator[Finding]:
             yield fatal(host.name, "endpoint", found, step + later)
 
 
-CHECKS: tuple[Check, ...] = (identities, names, settings, join_endpoint)
+CHECKS: tuple[Check, ...] = (identities, addresses, manual_changes, names, settings, join_endpoint)

@@ -14,6 +14,7 @@ from ..kube.node_heartbeat import is_served
 from ..site import evidence
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, LB, WORKER
+from ..site.node_address import has_moved
 
 # LOST: its Node or member exists, but a fresh machine responds at its address. GONE: the cluster does not know it.
 # UNCLEAR: the facts contradict each other, so the machine is not touched.
@@ -181,6 +182,9 @@ def resume_replacement(cluster: ClusterFacts, machine: MachineToRemove, replace_
     facts = cluster.hosts.get(machine.name, HostStatus(machine.name)).facts
     if facts is not None and facts.kubernetes.marker == evidence.JOIN:
         state, reason = JOINING, "its join was interrupted and will be resumed"
+    elif facts is not None and has_moved(facts, [machine.address]):
+        # Its kubelet still reports Ready, but only a new join gives the node its new address.
+        return machine
     elif is_working(cluster, machine) and not replace_working:
         state, reason = SERVING, "it is in service and is left unchanged; to replace it anyway: -e replace_anew=true"
     else:

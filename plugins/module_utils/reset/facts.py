@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from ..host.systemd import Unit
+from .datapath import Datapath, NetworkTraces
 from .owned import NETWORKS
 
 
@@ -48,6 +49,8 @@ class NetworkFacts:
     networks: tuple[str, ...] = NETWORKS
     # The steps that close the firewall ports that this collection opened.
     firewall: tuple[str, ...] = ()
+    evidence: NetworkTraces = field(default_factory=NetworkTraces)
+    datapath: Datapath = field(default_factory=Datapath)
 
 
 @dataclass(frozen=True)

@@ -14,6 +14,7 @@ from ..host.network import read_listening
 from ..host.systemd import read_units
 from . import network as net
 from . import owned
+from .datapath import read_datapath
 from .facts import ResetFacts, ServiceFacts
 from .scan import MEMBER, iptables_saves, pod_processes, read_identity, shim_processes
 from .services import owned_accounts
@@ -27,6 +28,7 @@ def leftovers(host: Host, before: ResetFacts, ports: Sequence[int]) -> list[str]
     return [
         *_interfaces(host, before),
         *_rules(host, before),
+        *_datapath(host, before),
         *_services(host, before),
         *_processes(host),
         *_listeners(host, before, ports),
@@ -72,12 +74,23 @@ def _rules(host: Host, before: ResetFacts) -> list[str]:
         chains |= {name for found in CHAIN.findall(text) for name in found if owned.CHAINS.fullmatch(name)}
         for table in net.parse_iptables_save(text):
             chains |= set(net.owned_chains(table, before.network.networks))
+            chains |= {f"{chain} (a rule of Calico)" for chain, _line in net.calico_rules(table)}
     services = net.ipvs_services(host.read_text("/proc/net/ip_vs") or "") if before.network.ipvs else []
     return [
         *_row("iptables chain", chains),
         *_row("nftables table", net.owned_tables(ruleset.out)),
         *_row("IPVS service", services),
         *_row("firewall rule", firewall.make_plan(host, []).steps() if before.network.firewall else []),
+    ]
+
+
+def _datapath(host: Host, before: ResetFacts) -> list[str]:
+    found = read_datapath(host, net.device_names(host.read_text("/proc/net/dev") or ""), before.network.evidence)
+    return [
+        *_row("route", found.routes),
+        *_row("tc filter", found.filters),
+        *_row("eBPF map", found.maps),
+        *_row("IP set", found.ip_sets),
     ]
 
 

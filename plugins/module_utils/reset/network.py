@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from . import owned
 
 NETWORK_NAME = re.compile(r'name: "([^"]*)"')
+CALICO_COMMENT = re.compile(r'--comment "?cali:[\w-]{16}')
 OCTAL = re.compile(r"\\([0-7]{3})")
 
 
@@ -69,15 +70,28 @@ def owned_chains(table: IptablesTable, networks: Iterable[str]) -> list[str]:
     ]
 
 
+def calico_rules(table: IptablesTable) -> list[tuple[str, str]]:
+    """The chain and line of each rule that Calico has added to another chain, and that jumps to none of its own."""
+    return [
+        (chain, line)
+        for chain, line, target, _network in table.rules
+        if CALICO_COMMENT.search(line) and not any(map(owned.CHAINS.fullmatch, (chain, target)))
+    ]
+
+
 def removal_rules(text: str, networks: Iterable[str]) -> tuple[str, list[str]]:
     """The input for `iptables-restore --noflush` that removes the chains in one transaction, and the chains' names."""
-    lines, removed = [], []
+    lines: list[str] = []
+    removed: list[str] = []
     for table in parse_iptables_save(text):
         chains = owned_chains(table, networks)
-        if not chains:
+        inline = calico_rules(table)
+        if not chains and not inline:
             continue
         own = set(chains)
         jumps = [line for chain, line, target, _network in table.rules if target in own and chain not in own]
+        jumps += [line for _chain, line in inline]
+        removed += dict.fromkeys(f"{table.name} {chain} (only Calico's rules)" for chain, _line in inline)
         lines += [f"*{table.name}", *(f"-D {line[3:]}" for line in jumps)]
         lines += [*(f"-F {chain}" for chain in chains), *(f"-X {chain}" for chain in chains), "COMMIT"]
         removed += [f"{table.name} {chain}" for chain in chains]

@@ -57,12 +57,15 @@ MARKED = (
     "/etc/etcd/etcd.env",
     "/etc/systemd/system/etcd.service.d/20-quorum-kubeadm-mounts.conf",
     UNIT_FILES[ETCD],
+    "/etc/systemd/logind.conf.d/zz-quorum-kubeadm.conf",
+    "/etc/systemd/system/kubelet.service.d/30-quorum-kubeadm-config.conf",
     "/etc/systemd/system/kubelet.service.d/20-quorum-kubeadm-mounts.conf",
     "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf",
     UNIT_FILES[KUBELET],
     *RUNTIME_FILES,
     "/etc/modules-load.d/quorum-kubeadm.conf",
     "/etc/cloud/cloud.cfg.d/99-quorum-kubeadm.cfg",
+    "/etc/NetworkManager/conf.d/90-quorum-kubeadm-calico.conf",
     DROP_IN,
     RULES_FILE,
     *LAST_FILES,
@@ -73,10 +76,13 @@ UNMARKED = (
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
     "/var/lib/quorum-kubeadm/drill.json",
+    "/var/lib/quorum-kubeadm/power.json",
     "/etc/haproxy/kube-ca.crt",
     "/etc/etcd/initial.env",
     "/etc/default/kubelet",
     "/etc/sysconfig/kubelet",
+    # The kubelet writes this file for graceful node shutdown.
+    "/etc/systemd/logind.conf.d/99-kubelet.conf",
     # The Cilium agent writes this file. It would disable reverse path filtering at every boot.
     "/etc/sysctl.d/99-zzz-override_cilium.conf",
 )
@@ -116,6 +122,7 @@ TREES = (
     "/var/lib/quorum-kubeadm/restore",
     f"{ETC}/tmp",  # noqa: S108 - kubeadm's backups from upgrades
     f"{ETC}/audit",
+    f"{ETC}/component-files",
     f"{ETC}/encryption",
     PKI,
 )
@@ -123,6 +130,7 @@ TREES = (
 REMOVED_IF_EMPTY = (
     "/etc/quorum-kubeadm",
     "/usr/local/lib/quorum-kubeadm",
+    "/etc/systemd/logind.conf.d",
     "/etc/systemd/system/kubelet.service.d",
     "/etc/systemd/system/etcd.service.d",
     "/etc/systemd/system/haproxy.service.d",
@@ -153,16 +161,20 @@ LINKS = (
     "cni0", "flannel.1", "flannel-v6.1", "flannel-wg", "flannel-wg-v6", "kube-ipvs0", "nodelocaldns",
     "vxlan.calico", "vxlan-v6.calico", "wireguard.cali", "wg-v6.cali",
     "cilium_host", "cilium_net", "cilium_vxlan", "cilium_geneve", "lxc_health",
+    "cilium_wg0", "cilium_ipip4", "cilium_ipip6",
 )  # fmt: skip
 # Calico and Cilium name pod interfaces with a prefix and a hash of fixed length.
 POD_LINKS = re.compile(r"cali[0-9a-f]{11}|lxc[0-9a-f]{12}")
 BRIDGE, IPVS_LINK = "cni0", "kube-ipvs0"
-CHAINS = re.compile(r"(?:KUBE-|FLANNEL-|cali-|CILIUM_|OLD_CILIUM_)[\w-]+")
+# The chains of Calico's profiles and policies contain their names, such as cali-pri-kns.kube-system.
+CHAINS = re.compile(r"(?:KUBE-|FLANNEL-|cali-|CILIUM_|OLD_CILIUM_)[\w./:-]+")
 CNI_POD_CHAIN = re.compile(r"CNI-(?:[0-9a-f]{24}|(?:DN|SN)-[0-9a-z]+)")
 CNI_SHARED_CHAIN = re.compile(r"CNI-(?:HOSTPORT-(?:DNAT|SNAT|MASQ|SETMARK)|FORWARD|ADMIN)")
 # The ingress drill cuts off a node's pods with this table.
 DRILL_TABLE = "inet quorum_kubeadm_drill"
-NFT_TABLES = ("ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", DRILL_TABLE)
+NFT_TABLES = (
+    "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", "ip calico", "ip6 calico", DRILL_TABLE,
+)  # fmt: skip
 NETNS_DIR = "/run/netns"
 NETNS = re.compile(r"cni-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 # Where Cilium and Calico mount cgroups, to attach eBPF programs to them.

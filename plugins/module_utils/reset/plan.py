@@ -31,6 +31,7 @@ def plan(facts: ResetFacts, *, stamp: str, delete_data: bool = False) -> tuple[R
     stamp: the timestamp for the renamed etcd data.
     """
     disk, network, runtime = facts.disk, facts.network, facts.runtime
+    datapath = network.datapath
     pods = runtime.containers + tuple(str(pid) for pid in runtime.pod_pids)
     steps = [
         _stop(facts, owned.DRILL_TIMER),
@@ -54,17 +55,22 @@ def plan(facts: ResetFacts, *, stamp: str, delete_data: bool = False) -> tuple[R
         ResetStep("shims", "stop leftover containerd shims", ("pods",) if pods or runtime.shim_pids else ()),
         ResetStep("netns", f"delete {len(network.netns)} pod network namespaces", network.netns),
         ResetStep("mounts", f"unmount {len(disk.mounts)} pod volumes and containers", disk.mounts),
+        # The filters go before their maps, and the routes before the rules and files that identify them.
+        ResetStep("filters", f"detach {len(datapath.filters)} of Cilium's tc filters", datapath.filters),
+        ResetStep("routes", f"delete the routes to pods: {_names(datapath.routes)}", datapath.routes),
         ResetStep(
             "rules",
             f"remove {len(network.chains)} chains from iptables: {_names(c for _t, c in network.chains)}",
             tuple(dict.fromkeys(tool for tool, _chain in network.chains)),
         ),
         ResetStep("nft", f"delete nftables tables: {_names(network.nft_tables)}", network.nft_tables),
+        ResetStep("ip_sets", f"destroy IP sets: {_names(datapath.ip_sets)}", datapath.ip_sets),
         ResetStep(
             "firewall", f"close the cluster's ports in the firewall: {'; '.join(network.firewall)}", network.firewall
         ),
         ResetStep("ipvs", f"clear IPVS: {_names(network.ipvs)}", network.ipvs),
         ResetStep("links", f"delete interfaces: {_names(network.links)}", network.links),
+        _removal("trees", datapath.maps),
         _removal("files", disk.kubeconfigs),
         _removal("trees", disk.cni),
         _removal("trees", tuple(path for path in disk.trees if path != owned.MANIFESTS)),

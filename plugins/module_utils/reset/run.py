@@ -121,6 +121,25 @@ class ResetRunner:
                 # An unreachable file server blocks a normal unmount, so leave it to the kernel.
                 self._host.run(["umount", "--lazy", "--", path], timeout=UNMOUNT_SECONDS)
 
+    def _filters(self, commands: Sequence[str]) -> None:
+        """A filter that stays would drop the host's packets once its maps are removed, so a failure stops the reset."""
+        for command in commands:
+            # The interface of a pod may have disappeared with its namespace.
+            if command.split()[4] in net.device_names(self._host.read_text("/proc/net/dev") or ""):
+                self._run_checked(command.split(), "Cannot detach a filter of Cilium")
+
+    def _routes(self, commands: Sequence[str]) -> None:
+        """A route may be gone by now. The check for leftovers finds those that are not."""
+        for command in commands:
+            self._host.run(command.split())
+
+    def _ip_sets(self, names: Sequence[str]) -> None:
+        """The kernel releases the sets of deleted rules with a delay."""
+        for name in names:
+            if self._host.run(["ipset", "destroy", name]).code:
+                time.sleep(5 * PAUSE)
+                self._host.run(["ipset", "destroy", name])
+
     def _rules(self, tools: Sequence[str]) -> None:
         texts = iptables_saves(self._host)
         for tool in tools:

@@ -17,6 +17,7 @@ from ..host.systemd import read_units
 from . import network as net
 from . import owned, sensitive, services
 from .application_data import application_data
+from .datapath import read_datapath, read_evidence
 from .facts import DiskFacts, HostIdentity, NetworkFacts, ResetFacts, RuntimeFacts, ServiceFacts
 from .origin import read_marked_files, read_names
 
@@ -35,10 +36,11 @@ def read_facts(host: Host, vip: str = "", cni_files: Sequence[str] = ()) -> Rese
     files = _files(host, identity, keeps_runtime=bool(runtime.other_namespaces))
     configs, foreign, networks = _cni_configs(host, {*owned.CNI_FILES, *cni_files})
     kubeconfigs, shared = _kubeconfigs(host, identity.cluster_cas)
+    network = read_network(host, vip, networks)
     return ResetFacts(
         identity,
         runtime,
-        read_network(host, vip, networks),
+        network,
         DiskFacts(
             mounts=tuple(net.pod_mounts(host.read_text("/proc/self/mountinfo") or "")),
             etcd_data=MEMBER if host.exists(MEMBER) and _is_owned_etcd(host, identity) else "",
@@ -55,6 +57,7 @@ def read_facts(host: Host, vip: str = "", cni_files: Sequence[str] = ()) -> Rese
             *(f"{path} has other clusters as well" for path in shared),
             *_records(host),
             *_foreign_runtime(runtime),
+            *network.datapath.remains,
         ),
         read_all_services(host),
         _sensitive(host, runtime, shared),
@@ -138,22 +141,22 @@ def read_network(host: Host, vip: str, networks: tuple[str, ...]) -> NetworkFact
     keepalived = host.read_text(owned.UNIT_FILES[owned.KEEPALIVED]) or ""
     vip = vip or (net.vip_of(keepalived) if owned.is_marked(keepalived) else "")
     services = net.ipvs_services(host.read_text("/proc/net/ip_vs") or "")
+    saves = iptables_saves(host)
+    evidence = read_evidence(host, list(listed), list(saves.values()))
     return NetworkFacts(
         vip_address=vip,
         # keepalived adds the VIP with this prefix length. With another one it is the host's own address.
         vip=tuple((name, f"{vip}/{size}") for name, size in net.interfaces_with(addresses, vip) if size in (32, 128)),
         links=tuple(net.owned_links(listed)),
         netns=tuple(name for name in host.names(owned.NETNS_DIR) if owned.NETNS.fullmatch(name)),
-        chains=tuple(
-            (tool, chain)
-            for tool, text in iptables_saves(host).items()
-            for chain in net.removal_rules(text, networks)[1]
-        ),
+        chains=tuple((tool, chain) for tool, text in saves.items() for chain in net.removal_rules(text, networks)[1]),
         nft_tables=tuple(net.owned_tables(host.run(["nft", "list", "tables"]).out)),
         # If kube-proxy's interface does not exist, the IPVS services belong to other software.
         ipvs=tuple(services if owned.IPVS_LINK in listed else ()),
         networks=networks,
         firewall=tuple(firewall.make_plan(host, []).steps()),
+        evidence=evidence,
+        datapath=read_datapath(host, list(listed), evidence),
     )
 
 

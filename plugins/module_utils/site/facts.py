@@ -27,6 +27,8 @@ class InterfaceAddress:
     interface: str
     address: str
     prefix: int
+    # 0 if unknown.
+    mtu: int = 0
 
     @property
     def network(self) -> Network:
@@ -91,6 +93,11 @@ class KubernetesFacts:
     kubelet_ca_pem: str = ""
     has_kubelet_conf: bool = False
     node_name: str = ""
+    # The kubelet's --node-ip, and whether it comes from kubelet_extra_args instead of the join.
+    node_ip: str = ""
+    node_ip_overridden: bool = False
+    # Manual changes to the files of the kubelet's service.
+    kubelet_edits: tuple[Mapping[str, Any], ...] = ()
     admin_conf: bool = False
     bootstrap_conf: bool = False
     # Images of the static pods by component.
@@ -186,7 +193,10 @@ def _probes(api: Mapping[str, Any]) -> tuple[ApiProbe, ...]:
 def _addresses(rows: Any) -> tuple[InterfaceAddress, ...]:
     return tuple(
         InterfaceAddress(
-            read.text(row.get("interface")), read.text(row["address"]), read.number(row.get("prefix")) or 0
+            read.text(row.get("interface")),
+            read.text(row["address"]),
+            read.number(row.get("prefix")) or 0,
+            read.number(row.get("mtu")) or 0,
         )
         for row in read.rows(rows)
         if is_address(read.text(row.get("address")))
@@ -236,6 +246,9 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         kubelet_ca_pem=read.text(read.mapping(kubelet_conf).get("ca_pem")),
         has_kubelet_conf=bool(kubelet_conf),
         node_name=read.text(raw.get("node_name")),
+        node_ip=read.text(raw.get("node_ip")),
+        node_ip_overridden=bool(raw.get("node_ip_overridden")),
+        kubelet_edits=tuple(read.rows(raw.get("kubelet_edits"))),
         admin_conf=bool(raw.get("admin_conf")),
         bootstrap_conf=bool(raw.get("bootstrap_conf")),
         manifests={str(name): read.text(image) for name, image in read.mapping(raw.get("manifests")).items()},

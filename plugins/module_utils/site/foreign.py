@@ -31,6 +31,7 @@ PAGE = "docs/other-clusters.md"
 HARM = {
     "site": "site would replace the settings of kubelet and containerd, and install a second pod network",
     "roll": "this playbook would replace the settings of its kubelet and the flags of its API server",
+    "power": "this playbook relies on services and files that only this collection sets up",
     "removal": "the node would be drained and lose its etcd member, and then could not be reset",
     "pod_network": "this playbook would install a second pod network",
     "etcd": "this playbook would start a second etcd next to the existing one",

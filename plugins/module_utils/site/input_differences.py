@@ -8,14 +8,18 @@ There is one function for each input in live_inputs. A function yields nothing i
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any
 
 from ..common.addresses import LOOPBACKS, is_address
-from ..common.unchecked import mapping
+from ..common.unchecked import mapping, rows
 from ..common.urls import bracketed, split_endpoint
 from ..common.x509 import comparable_name
+from ..kubeadm.components import OWNED_VOLUMES
+from ..kubeadm.config import ENCRYPTION_CONFIG
+from ..kubeadm.tolerations import is_inherited
 from . import setting_values as values
-from .running_settings import API, MANAGER, ControlPlaneSettings, extra_args
+from .running_settings import API, MANAGER, SECTIONS, ControlPlaneSettings, extra_args
 
 ENCRYPTION_FLAG = "encryption-provider-config"
 # In the API server's certificate, the cluster's DNS domain follows this prefix.
@@ -130,11 +134,36 @@ def etcd_place(settings: ControlPlaneSettings) -> Iterator[str]:
         yield f"the inventory has etcd {desired}, the running cluster has it {running}"
 
 
-def encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+def _wants_our_key(settings: ControlPlaneSettings) -> bool:
+    return extra_args(settings.desired.cluster, API).get(ENCRYPTION_FLAG) == ENCRYPTION_CONFIG
+
+
+def _encryption(settings: ControlPlaneSettings) -> Iterator[str]:
     if API in settings.running.flags:
         desired = ENCRYPTION_FLAG in extra_args(settings.desired.cluster, API)
         running = ENCRYPTION_FLAG in settings.running.flags[API]
         yield from _differs("kube_control_plane_encryption_at_rest", str(desired).lower(), str(running).lower())
+
+
+def encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    """Disabling it, or adding a custom configuration."""
+    if not _wants_our_key(settings):
+        yield from _encryption(settings)
+
+
+def new_encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    if _wants_our_key(settings):
+        yield from _encryption(settings)
+
+
+def unfinished_encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    """kubeadm-config lacks the flag after the restore of a snapshot from before encryption was enabled."""
+    running = settings.running
+    if _wants_our_key(settings) and ENCRYPTION_FLAG in running.flags.get(API, {}):
+        if running.enabling_encryption:
+            yield "enabling encryption at rest was interrupted, so Secrets may be stored in plaintext"
+        elif running.cluster and ENCRYPTION_FLAG not in extra_args(running.cluster, API):
+            yield "etcd's data is from before encryption at rest was enabled, so Secrets may be stored in plaintext"
 
 
 def _can_migrate(settings: ControlPlaneSettings) -> bool:
@@ -191,10 +220,36 @@ def flags(component: str) -> Compare:
             value = running.get(flag)
             if flag in desired and value != desired[flag]:
                 yield _difference(f"{component}'s flag --{flag}", desired[flag], value)
-            elif flag not in desired and value is not None and value == stored[flag]:
+            elif flag not in desired and value == stored[flag] and not is_inherited(flag, value):
                 yield _difference(f"{component}'s flag --{flag}", None, value)
 
     return compare
+
+
+def files(settings: ControlPlaneSettings) -> Iterator[str]:
+    """The host has compared the content, which may be secret."""
+    words = {"missing": "is missing", "changed": "differs from the inventory", "extra": "is not in the inventory"}
+    for path, change in settings.running.file_changes.items() if API in settings.running.flags else ():
+        yield f"{path} {words[change]}"
+
+
+def _custom_volumes(cluster: Mapping[str, Any], component: str) -> dict[str, str]:
+    """kubeadm omits fields that are false or empty when it stores a volume."""
+    return {
+        str(one.get("name")): f"{one.get('hostPath')} at {one.get('mountPath')} "
+        f"({'read-only' if one.get('readOnly') else 'writable'}, {one.get('pathType') or 'any type'})"
+        for one in rows(mapping(cluster.get(SECTIONS[component])).get("extraVolumes"))
+        if one.get("name") not in OWNED_VOLUMES
+    }
+
+
+def volumes(settings: ControlPlaneSettings) -> Iterator[str]:
+    """Compares with the stored configuration. Without an endpoint, these are not the settings of a control plane."""
+    for component in SECTIONS if settings.running.cluster and settings.desired.endpoint else ():
+        desired, stored = (_custom_volumes(one.cluster, component) for one in (settings.desired, settings.running))
+        for name in sorted({*desired, *stored}):
+            if desired.get(name) != stored.get(name):
+                yield _difference(f"{component}'s volume {name}", desired.get(name), stored.get(name))
 
 
 def _difference(name: str, desired: str | None, running: str | None) -> str:

@@ -15,6 +15,7 @@ from typing import Any
 from ..common import validators as read
 from ..common.addresses import Address, Network, parse_address
 from ..common.findings import Finding, fatal
+from ..common.kubelet_values import node_config
 from ..common.version import Version
 from ..firewall.settings import FirewallSettings
 from ..firewall.settings import parse_settings as parse_firewall_settings
@@ -57,6 +58,9 @@ class HostInputs:
     # A digest of everything that the tasks which prepare the host depend on, "" if there is none.
     inputs: str = ""
     firewall: FirewallSettings = field(default_factory=FirewallSettings)
+    # The host's own values, which take precedence over those in PreflightRules.
+    swap: str = ""
+    kubelet_config: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def is_kubernetes(self) -> bool:
@@ -150,6 +154,7 @@ CLUSTER: dict[str, tuple[read.Reader, Any]] = {
 HOST: dict[str, tuple[read.Reader, Any]] = {
     "kube_node_labels": (read.labels, {}),
     "kube_node_taints": (read.taints, []),
+    "kube_host_swap": (RULES["swap"], ""),
     "kube_lb_vrid": (read.optional(read.whole(0, 255), None), None),
     "kube_lb_health_port": (read.port, LB_HEALTH_PORT),
 }
@@ -229,6 +234,8 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
         lb_health_port=parsed["kube_lb_health_port"],
         inputs=str(raw.get("inputs") or ""),
         firewall=parse_firewall_settings(raw.get("firewall") or {}),
+        swap=parsed["kube_host_swap"],
+        kubelet_config=node_config(raw.get("kubelet_config")),
     )
 
 

@@ -16,10 +16,11 @@ from functools import partial
 from ..common.commands import playbook_command
 from ..common.findings import FATAL, WARNING, Finding, fatal
 from . import input_differences as differences
-from .running_settings import API, MANAGER, SCHEDULER, ControlPlaneSettings
+from .component_findings import component_findings
+from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
 
 SITE, ROLLING_RESTART, UPGRADE, RENEW = "site", "rolling_restart", "upgrade", "renew_certificates"
-MIGRATE = "migrate_cni"
+MIGRATE, ENCRYPT = "migrate_cni", "enable_encryption"
 ROLLING = (ROLLING_RESTART, UPGRADE)
 CHECK = "running-cluster"
 DIFFERENCES_SHOWN = 4
@@ -80,6 +81,8 @@ INPUTS = (
         instead="The API servers could no longer read the stored Secrets",
         fixed=True,
     ),
+    LiveInput(("kube_control_plane_encryption_at_rest",), differences.new_encryption, (ENCRYPT,), stops_others=True),
+    LiveInput(("kube_control_plane_encryption_at_rest",), differences.unfinished_encryption, (ENCRYPT,)),
     LiveInput(
         ("kube_cni", *differences.TRANSPORTS.values()),
         differences.pod_network,
@@ -90,7 +93,25 @@ INPUTS = (
     LiveInput(("kube_cni_cilium_pod_cidr",), differences.pod_pool, instead=_NO_MOVE, fixed=True),
     LiveInput(("kube_proxy",), differences.kube_proxy_runs, instead="Services would stop working", fixed=True),
     LiveInput(("kube_control_plane_cert_sans",), differences.certificate_names, (RENEW,)),
-    LiveInput(("kube_control_plane_api_server_args", "kube_control_plane_audit"), differences.flags(API), ROLLING),
+    LiveInput(
+        ("kube_control_plane_api_server_args", "kube_control_plane_audit", "kube_control_plane_toleration_seconds"),
+        differences.flags(API),
+        ROLLING,
+    ),
+    LiveInput(
+        (
+            "kube_control_plane_files",
+            "kube_control_plane_audit_policy",
+            "kube_control_plane_authentication",
+            "kube_control_plane_authorization",
+            "kube_control_plane_admission",
+            "kube_control_plane_pod_security",
+        ),
+        differences.files,
+        ROLLING,
+    ),
+    LiveInput(("kube_control_plane_volumes",), differences.volumes, ROLLING),
+    LiveInput(("kube_control_plane_etcd_args",), differences.flags(ETCD), ROLLING),
     LiveInput(("kube_control_plane_controller_manager_args",), differences.flags(MANAGER), ROLLING),
     LiveInput(("kube_control_plane_scheduler_args",), differences.flags(SCHEDULER), ROLLING),
     LiveInput(
@@ -102,11 +123,15 @@ INPUTS = (
         ("kube_control_plane_kubelet_config", "kube_kubelet_serving_certificates"), differences.kubelets, ROLLING
     ),
     LiveInput(("kube_image_repository",), differences.image_repository, ROLLING),
+    LiveInput(("kube_control_plane_kube_proxy_config",), differences.kube_proxy, (SITE,)),
     LiveInput(
-        ("kube_control_plane_kube_proxy_config",),
-        differences.kube_proxy,
-        instead="kubectl -n kube-system edit configmap kube-proxy, then "
-        "kubectl -n kube-system rollout restart daemonset kube-proxy",
+        (
+            "kube_control_plane_coredns_replicas",
+            "kube_control_plane_coredns_resources",
+            "kube_control_plane_coredns_forward_zones",
+        ),
+        differences.no_difference,
+        (SITE,),
     ),
     LiveInput(("kube_node_labels", "kube_node_taints"), differences.no_difference, (SITE,)),
     LiveInput(("kube_control_plane_schedulable",), differences.no_difference, (SITE,)),
@@ -137,6 +162,10 @@ def find_differences(
     if settings.desired.problem:
         found = f"its settings cannot be derived from the inventory: {settings.desired.problem}"
         yield fatal(host, CHECK, found, "Correct this variable")
+        return
+    yield from component_findings(host, settings, applies=playbook in ROLLING)
+    # An invalid variable leaves no configuration to compare.
+    if settings.desired.problems and not settings.desired.cluster:
         return
     sources = tuple(inventory)
     for entry in INPUTS:

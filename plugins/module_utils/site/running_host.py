@@ -16,7 +16,7 @@ from ..common.urls import https_url
 from ..common.x509 import names_of
 from ..errors import KubeadmError
 from ..host.host import Host
-from ..host.kubeadm_files import read_kubelet_config, read_static_pods
+from ..host.kubeadm_files import ENCRYPTION_MARKER, read_kubelet_config, read_static_pods
 from ..host.network_probes import API_TIMEOUT, BackgroundProbes
 from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load_yaml
@@ -71,6 +71,7 @@ def read_running(host: Host, background: BackgroundProbes) -> dict[str, Any] | N
     return {
         "static_pods": pods,
         "kubelet": read_kubelet_config(host),
+        "enabling_encryption": host.read_text(ENCRYPTION_MARKER) is not None,
         "certificate_names": sorted(names_of(host.read_text(API_CERTIFICATE) or "")),
     }
 

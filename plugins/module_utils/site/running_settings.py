@@ -9,13 +9,27 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common.unchecked import mapping
+from ..common.flag_values import by_name
+from ..common.unchecked import items, mapping, number, rows
 from ..host.kubeadm_files import SECRET_FIELDS, SECRET_FLAG
 
 API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
+ETCD = "etcd"
 # The part of a ClusterConfiguration that has the component's flags.
 SECTIONS = {API: "apiServer", MANAGER: "controllerManager", SCHEDULER: "scheduler"}
 Document = Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class SettingProblem:
+    """A problem of the inventory's control plane settings, whatever the cluster runs."""
+
+    level: str
+    found: str
+    next_step: str
+    # The flag that causes it, if a single one does.
+    component: str = ""
+    flag: str = ""
 
 
 @dataclass(frozen=True)
@@ -38,6 +52,7 @@ class DesiredSettings:
     pod_pool: str = ""
     # Why the settings could not be derived.
     problem: str = ""
+    problems: tuple[SettingProblem, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -46,6 +61,8 @@ class RunningSettings:
     flags: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     images: Mapping[str, str] = field(default_factory=dict)
     kubelet: Document = field(default_factory=dict)
+    # Whether enable_encryption has started on this control plane, and has not finished.
+    enabling_encryption: bool = False
     # The subject alternative names of the API server's certificate.
     certificate_names: frozenset[str] = frozenset()
     # kubeadm's ClusterConfiguration, from which control planes join and are upgraded.
@@ -54,6 +71,12 @@ class RunningSettings:
     # The running provider and its transport, empty for an unknown provider.
     pod_network: tuple[str, str] = ("", "")
     pod_pool: str = ""
+    # How each file of the components differs from the inventory, by path.
+    file_changes: Mapping[str, str] = field(default_factory=dict)
+    # Host paths of the inventory's volumes that do not exist.
+    missing_paths: tuple[str, ...] = ()
+    # The size in bytes of the largest etcd database, 0 if unknown.
+    etcd_size: int = 0
 
 
 @dataclass(frozen=True)
@@ -65,7 +88,7 @@ class ControlPlaneSettings:
 def flags_of(words: Iterable[str] | None) -> dict[str, str]:
     """The flags of a command line, without their dashes. Secret flags lose their value."""
     pairs = (word.lstrip("-").partition("=") for word in words or () if word.startswith("-"))
-    return {name: value for name, _equals, value in pairs}
+    return by_name([(name, value) for name, _equals, value in pairs])
 
 
 def without_secrets(document: Document) -> dict[str, Any]:
@@ -84,11 +107,12 @@ def _without_secret(flag: Any) -> Any:
 
 def extra_args(cluster: Document, component: str) -> dict[str, str]:
     """The flags that a ClusterConfiguration adds to kubeadm's own."""
-    raw = mapping(cluster.get(SECTIONS[component])).get("extraArgs") or []
+    section = mapping(cluster.get(ETCD)).get("local") if component == ETCD else cluster.get(SECTIONS[component])
+    raw = mapping(section).get("extraArgs") or []
     # Until v1beta3 they were a mapping.
     if isinstance(raw, Mapping):
         return {str(name): str(value) for name, value in raw.items()}
-    return {str(one.get("name")): str(one.get("value")) for one in map(mapping, raw)}
+    return by_name([(str(one.get("name")), str(one.get("value"))) for one in map(mapping, raw)])
 
 
 def _pair(value: Any) -> tuple[str, str]:
@@ -126,26 +150,31 @@ def _parse_desired(raw: Document) -> DesiredSettings:
         pod_network=_pair(raw.get("pod_network")),
         pod_pool=str(raw.get("pod_pool") or ""),
         problem=str(raw.get("problem") or ""),
+        problems=tuple(SettingProblem(**one) for one in rows(raw.get("problems"))),
     )
 
 
-def _parse_running(raw: Document) -> RunningSettings:
+def _parse_running(node: Document) -> RunningSettings:
+    raw, files = mapping(node.get("running")), mapping(node.get("component_files"))
+    members = rows(mapping(mapping(node.get("etcd")).get("etcd")).get("members"))
     pods, stored = mapping(raw.get("static_pods")), mapping(raw.get("stored"))
     return RunningSettings(
         flags={str(name): flags_of(pod["args"]) for name, pod in pods.items() if mapping(pod).get("args")},
         images={str(name): str(mapping(pod).get("image") or "") for name, pod in pods.items()},
         kubelet=mapping(raw.get("kubelet")),
+        enabling_encryption=raw.get("enabling_encryption") is True,
         certificate_names=frozenset(map(str, raw.get("certificate_names") or ())),
         cluster=mapping(stored.get("cluster")),
         kube_proxy=mapping(stored.get("kube_proxy")),
         pod_network=_running_network(stored),
         pod_pool=_running_pool(mapping(stored.get("cilium"))),
+        file_changes=mapping(files.get("changes")),
+        missing_paths=tuple(items(files.get("missing"))),
+        etcd_size=max((number(member.get("db_size")) or 0 for member in members), default=0),
     )
 
 
 def parse_settings(node: Document) -> ControlPlaneSettings | None:
     """node: `node` of node_info. None if there are no desired settings, as on workers."""
     desired = mapping(node.get("desired"))
-    return (
-        ControlPlaneSettings(_parse_running(mapping(node.get("running"))), _parse_desired(desired)) if desired else None
-    )
+    return ControlPlaneSettings(_parse_running(node), _parse_desired(desired)) if desired else None

@@ -99,8 +99,8 @@ class SiteSchedule:
         configured = self._configured(present)
         return {
             "etcd_members": sorted(present.intersection(layout["etcd_hosts"])),
+            "kubelets": sorted(present & self._cluster_nodes),
             "backups": sorted(configured.intersection(self._request.with_backups)),
-            "renewal_timer": sorted(configured.intersection(layout["control_planes"])),
             "monitoring": sorted(present.union(layout["monitors"])) if layout["monitors"] else [],
         }
 

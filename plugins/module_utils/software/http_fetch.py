@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import base64
 import http.client
+import os
 import ssl
+import sys
 import urllib.request
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -70,6 +72,12 @@ class _ProxyHandler(urllib.request.ProxyHandler):
         return None if self._proxy.is_direct(req.host) else super().proxy_open(req, proxy, type)
 
 
+def skip_system_proxies() -> None:
+    """On macOS, urllib asks the system for proxies unless a proxy variable is set. That crashes a forked worker."""
+    if sys.platform.startswith("darwin") and not urllib.request.getproxies_environment():
+        os.environ["no_proxy"] = "unused.invalid"
+
+
 def parse_logins(raw: Mapping[str, Any]) -> dict[str, tuple[str, str]]:
     """Parse logins from a task's arguments: user and password by host."""
     logins = {}
@@ -104,6 +112,7 @@ class HttpOpener:
                 "The file server's CA is not valid", found=str(exc), next_step="Provide a certificate in PEM format"
             ) from exc
         self._logins = dict(logins or {})
+        skip_system_proxies()
         handlers = [urllib.request.HTTPSHandler(context=context), _Redirects()]
         self._opener = urllib.request.build_opener(*handlers, *([_ProxyHandler(proxy)] if proxy else []))
 

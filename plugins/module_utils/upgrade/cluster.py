@@ -13,6 +13,7 @@ from ..common.findings import FATAL, WARNING, Finding
 from ..common.version import Version
 from ..errors import KubeadmError
 from ..kube.client import KubeApi
+from ..kubeadm.coredns_deployment import discarded_fields, kept_fields
 
 Object = Mapping[str, Any]
 METRIC = "apiserver_requested_deprecated_apis"
@@ -65,7 +66,11 @@ def addon(kind: str, obj: Object | None) -> dict[str, Any] | None:
 
 def addons(find: Callable[[str], Object | None]) -> dict[str, dict[str, Any] | None]:
     """Read CoreDNS and kube-proxy. `find` returns the object at an API path, or None."""
-    return {name: addon(kind, find(path)) for name, (kind, path) in ADDONS.items()}
+    objects = {name: find(path) for name, (_kind, path) in ADDONS.items()}
+    found = {name: addon(ADDONS[name][0], obj) for name, obj in objects.items()}
+    if (summary := found["coredns"]) and (deployment := objects["coredns"]):
+        summary.update(kept=kept_fields(deployment), discarded=discarded_fields(deployment))
+    return found
 
 
 def parse_deprecated(text: str) -> list[dict[str, str]]:

@@ -11,13 +11,13 @@ from __future__ import annotations
 
 import base64
 import os
-import re
-import shlex
 from typing import Any
 
 from ..host.facts import read_disk
 from ..host.host import Host
-from ..host.kubeadm_files import KUBELET_CONFIG, read_kubelet_config, read_static_pods, without_secrets
+from ..host.kubeadm_files import KUBELET_CONFIG, read_static_pods, without_secrets
+from ..host.kubelet_dropins import read_effective_config
+from ..host.kubelet_files import parse_environment
 from ..host.kubernetes import parse_version, public_pem, yaml_scalar
 
 ETC = "/etc/kubernetes"
@@ -26,23 +26,7 @@ CLIENT_CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 KUBECONFIGS = ("admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf")
 PKI = (f"{ETC}/pki", f"{ETC}/pki/etcd")
 DISKS = ("/var/lib/containerd", "/var/lib/kubelet", "/var/lib/etcd")
-# Only these variables are read, because the same file may contain a proxy password.
-ARGUMENTS = re.compile(r"^\s*(?:export\s+)?KUBELET_[A-Z_]*ARGS=(.*)$", re.MULTILINE)
 DELETED = " (deleted)"
-
-
-def parse_environment(text: str) -> list[str]:
-    """The kubelet's flags in an environment file. As in systemd, the last assignment wins."""
-    values = {}
-    for found in ARGUMENTS.finditer(text):
-        values[found.group(0).partition("=")[0].split()[-1]] = found.group(1).strip()
-    flags: list[str] = []
-    for value in values.values():
-        try:
-            flags += " ".join(shlex.split(value)).split()
-        except ValueError:
-            flags += value.split()
-    return without_secrets(flags)
 
 
 def running_version(host: Host, pid: int, version: str | None) -> str:
@@ -64,7 +48,7 @@ def read_kubelet(host: Host, pid: int, version: str | None) -> dict[str, Any]:
     line = (host.read_text(f"/proc/{pid}/cmdline") or "") if pid else ""
     return {
         "environment": {path: parse_environment(text) for path, text in texts.items() if text is not None},
-        "config": read_kubelet_config(host),
+        "config": read_effective_config(host),
         "config_present": host.exists(KUBELET_CONFIG),
         "args": without_secrets([word for word in line.split("\0") if word][1:]),
         "running_version": running_version(host, pid, version) if pid else "",

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
-from ..common.findings import Finding, fatal
+from ..common.findings import Finding, fatal, warning
 from ..common.unchecked import mapping
 from ..common.version import Version, image_version, known_version, parse_version
 from ..releases import version_skew as skew
@@ -72,6 +72,36 @@ def check_coredns(cluster: Mapping[str, Any], version: str) -> Iterator[Finding]
             "kubeadm-config"
         )
         yield fatal("", COREDNS, found, step)
+
+
+def with_own_dns(cluster: Mapping[str, Any]) -> dict[str, Any]:
+    """The cluster as it will be once the first control plane has stored kube_control_plane_coredns: false."""
+    return {
+        **cluster,
+        "cluster_configuration": {**mapping(cluster.get("cluster_configuration")), "dns": {"disabled": True}},
+    }
+
+
+def _managed_coredns(cluster: Mapping[str, Any]) -> Mapping[str, Any]:
+    disabled = mapping(mapping(cluster.get("cluster_configuration")).get(SECTIONS[COREDNS])).get("disabled")
+    return {} if disabled else mapping(mapping(cluster.get("addons")).get(COREDNS))
+
+
+def coredns_patch(cluster: Mapping[str, Any], addons: Collection[str]) -> list[dict[str, Any]]:
+    """The JSON patch with which kubeadm keeps CoreDNS's resources and scheduling.
+
+    kubeadm replaces the Deployment whenever it upgrades either add-on, so the pods never run with its default limit.
+    """
+    return list(_managed_coredns(cluster).get("kept") or ()) if addons else []
+
+
+def check_coredns_changes(cluster: Mapping[str, Any], version: str) -> Iterator[Finding]:
+    """Name the manual changes that are lost when kubeadm replaces the Deployment."""
+    discarded = _managed_coredns(cluster).get("discarded")
+    if discarded and outdated_addons(cluster, version):
+        found = f"the upgrade discards these manual changes to its Deployment: {', '.join(discarded)}"
+        step = "Apply them again afterwards. To manage CoreDNS yourself, set kube_control_plane_coredns: false"
+        yield warning("", COREDNS, found, step)
 
 
 def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], version: str) -> Iterator[Finding]:

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from ..common.pools import Pools
 from ..common.text_tables import natural
 from ..common.version import image_version, known_version
 from ..etcd.quorum import Cluster, Member, quorum
@@ -21,6 +22,7 @@ CONTROL_PLANE, WORKER = "control_plane", "worker"
 # FINISH means that the node is upgraded but not yet back in service.
 DONE, FINISH, TODO = "done", "finish", "todo"
 RESTART = "apply the inventory's settings, restart what uses them"
+RUNTIME = "upgrade containerd and runc, restart containerd"
 SERVERS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 
 
@@ -60,6 +62,8 @@ class UpgradeTarget:
     version: str
     # The version of stacked etcd, or "" for an external etcd.
     etcd: str = ""
+    # What happens to a node whose version stays the same.
+    restart_step: str = RESTART
 
     @classmethod
     def of(cls, version: str, external_etcd: bool, etcd_tag: str = "") -> UpgradeTarget:
@@ -85,7 +89,7 @@ class UpgradeOrder:
     # Upgraded nodes that only need to return to service.
     finishing: tuple[str, ...] = ()
     done: tuple[str, ...] = ()
-    # Nodes that upgrade_until leaves for a later run.
+    # Nodes that upgrade_until or roll_only leaves for a later run.
     later: tuple[str, ...] = ()
     steps: tuple[UpgradeStep, ...] = ()
 
@@ -124,23 +128,29 @@ def state_of(node: NodeToUpgrade, target: UpgradeTarget) -> str:
     return FINISH if node.is_unfinished else DONE
 
 
-def make_order(nodes: Sequence[NodeToUpgrade], target: UpgradeTarget, etcd: Cluster, until: str = "") -> UpgradeOrder:
+def make_order(
+    nodes: Sequence[NodeToUpgrade], target: UpgradeTarget, etcd: Cluster, until: str = "", pools: Pools | None = None
+) -> UpgradeOrder:
     """Order control planes before workers. Within each, unfinished nodes go first and the etcd leader goes last."""
+    pools = pools or Pools()
     states = {node.name: state_of(node, target) for node in nodes}
+    states |= {name: FINISH for name in pools.pending if states.get(name) == DONE}
     leader = next((member.name for member in etcd.voters if member.leader), "")
 
     def rank(node: NodeToUpgrade) -> tuple[bool, bool, list[tuple[int, int, str]]]:
         return not node.is_unfinished, node.name == leader, natural(node.name)
 
     todo = sorted((node for node in nodes if states[node.name] == TODO), key=rank)
-    planes = [node.name for node in todo if node.is_control_plane]
-    workers = [node.name for node in todo if not node.is_control_plane]
+    unfinished = {node.name for node in todo if node.is_unfinished}
+    planes, later_planes = pools.select([node.name for node in todo if node.is_control_plane], unfinished)
+    workers, later_workers = pools.arrange([node.name for node in todo if not node.is_control_plane], unfinished)
     finishing = sorted((name for name, state in states.items() if state == FINISH), key=natural)
     order = UpgradeOrder(
         tuple(planes),
         tuple(workers),
         tuple(finishing),
         tuple(sorted((name for name, state in states.items() if state == DONE), key=natural)),
+        (*later_planes, *later_workers),
     )
     order = _up_to(order, until)
     by_name = {node.name: node for node in nodes}
@@ -159,7 +169,7 @@ def _up_to(order: UpgradeOrder, until: str) -> UpgradeOrder:
         order,
         control_planes=tuple(name for name in order.control_planes if name in kept),
         workers=tuple(name for name in order.workers if name in kept),
-        later=tuple(name for name in order.todo if name not in kept),
+        later=(*(name for name in order.todo if name not in kept), *order.later),
     )
 
 
@@ -172,7 +182,7 @@ def _steps(
     total = sum(node.is_control_plane for node in nodes.values())
     for name in (*order.control_planes, *order.workers):
         if is_at_target(replace(nodes[name], restart=False), target):
-            steps += _restart_steps(nodes[name], total)
+            steps += _restart_steps(nodes[name], total, target.restart_step)
         elif nodes[name].is_control_plane:
             steps += _control_plane_steps(nodes[name], target, etcd, total, first=name == order.first)
         else:
@@ -180,17 +190,17 @@ def _steps(
     return tuple(steps)
 
 
-def _restart_steps(node: NodeToUpgrade, total: int) -> list[UpgradeStep]:
+def _restart_steps(node: NodeToUpgrade, total: int, change: str) -> list[UpgradeStep]:
     """The steps that apply changed settings without changing the version."""
     if not node.is_control_plane:
         return [
             UpgradeStep(node.name, "cordon, drain"),
-            UpgradeStep(node.name, RESTART),
+            UpgradeStep(node.name, change),
             UpgradeStep(node.name, "stable, uncordon"),
         ]
     return [
         UpgradeStep(node.name, "leave HAProxy, cordon, drain", left=f"{total - 1} of {total} API servers"),
-        UpgradeStep(node.name, RESTART, left=f"{total - 1} of {total} API servers"),
+        UpgradeStep(node.name, change, left=f"{total - 1} of {total} API servers"),
         UpgradeStep(node.name, "stable, back into HAProxy, uncordon", left=f"{total} of {total} API servers"),
     ]
 

@@ -6,25 +6,37 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from ..common import text_tables as report
 from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal
+from ..common.pools import Pools
 from ..common.report_rows import counted
+from ..common.unchecked import mapping
 from ..errors import InputError
 from ..etcd.cluster_status import parse_etcd_status
 from ..etcd.quorum import Cluster
 from ..kube.drain_findings import blocked
 from ..kube.webhooks import webhook_findings
-from ..releases.versions import REGISTRY, images
+from ..releases.versions import REGISTRY, component, images
 from ..site.facts import parse_kubernetes
+from ..site.running_settings import parse_settings
 from .checks import BalancerStatus, ClusterUpgradeFacts, check
-from .kubeadm_checks import check_coredns, check_other_nodes, outdated_addons, updated_objects
-from .order import CONTROL_PLANE, WORKER, NodeToUpgrade, UpgradeOrder, UpgradeTarget, make_order
+from .kubeadm_checks import (
+    check_coredns,
+    check_coredns_changes,
+    check_other_nodes,
+    coredns_patch,
+    outdated_addons,
+    updated_objects,
+    with_own_dns,
+)
+from .order import CONTROL_PLANE, RUNTIME, WORKER, NodeToUpgrade, UpgradeOrder, UpgradeTarget, make_order
 
 INTERRUPTED = "upgrade"
+UPGRADE, RESTART, CONTAINERD = "upgrade", "restart", "containerd"
 
 
 @dataclass(frozen=True)
@@ -55,6 +67,13 @@ class UpgradeInputs:
     # One of these hosts takes a snapshot. If the list is empty, no snapshot is taken.
     etcd_hosts: tuple[str, ...] = ()
     image_repository: str = REGISTRY
+    pools: Pools = field(default_factory=Pools)
+    # With `settings_only`: whether the nodes are restarted for a new container runtime.
+    runtime_only: bool = False
+
+    @property
+    def operation(self) -> str:
+        return CONTAINERD if self.runtime_only else RESTART if self.settings_only else UPGRADE
 
 
 @dataclass(frozen=True)
@@ -70,6 +89,10 @@ class UpgradePlan:
     image_repository: str = REGISTRY
     # The objects that kubeadm will update, for a dry run.
     updates: tuple[Mapping[str, Any], ...] = ()
+    pools: Pools = field(default_factory=Pools)
+    operation: str = UPGRADE
+    # The JSON patch that keeps the resources and the scheduling of CoreDNS.
+    coredns_patch: tuple[Mapping[str, Any], ...] = ()
 
     @property
     def running(self) -> list[str]:
@@ -84,12 +107,15 @@ class UpgradePlan:
         order = asdict(self.order)
         return {
             **{name: list(value) for name, value in order.items()},
+            "operation": self.operation,
+            "serial": self.pools.serial(self.order.workers),
             "first": self.order.first,
             "todo": list(self.order.todo),
             "members": play_groups(self.order),
             "helpers": [{"name": name, "groups": [group]} for name, group in self.helpers],
             "has_work": bool(self.order.todo or self.addons),
             "addons": list(self.addons),
+            "coredns_patch": list(self.coredns_patch),
             "updates": list(self.updates),
             "target": self.target.version,
             "etcd_target": self.target.etcd,
@@ -200,6 +226,7 @@ def balancer_status(inputs: UpgradeInputs) -> tuple[BalancerStatus, ...]:
 def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -> UpgradePlan:
     """Plan the upgrade. `host_findings` come from the per-host checks and count only if there is work to do."""
     target = UpgradeTarget.of(inputs.version, inputs.external_etcd, inputs.etcd_tag)
+    target = replace(target, restart_step=RUNTIME) if inputs.runtime_only else target
     nodes, etcd_status = nodes_to_upgrade(inputs), parse_etcd_status(inputs.etcd)
     etcd = Cluster(etcd_status.members) if etcd_status else Cluster(())
     known = {*(node.name for node in nodes), *inputs.unreachable}
@@ -214,11 +241,13 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
         inventory=inputs.inventory,
         allow_downtime=inputs.allow_downtime,
     )
-    order = make_order(nodes, target, etcd, inputs.until)
+    order = make_order(nodes, target, etcd, inputs.until, inputs.pools)
     findings = [*_check_until(inputs, nodes), *_check_restarts(inputs, nodes), *check(cluster)]
+    findings += _check_pools(inputs, order)
     if order.todo or order.later:
         findings += [*host_findings, *blocked(inputs.drains, (*order.control_planes, *order.workers), inputs.policy)]
         findings += webhook_findings(inputs.cluster.get("blocking_webhooks") or ())
+    inputs = _as_stored(inputs, order)
     addons = () if order.later else outdated_addons(inputs.cluster, inputs.version)
     findings += _check_for_kubeadm(inputs, order, addons)
     updates = updated_objects(
@@ -229,8 +258,26 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
     )
     helpers = tuple(choose_helpers(inputs, order, etcd, addons))
     return UpgradePlan(
-        order, tuple(sorted(findings)), nodes, target, addons, helpers, inputs.image_repository, tuple(updates)
+        order,
+        tuple(sorted(findings)),
+        nodes,
+        target,
+        addons,
+        helpers,
+        inputs.image_repository,
+        tuple(updates),
+        pools=inputs.pools,
+        operation=inputs.operation,
+        coredns_patch=() if inputs.settings_only else tuple(coredns_patch(inputs.cluster, addons)),
     )
+
+
+def _as_stored(inputs: UpgradeInputs, order: UpgradeOrder) -> UpgradeInputs:
+    """The first control plane stores its configuration, and kubeadm then skips a CoreDNS that it disables."""
+    settings = parse_settings(inputs.hosts.get(order.first) or {})
+    if settings and mapping(settings.desired.cluster.get("dns")).get("disabled"):
+        return replace(inputs, cluster=with_own_dns(inputs.cluster))
+    return inputs
 
 
 def _check_for_kubeadm(inputs: UpgradeInputs, order: UpgradeOrder, addons: Sequence[str]) -> list[Finding]:
@@ -240,6 +287,7 @@ def _check_for_kubeadm(inputs: UpgradeInputs, order: UpgradeOrder, addons: Seque
     inventory = {*inputs.control_planes, *inputs.workers}
     return [
         *check_coredns(inputs.cluster, inputs.version),
+        *check_coredns_changes(inputs.cluster, inputs.version),
         *check_other_nodes(inputs.cluster, inventory, inputs.version),
     ]
 
@@ -268,20 +316,45 @@ def _check_until(inputs: UpgradeInputs, nodes: Sequence[NodeToUpgrade]) -> list[
     return [fatal("", "until", f'upgrade_until is "{inputs.until}", which is not a node', f"Use one of {known}")]
 
 
+def _check_pools(inputs: UpgradeInputs, order: UpgradeOrder) -> list[Finding]:
+    findings = []
+    waiting = [name for name in order.later if name in inputs.control_planes]
+    if waiting and order.workers and not inputs.settings_only:
+        found = "roll_only leaves it out, but a kubelet must not be newer than any API server"
+        findings.append(fatal(report.host_list(waiting), "pools", found, "Add kube_control_plane to roll_only"))
+    if inputs.until in order.later:
+        found = f"upgrade_until is {inputs.until}, which roll_only leaves out"
+        findings.append(fatal("", "pools", found, "Name a node in one of the selected pools, or remove upgrade_until"))
+    return findings
+
+
+def _title(plan: UpgradePlan) -> str:
+    target, running = plan.target, ", ".join(plan.running) or "unknown"
+    if plan.operation == RESTART:
+        return f"Rolling restart of Kubernetes {running}"
+    if plan.operation == CONTAINERD:
+        return f"Upgrade containerd to {component(target.version, 'containerd')}"
+    return f"Upgrade {running} -> {target.version}" + (f", etcd {target.etcd}" if target.etcd else "")
+
+
 def plan_text(plan: UpgradePlan, width: int = 120) -> str:
     """Format the plan for the operator."""
-    order, target = plan.order, plan.target
-    running = ", ".join(plan.running) or "unknown"
-    title = f"Upgrade {running} -> {target.version}" + (f", etcd {target.etcd}" if target.etcd else "")
+    order, title = plan.order, _title(plan)
     nodes = f"{counted(len(order.control_planes), 'control plane')} and {counted(len(order.workers), 'worker')}"
+    verb, done = ("restart", "not selected") if plan.operation == RESTART else ("upgrade", "done")
     counts = (
-        f"{nodes} to upgrade, "
-        f"{len(order.done)} done, {len(order.finishing)} to return to service, {len(order.later)} later"
+        f"{nodes} to {verb}, "
+        f"{len(order.done)} {done}, {len(order.finishing)} to return to service, {len(order.later)} later"
     )
     lines = [f"{title}: {counts}."]
     if order.steps:
         rows = [[s.node, s.before or "-", s.after or "-", s.does, s.left or "-"] for s in order.steps]
         lines += report.table(["NODE", "FROM", "TO", "STEP", "STILL AVAILABLE"], rows, width)
+    lines += plan.pools.describe(order.workers, (*order.control_planes, *order.workers))
+    if plan.coredns_patch:
+        kept = ", ".join(str(change["path"]).rpartition("/")[2] for change in plan.coredns_patch)
+        lines.append(f"CoreDNS keeps its {kept}.")
     if order.later:
-        lines.append(f"Not in this run (upgrade_until): {report.host_list(order.later)}")
+        cause = "upgrade_until" if plan.pools.only is None else "roll_only, upgrade_until"
+        lines.append(f"Not in this run ({cause}): {report.host_list(order.later)}")
     return "\n".join(lines)

@@ -27,6 +27,7 @@ def record(events: Sequence[Event]) -> dict[str, Any]:
     started = float(start.get("at") or 0.0)
     return {
         "cluster": start.get("cluster", ""),
+        "operation": plan.get("operation", "upgrade"),
         "from": plan.get("running", []),
         "to": plan.get("target", ""),
         "began": utc_time(started),
@@ -91,10 +92,17 @@ def left(events: Sequence[Event]) -> list[str]:
     return [name for name in planned if name not in finished]
 
 
+def _title(document: Mapping[str, Any]) -> str:
+    names = {"restart": "Rolling restart", "containerd": "containerd upgrade"}
+    if document.get("operation") in names:
+        return f"{names[document['operation']]} of {document['cluster']}: Kubernetes {document['to']}"
+    return f"Upgrade of {document['cluster']}: {', '.join(document['from']) or 'unknown'} to {document['to']}"
+
+
 def markdown(document: Mapping[str, Any]) -> str:
     """Format the record as Markdown."""
     lines = [
-        f"# Upgrade of {document['cluster']}: {', '.join(document['from']) or 'unknown'} to {document['to']}",
+        f"# {_title(document)}",
         "",
         f"- Result: {document['result']}" + (f": {document['problem']}" if document["problem"] else ""),
         f"- Started {document['began']}, ended {document['ended'] or '-'}, {document['seconds']} s",

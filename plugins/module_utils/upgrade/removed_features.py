@@ -195,7 +195,7 @@ def _config(node: HostUpgradeFacts, target: Version) -> Iterator[Finding]:
     config = node.kubelet.config or {}
     fix = (
         f"Remove it from kube_control_plane_kubelet_config, from ConfigMap kube-system/kubelet-config and from "
-        f"{KUBELET_CONFIG}, then restart the kubelet"
+        f"{KUBELET_CONFIG}, then restart the kubelet. If it is in kubelet_config, remove it and run rolling_restart"
     )
     gates = config.get("featureGates")
     wanted = {str(gate): _parse_bool(value) for gate, value in gates.items()} if isinstance(gates, Mapping) else {}

@@ -17,6 +17,7 @@ from ..kube.bootstrap_tokens import SECRET_PREFIX, public_part
 from ..kube.node import Node, read_node
 from ..kube.node_heartbeat import LEASES
 from .addons import ANY_RECORD, DEPLOYMENTS, check_addons
+from .calico_addresses import check_calico_addresses
 from .checks import (
     SHORT_PATIENCE_SECONDS,
     BootstrapTokenStatus,
@@ -27,6 +28,7 @@ from .checks import (
     check_tokens,
     has_failed,
 )
+from .cloud import CLOUD_CHECK, blocks_dns, check_cloud_provider
 from .dns import PODS, check_dns
 from .kubelet_csr import CSRS, check_serving_certificates
 from .last_drill import CONFIG_MAP, check_last_drill, parse_history
@@ -84,8 +86,10 @@ class ClusterChecks:
         rows = check_nodes(self.nodes, self.expected) + check_zones(self.nodes, self.expected) + self._apis()
         rows = fail_removed(rows + check_leases(leases, [node.name for node in self.nodes]), self.expected.absent)
         rows += check_serving_certificates(requests, self.expected.nodes)
-        rows += self._probes(elapsed)
+        rows += check_cloud_provider(self.nodes, dns)
+        rows += [] if blocks_dns(self.nodes, dns) else self._probes(elapsed)
         rows += check_dns(dns, self.nodes)
+        rows += check_calico_addresses(dns, api.get)
         rows += check_addons(self.expected.addons, deployments, self._ask) if self.report_addons else []
         rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())
@@ -148,6 +152,8 @@ class CheckProgress:
 
     def may_recover(self, row: Row, elapsed: float) -> bool:
         """Whether waiting may help."""
+        if row.check == CLOUD_CHECK:
+            return elapsed < row.patience
         if row.status != "fail" or row.patience <= 0:
             return False
         since, rounds = self.failed[row.check]

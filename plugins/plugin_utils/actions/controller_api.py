@@ -8,8 +8,7 @@ If the task is delegated to a node, because the controller cannot reach the API,
 
 from __future__ import annotations
 
-import base64
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, ClassVar
 
@@ -18,13 +17,11 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.relay import NO_ENDPOINT, RelayTransport
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.in_process import CONTROLLER
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
 
-# The relaying host uses the server in its own kubeconfig instead.
-NO_ENDPOINT = "https://kubeconfig.invalid"
 # At -vvv, the SSH connection prints the output of every module.
 QUIET = 2
 
@@ -39,33 +36,6 @@ def without_module_output() -> Iterator[None]:
         yield
     finally:
         display.verbosity, display.log_verbosity = before
-
-
-class RelayTransport:
-    """Sends each request with the kube_request module. run: takes its arguments and returns its result."""
-
-    def __init__(self, run: Callable[[dict[str, Any]], Mapping[str, Any]], kubeconfig: str) -> None:
-        self._run = run
-        self._kubeconfig = kubeconfig
-
-    def send(self, endpoint: str, request: Request) -> Response:
-        result = self._run(
-            {
-                "kubeconfig": self._kubeconfig,
-                "endpoint": "" if endpoint == NO_ENDPOINT else endpoint,
-                "method": request.method,
-                "target": request.target,
-                "headers": dict(request.headers),
-                "body": None if request.body is None else base64.b64encode(request.body).decode(),
-            }
-        )
-        if result.get("failed"):
-            error = dict(result.get("error") or {"what": result.get("msg") or "The request could not be relayed"})
-            step = error.pop("next", "")
-            raise KubeadmError(str(error.pop("what")), next_step=step, **error)
-        if "send_error" in result:
-            raise SendError(result["send_error"]["reason"], result["send_error"]["certificate"])
-        return Response(result["status"], result["reason"], base64.b64decode(result["content"]), result["headers"])
 
 
 class ControllerApiAction(FencedAction):

@@ -16,11 +16,13 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 # These modules only read their host.
 READS = {
+    "component_files_info",
     "control_plane_info",
     "encryption_stored",
     "endpoint_check",
     "etcd_gate",
     "etcd_info",
+    "machine_info",
     "thanos_bucket",
     "thanos_info",
     "web_request",
@@ -29,6 +31,7 @@ READS = {
 CHANGES = {
     "certificate_renewal",
     "encryption_config",
+    "encryption_enable",
     "encryption_key",
     "etcd_backup",
     "etcd_bootstrap",
@@ -42,6 +45,7 @@ CHANGES = {
     "kube_request",
     "kubeadm",
     "lb_backend",
+    "machine_step",
     "monitor_certificate",
     "node_reset",
     "node_settled",

@@ -10,9 +10,13 @@ from typing import Any
 
 
 def plain(value: Any) -> Any:
-    """Copy a value into plain dicts, lists and strings. This evaluates lazy templates, so their errors surface here."""
+    """Copy a value into plain dicts, lists, strings and numbers. This evaluates lazy templates, which may raise."""
     if isinstance(value, Mapping):
         return {plain(key): plain(entry) for key, entry in value.items()}
     if isinstance(value, (list, tuple)):
         return [plain(entry) for entry in value]
-    return str(value) if isinstance(value, str) else value
+    # Ansible marks the scalars from a file with subclasses, which PyYAML cannot write. bool has none.
+    for kind in (bool, str, int, float):
+        if isinstance(value, kind):
+            return kind(value)
+    return value

@@ -28,6 +28,23 @@ HOST_CHANGES = (
     KUBELET_CONFIG,
 )
 
+DRIFT = "__drift"
+DIFF_AUDIT_POLICY = "__diff_audit_policy"
+# The tasks that diff runs in check mode, by the area under which it reports their steps. It skips the roles on a host
+# whose receipts prove that they have nothing to do.
+DIFF_TASKS = {
+    "backups": "__etcd_backup_config_result",
+    "firewall": "__diff_firewall",
+    "renewal-timer": "__kube_certificates_timer",
+}
+DIFF_ROLES = {
+    "containerd": CONTAINERD_CONFIG,
+    "external-etcd": ETCD_CONFIG,
+    "host": "__kube_host_config",
+    "kubelet": KUBELET_CONFIG,
+    "load-balancer": "__kube_lb_config",
+}
+
 VERIFY_FACTS = "__kube_verify_node"
 BACKUP_STATUS = "__etcd_backup_seen"
 VERIFY_CERTIFICATES = "__kube_verify_certificates"
@@ -39,8 +56,11 @@ MONITORING_FACTS = "__kube_monitor_node"
 THANOS_FACTS = "__thanos_info"
 
 # Rolling changes.
+MACHINE_STATE = "__machine"
 BALANCER_STATE = "__kube_lb_seen"
 DRAIN_OPTIONS = "__drain"
+ROLL_OPTIONS = "__roll_options"
+ROLL_PENDING = "__roll_pending"
 FACTS_AFTER_UPGRADE = "__upgrade_after"
 ENCRYPTION_KEYS = "__encryption_seen"
 ROTATION_STOPPED_PODS = "__rotate_pods"

@@ -13,6 +13,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.images import used_images
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.install_order import CLOUD_PROVIDER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
@@ -57,7 +58,10 @@ def _summary(addon: ConfiguredAddon, rendered: RenderedAddon) -> dict[str, Any]:
         # The argument that skips kubelet verification. Empty if it is already set or the add-on does not contact
         # kubelets.
         "unless": "" if insecure in given else insecure,
-        "needs_nodes": any(obj["kind"] in ("Deployment", "StatefulSet") for obj in rendered.objects),
+        # A cloud controller manager runs on the control planes.
+        "needs_nodes": CLOUD_PROVIDER not in release.provides
+        and any(obj["kind"] in ("Deployment", "StatefulSet") for obj in rendered.objects),
+        "provides": list(release.provides),
         # Newer formats refuse such images.
         "unlisted_images": list(rendered.unpinned) if release.original_format else [],
         "address_ranges": list(addon.address_ranges()),

@@ -28,6 +28,7 @@ CONTROLLER_ACTIONS = {
     "migration_check",
     "pause",
     "playbook_options",
+    "roll_options",
     "roll_scope",
     "set_fact",
     "set_stats",

@@ -42,6 +42,14 @@ def _is_batch(value: object) -> bool:
     return all(re.fullmatch(r"\d+%?", str(size).strip(), re.ASCII) for size in sizes)
 
 
+def _is_batch_by_pool(value: object) -> bool:
+    """Unlike `serial`, this rejects 0, which would take a whole pool out of service."""
+    if not isinstance(value, Mapping):
+        return False
+    sizes = [size for entry in value.values() for size in ((entry or [""]) if isinstance(entry, list) else [entry])]
+    return all(re.fullmatch(r"[1-9]\d*|([1-9]\d?|100)%", str(size).strip(), re.ASCII) for size in sizes)
+
+
 def _is_writable(value: object, *, is_directory: bool) -> bool:
     """A missing output directory is created later, but a missing parent of an output file is not."""
     if not value:
@@ -66,6 +74,7 @@ TYPES: dict[str, Check] = {
 }
 FORMATS: dict[str, Check] = {
     "batch": (_is_batch, "a number of nodes or a percentage"),
+    "batch_by_pool": (_is_batch_by_pool, "a mapping of groups to batch sizes, such as {ingress: 1, general: 25%}"),
     "output_directory": (lambda value: _is_writable(value, is_directory=True), "a writable directory"),
     "output_file": (lambda value: _is_writable(value, is_directory=False), "a file in an existing, writable directory"),
     "static_pods": (

@@ -5,9 +5,15 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
+
+
+class NoCredentialsError(KubeadmError):
+    """Every host has responded, and none has a kubeconfig."""
 
 
 class LockClients:
@@ -17,13 +23,14 @@ class LockClients:
     there are only a few seconds to release the Lease.
     """
 
-    def __init__(self, kubeconfig: str, endpoints: Sequence[str]) -> None:
-        self._kubeconfig, self._endpoints = kubeconfig, list(endpoints)
+    def __init__(self, kubeconfig: str, endpoints: Sequence[str], preferred: str = "") -> None:
+        self._kubeconfig, self._endpoints, self._preferred = kubeconfig, list(endpoints), preferred
         self._last: KubeApi | None = None
 
     def open(self) -> KubeApi:
         if self._last is not None and self._endpoints:
             self._endpoints = list(dict.fromkeys([self._last.endpoint, *self._endpoints]))
-        params = {"kubeconfig": self._kubeconfig, "endpoints": self._endpoints, "timeout": 0}
+        path = self._preferred if os.path.exists(self._preferred) else self._kubeconfig
+        params = {"kubeconfig": path, "endpoints": self._endpoints, "timeout": 0}
         self._last = open_api(params, dry_run=False)
         return self._last

@@ -19,7 +19,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
@@ -34,7 +34,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock impor
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import controller_lock
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import state as run_state
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_client import LockClients
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_client import LockClients, NoCredentialsError
 
 # This is the retry delay while the Lease is not held or could not be renewed.
 RETRY_SECONDS = 2.0
@@ -78,6 +78,12 @@ class LockJob:
     state: str
     watched: int  # process ID of ansible-playbook
     started: str  # its start time, which guards against PID reuse
+    run_kubeconfig: str = ""  # replaces `kubeconfig` while it exists
+    # The hosts that relay the requests instead (see lock_relay). Their connection options may contain passwords.
+    relays: list[dict[str, Any]] = field(default_factory=list, repr=False)
+
+    def has_credentials(self) -> bool:
+        return bool(self.relays) or any(os.path.exists(path) for path in (self.run_kubeconfig, self.kubeconfig))
 
 
 class LockProcess:
@@ -116,7 +122,11 @@ class LockProcess:
             self._confirm()
         except RefusedError:
             raise
+        except NoCredentialsError:
+            # The cluster does not exist yet.
+            self._confirmed = self._clock()
         except KubeadmError as exc:
+            self._confirmed = self._clock()
             warning = f"Until the API responds, the lock is only valid on this controller. {exc}"
         return {**self._write(), "warning": warning}
 
@@ -158,7 +168,7 @@ class LockProcess:
         """Confirm the lock, with the Lease if possible. Raises RefusedError when another run has it."""
         requested_at = self._clock()
         self._next = requested_at + RETRY_SECONDS
-        if not self._job.kubeconfig or not os.path.exists(self._job.kubeconfig):
+        if not self._job.has_credentials():
             self._confirmed = requested_at
             return
         # After an API outage, take the Lease afresh, because a restored database may contain an older one.
@@ -188,6 +198,8 @@ class LockProcess:
                 "token": self._token,
                 "confirmed": self._confirmed,
                 "pid": os.getpid(),
+                "started": run_state.process_start_time(os.getpid()),
+                "watched": self._job.watched,
                 "lost": self._lost,
             }
             run_state.write(self._job.state, held)
@@ -228,11 +240,14 @@ class RunWatch:
 def start(job: Mapping[str, Any]) -> dict[str, Any]:
     """Start the process. Returns the state of the lock, or the error when it could not be taken."""
     process = subprocess.Popen(
-        [sys.executable, "-c", START, PLUGINS],
+        [sys.executable, "-P", "-c", START, PLUGINS, sys.argv[0]],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.DEVNULL,
-        cwd="/",
+        # Connection options may name files relative to the working directory.
+        cwd=None if job.get("relays") else "/",
+        # Ansible's connection plugins would otherwise print into the response.
+        env={**os.environ, "ANSIBLE_VERBOSITY": "0", "ANSIBLE_DEBUG": "0", "ANSIBLE_LOCAL_TEMP": job["state"]},
         start_new_session=True,
     )
     if process.stdin is None or process.stdout is None:
@@ -283,11 +298,21 @@ def hold_until_run_ends(holder: LockProcess, watch: RunWatch) -> None:
     holder.end(ENDED)
 
 
+def client_opener(job: LockJob) -> Callable[[], KubeApi]:
+    if not job.relays:
+        return LockClients(job.kubeconfig, job.endpoints, job.run_kubeconfig).open
+    # This imports Ansible, which takes longer than everything else in this process.
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import lock_relay  # noqa: PLC0415 - see above
+
+    lock_relay.prepare_process(program=sys.argv[2])
+    return lock_relay.RelayClients(job.relays, job.kubeconfig, job.endpoints).open
+
+
 def main() -> None:
     os.umask(0o077)
     job = LockJob(**json.load(sys.stdin))
     watch = RunWatch(job.watched, job.started)
-    holder = LockProcess(job, LockClients(job.kubeconfig, job.endpoints).open)
+    holder = LockProcess(job, client_opener(job))
     try:
         _send_response(holder.acquire())
     except KubeadmError as exc:

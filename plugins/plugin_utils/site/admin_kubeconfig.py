@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, load_yaml, parse
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
 
 # Hidden, because Ansible would read a visible file next to the inventory as part of it.
 DIRECTORY = ".kube"
@@ -151,8 +152,8 @@ def check_destination(path: str, ca_pem: str, endpoints: Collection[str]) -> lis
     if stored and stored.holds(ca_pem) and _user_name(stored.current) != ADMINISTRATOR:
         found = f"the current context of {path} is not {ADMINISTRATOR}. Playbooks use it as it is, and never renew it"
         return [warning("", "kubeconfig", found, "Unless that user is a cluster administrator, move the file away")]
-    parent = next(one for one in Path(os.path.realpath(path)).parents if one.exists())
-    if (stored and stored.holds(ca_pem)) or (parent.is_dir() and os.access(parent, os.W_OK | os.X_OK)):
+    obstacle = write_obstacle(os.path.dirname(os.path.realpath(path)))
+    if (stored and stored.holds(ca_pem)) or not obstacle:
         return []
-    found = f"{path} cannot be written, because {parent} is not a writable directory"
+    found = f"{path} cannot be written, because {obstacle}"
     return [fatal("", "kubeconfig", found, "Set kube_kubeconfig to a path that you can write")]

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import conf
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import without_secrets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import ETCD, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import component_settings
 
 # The variable of the kube_cni role that selects each pod network's transport.
 TRANSPORTS = {
@@ -48,15 +49,14 @@ def read(name: str, variables: Mapping[str, Any], template: Callable[[Any], Any]
     try:
         desired: dict[str, Any] = _pod_network(variables, template) | plain(template(variables[name]))
     except AnsibleError as exc:
-        return {"problem": " ".join(str(exc).split())[:300]}
+        return component_settings.rejected(exc) or {"problem": " ".join(str(exc).split())[:300]}
     if not desired["documents"]:
         return {}
     external_etcd = any(host not in control_planes for host in groups.get(ETCD) or [])
-    return {
-        "external_etcd": external_etcd,
-        **desired,
-        "documents": [without_secrets(document) for document in desired["documents"]],
-    }
+    desired = component_settings.checked(
+        {"external_etcd": external_etcd, **desired}, lambda variable: template(variables.get(variable, ""))
+    )
+    return {**desired, "documents": [without_secrets(document) for document in desired["documents"]]}
 
 
 def from_cluster(cluster: Mapping[str, Any]) -> dict[str, Any]:

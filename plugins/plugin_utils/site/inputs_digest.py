@@ -55,5 +55,7 @@ def inputs_digest(host: str, values: Mapping[str, Any], own: Mapping[str, Any], 
     """
     if role_arguments.secrets(values):
         return ""
+    # These paths differ between controllers, and in a read-only project between runs.
+    values = {name: value for name, value in values.items() if not name.endswith("_kubeconfig")}
     text = json.dumps([collection_digest(), host, values, own, shared], sort_keys=True, default=str)
     return hashlib.sha256(text.encode()).hexdigest()

@@ -21,11 +21,14 @@ from ansible.module_utils.common.yaml import yaml_load
 
 from ansible_collections.quorum.kubeadm.plugins.filter.containerd_runtimes import containerd_runtimes
 from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_dict
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import parse_choice, parse_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.proxies import parse_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.sysctl_values import check_sysctls
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import all_playbook_options
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.value_checks import template_problem, value_problem
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 # The plays set these for every host. Rendering them for a thousand hosts would take seconds.
@@ -33,6 +36,10 @@ PLAY_VARS = ("kube_api_endpoint", "kube_api_reached_from", "kube_node_address")
 # Checks that go beyond the type. The roles run them too, but only after earlier roles have changed the host.
 SHAPES: dict[str, Callable[[Any], object]] = {
     "containerd_runtimes": lambda value: containerd_runtimes(as_dict(value)),
+    "kube_host_sysctls": lambda value: check_sysctls(as_dict(value)),
+    "kubelet_extra_args": parse_flags,
+    "kubelet_graceful_shutdown": lambda value: parse_choice("graceful_shutdown", value),
+    "kubelet_reserve_resources": lambda value: parse_choice("reserve_resources", value),
     "kube_source_proxy": lambda value: parse_url(str(value)) if str(value).strip() else "",
 }
 # The similarity above which one name is probably a misspelling of another.
@@ -40,16 +47,21 @@ SIMILAR = 0.85
 
 
 @cache
+def options_of(role: str, roles: Path) -> dict[str, dict[str, Any]]:
+    """Return the specification of one role's variables."""
+    specs = yaml_load((roles / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
+    return {name: option for spec in specs.values() for name, option in (spec.get("options") or {}).items()}
+
+
+@cache
 def all_options(roles: Path = ROLES) -> dict[str, dict[str, Any]]:
     """Return the specification of every role variable."""
     options: dict[str, dict[str, Any]] = {}
     for path in sorted(roles.glob("*/meta/argument_specs.yml")):
-        specs = yaml_load(path.read_text(encoding="utf-8"))["argument_specs"]
-        for spec in specs.values():
-            for name, option in (spec.get("options") or {}).items():
-                # Standalone roles repeat shared variables in short form. The full specification is in kube_inputs.
-                if name not in options or path.parts[-3] == "kube_inputs":
-                    options[name] = option
+        for name, option in options_of(path.parts[-3], roles).items():
+            # Standalone roles repeat shared variables in short form. The full specification is in kube_inputs.
+            if name not in options or path.parts[-3] == "kube_inputs":
+                options[name] = option
     return options
 
 
@@ -107,6 +119,11 @@ def _errors(name: str, text: str) -> str:
     return " ".join(ArgumentSpecValidator(spec).validate({name: value}).error_messages) or _shape_error(name, value)
 
 
+@cache
+def _value_problem(name: str, text: str) -> str:
+    return value_problem(name, all_options()[name], json.loads(text))
+
+
 def _shape_error(name: str, value: Any) -> str:
     try:
         if name in SHAPES:
@@ -126,10 +143,13 @@ def read(variables: Mapping[str, Any], prefixes: tuple[str, ...] = ("",)) -> tup
         try:
             values[name] = plain(variables[name])
         except AnsibleError as exc:
-            errors[name] = " ".join(str(exc).split())[:200]
+            errors[name] = template_problem(name, str(exc))
             continue
-        messages = _errors(name, json.dumps(values[name], default=str))
-        if messages:
-            text = "it does not have the shape that the role documents" if _holds_secret(option) else messages
+        value = json.dumps(values[name], default=str)
+        messages = _errors(name, value)
+        if messages and _holds_secret(option):
+            messages = "it does not have the shape that the role documents"
+        text = _value_problem(name, value) or messages
+        if text:
             errors[name] = " ".join(text.split())[:200]
     return values, errors

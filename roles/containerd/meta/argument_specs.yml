@@ -18,8 +18,10 @@ argument_specs:
         description:
           - Mirrors by registry (C(docker.io), C(registry.k8s.io), or C(_default) for all others). They are tried in order.
           - "For example C({registry.k8s.io: {endpoints: [{url: 'https://mirror.example.com', ca_file: /etc/ssl/mirror.pem}]}})."
-          - An endpoint has C(url), and optionally C(ca) (certificates in PEM) or C(ca_file) (a path on the host), and
-            C(skip_verify). Logins are read from C(kube_source_logins), by the endpoint's host.
+          - An endpoint has C(url), and optionally C(ca) (certificates in PEM) or C(ca_file) (a path on the host),
+            C(skip_verify), and C(override_path) if the URL includes the API's path, as for a Harbor proxy cache.
+          - Logins are read from C(kube_source_logins), by the host of the endpoint or registry. To log in to a registry without a
+            mirror, list it without endpoints. It can then have C(ca), C(ca_file) and C(skip_verify) itself.
           - If no endpoint has the image, containerd falls back to the registry itself, or to the URL in the registry's C(server) key.
           - When you remove a registry, its C(hosts.toml) is removed from the nodes. Files that you created are preserved.
         type: dict

@@ -8,6 +8,7 @@ etcd_profile: default
 etcd_heartbeat_ms: 0
 etcd_election_ms: 0
 etcd_quota_mib: 2048
+etcd_max_request_kib: 1536
 etcd_compaction_mode: periodic
 etcd_compaction_retention: "0"
 etcd_metrics_urls: ["http://127.0.0.1:2381"]

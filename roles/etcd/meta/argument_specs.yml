@@ -27,6 +27,10 @@ argument_specs:
         description: Maximum size of the database in MiB, from 64 to 8192. A full database accepts no more writes.
         type: int
         default: 2048
+      etcd_max_request_kib:
+        description: Maximum size of a request in KiB, from 1536 to 10240. It limits the size of an API object.
+        type: int
+        default: 1536
       etcd_compaction_mode:
         description: Whether O(etcd_compaction_retention) is a time or a number of revisions.
         type: str
@@ -44,7 +48,9 @@ argument_specs:
         elements: str
         default: ["http://127.0.0.1:2381"]
       etcd_extra_env:
-        description: Additional etcd settings as environment variables, such as C(ETCD_LOG_LEVEL).
+        description:
+          - Additional settings of an external etcd as environment variables, such as C(ETCD_LOG_LEVEL). For stacked etcd, use
+            C(kube_control_plane_etcd_args).
         type: dict
         default: {}
       etcd_limit_nofile:

@@ -18,6 +18,7 @@ __etcd_environment:
   heartbeat_ms: "{{ etcd_heartbeat_ms }}"
   election_ms: "{{ etcd_election_ms }}"
   quota_mib: "{{ etcd_quota_mib }}"
+  max_request_kib: "{{ etcd_max_request_kib }}"
   compaction_mode: "{{ etcd_compaction_mode }}"
   compaction_retention: "{{ etcd_compaction_retention }}"
   metrics_urls: "{{ etcd_metrics_urls | quorum.kubeadm.as_list }}"

@@ -16,6 +16,11 @@ __etcd_backup_files:
     content: "{{ lookup('ansible.builtin.template', 'etcd-backup.service.j2') }}"
   - path: /etc/systemd/system/quorum-kubeadm-etcd-backup.timer
     content: "{{ lookup('ansible.builtin.template', 'etcd-backup.timer.j2') }}"
+# The service's sandbox must not hide any of these.
+__etcd_backup_paths: >-
+  {{ [etcd_backup_directory, etcd_backup_metrics_dir or '', etcd_backup_ca, etcd_backup_cert, etcd_backup_key]
+     + etcd_backup_pki_paths | quorum.kubeadm.as_list
+     + etcd_backup_destinations | quorum.kubeadm.as_list | selectattr('type', 'equalto', 'directory') | map(attribute='path') | list }}
 __etcd_backup_peer_files:
   - path: /etc/ssh/sshd_config.d/60-quorum-kubeadm-etcd-backup.conf
     mode: "0600"

@@ -13,6 +13,7 @@ kube_cni_cilium_values: {}
 kube_cni_cilium_pod_cidr: ""
 kube_cni_is_second: false
 kube_cni_calico_backend: vxlan
+kube_cni_calico_mtu: 0
 kube_cni_client_rate: 4
 kube_cni_client_seconds: 10
 kube_cni_upgrades: false

@@ -72,6 +72,13 @@ argument_specs:
         type: str
         default: vxlan
         choices: [vxlan, bgp]
+      kube_cni_calico_mtu:
+        description:
+          - The MTU of Calico's pod interfaces and tunnels. Use the MTU of the nodes' network, minus 50 with V(vxlan).
+          - With V(0), Calico derives it from interfaces with names like C(eth0) and C(ens3), and ignores all others.
+          - A change restarts Calico one node at a time. Running pods keep their MTU until they are recreated.
+        type: int
+        default: 0
       kube_cni_upgrades:
         description: Replace a different running release of Cilium or Calico with the collection's release.
         type: bool

@@ -19,6 +19,7 @@
     endpoints: "{{ kube_cni_api_urls }}"
     provider: "{{ kube_cni }}"
     objects: "{{ query('quorum.kubeadm.pod_network', __kube_cni_variables) }}"
+    upgrades: "{{ kube_cni_upgrades }}"
   register: __kube_cni_applied
   when: __kube_cni_applies
   delegate_to: "{{ kube_api_via }}"

@@ -21,6 +21,7 @@ __kube_cni_variables:
   kube_cni_cilium_pod_cidr: "{{ kube_cni_cilium_pod_cidr }}"
   kube_cni_is_second: "{{ kube_cni_is_second | bool }}"
   kube_cni_calico_backend: "{{ kube_cni_calico_backend }}"
+  kube_cni_calico_mtu: "{{ kube_cni_calico_mtu }}"
   kube_cni_client_rate: "{{ kube_cni_client_rate }}"
   kube_cni_client_seconds: "{{ kube_cni_client_seconds }}"
 # Whether this run may replace the running release with the collection's release.

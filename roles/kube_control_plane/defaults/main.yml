@@ -3,9 +3,23 @@ kube_control_plane_endpoint: "{{ kube_vip | quorum.kubeadm.host_port(kube_api_po
 kube_control_plane_cert_sans: []
 kube_control_plane_schedulable: false
 kube_control_plane_coredns: true
+kube_control_plane_coredns_replicas: ""
+kube_control_plane_coredns_resources: {}
+kube_control_plane_coredns_forward_zones: {}
+kube_control_plane_coredns_patch: []
 kube_control_plane_api_server_args: {}
 kube_control_plane_controller_manager_args: {}
 kube_control_plane_scheduler_args: {}
+kube_control_plane_etcd_args: {}
+kube_control_plane_files: {}
+kube_control_plane_volumes: {}
+kube_control_plane_audit_policy: {}
+kube_control_plane_authentication: {}
+kube_control_plane_authorization: {}
+kube_control_plane_admission: {}
+kube_control_plane_pod_security: {}
+kube_control_plane_toleration_seconds: 0
+kube_control_plane_restores: false
 kube_control_plane_kubelet_config: {}
 kube_control_plane_kube_proxy_config: {}
 kube_control_plane_etcd_image_tag: "{{ kube_version | quorum.kubeadm.release_component('etcd') }}-0"

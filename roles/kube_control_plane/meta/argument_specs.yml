@@ -37,8 +37,26 @@ argument_specs:
             another DNS server at the tenth address of C(kube_service_cidr).
         type: bool
         default: true
+      kube_control_plane_coredns_replicas:
+        description: Number of CoreDNS pods. If it is not set, the running number stays. kubeadm starts 2.
+        type: raw
+        default: ""
+      kube_control_plane_coredns_resources:
+        description: The C(requests) and C(limits) of CoreDNS, merged into the running ones. A null value removes one.
+        type: dict
+        default: {}
+      kube_control_plane_coredns_forward_zones:
+        description: DNS zones that CoreDNS forwards, each with a list of name server addresses.
+        type: dict
+        default: {}
+      kube_control_plane_coredns_patch:
+        description: Set by the playbooks. The JSON patch that keeps the resources and the scheduling of CoreDNS in an upgrade.
+        type: list
+        elements: dict
+        default: []
       kube_control_plane_api_server_args:
-        description: Additional kube-apiserver flags.
+        description:
+          - Additional kube-apiserver flags, by name without dashes. A list is passed as C(a,b), and a mapping as C(a=1,b=2).
         type: dict
         default: {}
       kube_control_plane_controller_manager_args:
@@ -49,6 +67,55 @@ argument_specs:
         description: Additional kube-scheduler flags.
         type: dict
         default: {}
+      kube_control_plane_etcd_args:
+        description:
+          - Additional flags for stacked etcd. Its quota, timing, request size and compaction come from C(etcd_quota_mib),
+            C(etcd_profile) and the related variables.
+        type: dict
+        default: {}
+      kube_control_plane_files:
+        description:
+          - Files for C(kube-apiserver), C(kube-controller-manager) and C(kube-scheduler). Each of these keys maps file names to
+            text or structured content. A component finds its files in C(/etc/kubernetes/component-files/COMPONENT).
+        type: dict
+        default: {}
+        no_log: true
+      kube_control_plane_volumes:
+        description:
+          - Host paths to mount, as a list for each component. The fields are those of kubeadm's C(extraVolumes). C(mountPath)
+            defaults to C(hostPath), and C(readOnly) to true.
+        type: dict
+        default: {}
+      kube_control_plane_audit_policy:
+        description: An audit Policy that replaces the default one.
+        type: dict
+        default: {}
+      kube_control_plane_authentication:
+        description: An AuthenticationConfiguration, with OIDC issuers under C(jwt) and limits for C(anonymous) requests.
+        type: dict
+        default: {}
+      kube_control_plane_authorization:
+        description: An AuthorizationConfiguration. Its C(authorizers) must include Node and RBAC.
+        type: dict
+        default: {}
+      kube_control_plane_admission:
+        description: An AdmissionConfiguration, with the settings of admission C(plugins).
+        type: dict
+        default: {}
+      kube_control_plane_pod_security:
+        description: The cluster-wide C(defaults) and C(exemptions) of Pod Security admission. C(kube-system) is always exempt.
+        type: dict
+        default: {}
+      kube_control_plane_toleration_seconds:
+        description:
+          - Seconds that pods stay on a node that is marked unreachable or not ready, unless they have their own toleration.
+            With V(0), new clusters use 45, and clusters that were created with Kubernetes' default of 300 keep that.
+        type: int
+        default: 0
+      kube_control_plane_restores:
+        description: Set by the playbooks. Whether the first control plane starts from a backup, and so gets no defaults for new clusters.
+        type: bool
+        default: false
       kube_control_plane_kubelet_config:
         description: KubeletConfiguration fields, for all nodes.
         type: dict

@@ -38,3 +38,10 @@
   delegate_to: "{{ kube_control_plane_seed }}"
   when: kube_control_plane_encryption_at_rest | bool
   no_log: true
+
+# A snapshot from before enable_encryption brings back a configuration with which a new API server could not read Secrets.
+- name: credentials | Make sure that kubeadm's stored configuration enables encryption
+  quorum.kubeadm.encryption_enable:
+    state: stored
+  delegate_to: "{{ kube_control_plane_seed }}"
+  when: kube_control_plane_encryption_at_rest | bool

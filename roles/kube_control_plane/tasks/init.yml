@@ -1,9 +1,9 @@
 ---
-- name: init | Write the audit policy
+- name: init | Write the audit policy and the components' files
   quorum.kubeadm.host_config:
     users: "{{ __kube_control_plane_etcd_users }}"
-    directories: "{{ __kube_control_plane_directories + __kube_control_plane_etcd_directories }}"
-    files: "{{ __kube_control_plane_files }}"
+    directories: "{{ __kube_control_plane_directories + __kube_control_plane_etcd_directories + __kube_control_plane_components.directories }}"
+    files: "{{ __kube_control_plane_files + __kube_control_plane_component_files }}"
 
 - name: init | Create the key for encryption at rest
   quorum.kubeadm.encryption_config:
@@ -13,6 +13,6 @@
 - name: init | Start the first control plane
   quorum.kubeadm.kubeadm:
     action: init
-    config: "{{ __kube_control_plane_init_documents }}"
+    config: "{{ __kube_control_plane_first_documents }}"
     timeout: "{{ kube_control_plane_timeout }}"
   register: __kube_control_plane_init

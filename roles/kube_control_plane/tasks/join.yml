@@ -27,11 +27,19 @@
   ansible.builtin.include_tasks: credentials.yml
   when: __kube_control_plane_shared.expires is not defined
 
-- name: join | Write the audit policy and the encryption configuration
+- name: join | Read the files of a running control plane
+  quorum.kubeadm.component_files_info:
+  register: __kube_control_plane_seed_files
+  delegate_to: "{{ kube_control_plane_seed }}"
+  no_log: true
+
+- name: join | Write the audit policy, the encryption configuration and the components' files
   quorum.kubeadm.host_config:
     users: "{{ __kube_control_plane_etcd_users }}"
-    directories: "{{ __kube_control_plane_directories + __kube_control_plane_etcd_directories }}"
-    files: "{{ __kube_control_plane_files + __kube_control_plane_secret_files }}"
+    directories: "{{ __kube_control_plane_directories + __kube_control_plane_etcd_directories + __kube_control_plane_joining.directories }}"
+    files: >-
+      {{ (__kube_control_plane_joining.files + __kube_control_plane_files + __kube_control_plane_secret_files)
+         | unique(case_sensitive=true, attribute='path') }}
 
 - name: join | Join the cluster, or report why it failed
   block:

@@ -2,6 +2,7 @@
 - name: restart | Find static pods that change
   quorum.kubeadm.static_pods:
     config: "{{ __kube_control_plane_init_documents }}"
+    files: "{{ __kube_control_plane_component_files }}"
     restart: "{{ kube_control_plane_restart_pods }}"
   register: __kube_control_plane_change
   check_mode: true
@@ -27,6 +28,7 @@
 - name: restart | Start the static pods from their new manifests
   quorum.kubeadm.static_pods:
     config: "{{ __kube_control_plane_init_documents }}"
+    files: "{{ __kube_control_plane_component_files }}"
     renew_certificates: "{{ kube_control_plane_renew_certificates }}"
     restart: "{{ kube_control_plane_restart_pods }}"
     timeout: "{{ kube_control_plane_pods_timeout }}"

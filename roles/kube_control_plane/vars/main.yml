@@ -18,6 +18,29 @@ __kube_control_plane_serving: >-
      else {'api_server': {}, 'kubelet': {}} }}
 # The user may omit the port.
 __kube_control_plane_endpoint: "{{ kube_control_plane_endpoint | quorum.kubeadm.host_port(kube_api_port) }}"
+__kube_control_plane_component_inputs:
+  files: "{{ kube_control_plane_files | quorum.kubeadm.as_dict }}"
+  volumes: "{{ kube_control_plane_volumes | quorum.kubeadm.as_dict }}"
+  audit_policy: "{{ kube_control_plane_audit_policy | quorum.kubeadm.as_dict }}"
+  authentication: "{{ kube_control_plane_authentication | quorum.kubeadm.as_dict }}"
+  authorization: "{{ kube_control_plane_authorization | quorum.kubeadm.as_dict }}"
+  admission: "{{ kube_control_plane_admission | quorum.kubeadm.as_dict }}"
+  pod_security: "{{ kube_control_plane_pod_security | quorum.kubeadm.as_dict }}"
+__kube_control_plane_components: "{{ __kube_control_plane_component_inputs | quorum.kubeadm.control_plane_components }}"
+__kube_control_plane_component_files: "{{ __kube_control_plane_components.files }}"
+# A joining control plane starts from the cluster's stored configuration, so it needs the files of a running one. Pending
+# changes reach it with the next rolling_restart.
+__kube_control_plane_joining: >-
+  {{ __kube_control_plane_component_inputs | quorum.kubeadm.control_plane_components(__kube_control_plane_seed_files.files | default({})) }}
+# Stacked etcd shares these variables with the etcd role, whose defaults are not loaded here.
+__kube_control_plane_etcd_tuning:
+  profile: "{{ etcd_profile | default(none) }}"
+  heartbeat_ms: "{{ etcd_heartbeat_ms | default(none) }}"
+  election_ms: "{{ etcd_election_ms | default(none) }}"
+  quota_mib: "{{ etcd_quota_mib | default(none) }}"
+  max_request_kib: "{{ etcd_max_request_kib | default(none) }}"
+  compaction_mode: "{{ etcd_compaction_mode | default(none) }}"
+  compaction_retention: "{{ etcd_compaction_retention | default(none) }}"
 __kube_control_plane_cluster:
   version: "{{ kube_version }}"
   vip: "{{ kube_vip }}"
@@ -40,6 +63,10 @@ __kube_control_plane_cluster:
   scheduler_args: "{{ kube_control_plane_scheduler_args | quorum.kubeadm.as_dict }}"
   kubelet: "{{ __kube_control_plane_serving.kubelet | combine(kube_control_plane_kubelet_config | quorum.kubeadm.as_dict) }}"
   kube_proxy: "{{ kube_control_plane_kube_proxy_config | quorum.kubeadm.as_dict }}"
+  volumes: "{{ __kube_control_plane_components.volumes }}"
+  file_flags: "{{ __kube_control_plane_components.file_flags }}"
+  etcd_args: "{{ __kube_control_plane_etcd_tuning | quorum.kubeadm.stacked_etcd_flags(kube_control_plane_etcd_args | quorum.kubeadm.as_dict) }}"
+  toleration_seconds: "{{ kube_control_plane_toleration_seconds }}"
   proxy_disabled: "{{ not (kube_proxy | bool) }}"
 __kube_control_plane_node:
   name: "{{ inventory_hostname }}"
@@ -52,6 +79,9 @@ __kube_control_plane_node:
   ignore_preflight_errors: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
 __kube_control_plane_init_documents: >-
   {{ __kube_control_plane_cluster | quorum.kubeadm.init_documents(__kube_control_plane_node) }}
+__kube_control_plane_first_documents: >-
+  {{ __kube_control_plane_cluster | combine({'new_cluster': not kube_control_plane_restores | bool})
+     | quorum.kubeadm.init_documents(__kube_control_plane_node) }}
 # The seed control plane runs commands on behalf of joining hosts. These documents have its address, not theirs.
 __kube_control_plane_seed_documents: >-
   {{ __kube_control_plane_cluster | quorum.kubeadm.init_documents(
@@ -118,5 +148,6 @@ __kube_control_plane_upgrade_documents:
 # The settings that preflight compares with the running control plane.
 __kube_control_plane_desired:
   documents: "{{ __kube_control_plane_init_documents | default([]) }}"
+  files: "{{ __kube_control_plane_component_files }}"
   join_endpoint: "{{ kube_control_plane_endpoint | default('') }}"
   vip: "{{ kube_vip | default('') }}"

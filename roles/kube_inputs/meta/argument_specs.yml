@@ -190,6 +190,7 @@ argument_specs:
         description:
           - Where the administrator's kubeconfig is stored on the controller, with mode 0600. A file of another cluster is never overwritten.
           - By default C(.kube/config) next to the inventory, or C(.kube/prod.config) for an inventory given as C(-i prod.yml).
+          - Without a working file, a run fetches temporary credentials over SSH. In a read-only project, none are saved.
           - Inside an inventory directory, use a hidden name. Ansible would read a visible file as an inventory.
         type: str
         default: "{{ lookup('quorum.kubeadm.kubeconfig_path', kube_vip | default(''), kube_api_endpoint) }}"

@@ -7,6 +7,7 @@ kube_monitor_server: true
 kube_monitor_exporter: true
 kube_monitor_retention: 30d
 kube_monitor_receivers: {}
+kube_monitor_gossip_tls: false
 kube_monitor_renew_within_days: 90.0
 kube_monitor_thanos: false
 kube_monitor_thanos_s3: {}

@@ -454,6 +454,7 @@ groups:
           increase(prometheus_rule_evaluation_failures_total[15m]) > 0
           or increase(alertmanager_notifications_failed_total[15m]) > 0
           or alertmanager_cluster_members < max_over_time(alertmanager_cluster_members[1d])
+          or quorum_kubeadm_prometheus_ready == 0
           or node_textfile_scrape_error == 1 or time() - node_textfile_mtime_seconds{file=~".*/quorum_kubeadm_host.prom"} > 3600
           or (time() - quorum_kubeadm_addons_checked_timestamp_seconds > 300 and on (cluster, instance) up{job="kube-api"} == 1)
         for: 15m
@@ -461,7 +462,7 @@ groups:
           severity: ticket
         annotations:
           summary: Monitoring on {{ $labels.instance }} is degraded
-          cause: Rules or notifications are failing, the other monitor is down, or a host's own metrics are stale
+          cause: Rules or notifications are failing, a monitor's Prometheus or Alertmanager is down, or a host's own metrics are stale
           next: "On {{ $labels.instance }}: journalctl -u 'quorum-kubeadm-*' -n 50"
           page: docs/alerts.md#monitoringbroken
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#monitoringbroken

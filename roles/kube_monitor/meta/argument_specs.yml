@@ -39,17 +39,23 @@ argument_specs:
         type: bool
         default: true
       kube_monitor_retention:
-        description: How long Prometheus retains samples.
+        description: How long Prometheus retains samples, as a duration such as V(30d) or V(1y).
         type: str
         default: 30d
       kube_monitor_receivers:
         description:
           - Alert receivers by severity. V(page) needs attention now, V(ticket) can wait for working hours, and V(none) always
             fires, for a dead man's switch. Each value is an Alertmanager receiver without its name. If no receiver is set,
-            alerts appear only on the dashboard.
+            alerts appear only on the dashboard. Mark Alertmanager's own templates with C(!unsafe).
         type: dict
         default: {}
         no_log: true
+      kube_monitor_gossip_tls: &gossip_tls
+        description:
+          - Protect the connection between the monitors' Alertmanagers with mutual TLS. Set it for all monitors. It needs
+            Alertmanager 0.24 or newer, which Ubuntu 22.04 does not have.
+        type: bool
+        default: false
       kube_monitor_thanos: &thanos
         description:
           - Run Thanos on the monitors. It keeps samples in S3, and merges those of both monitors in one query endpoint on
@@ -93,6 +99,7 @@ argument_specs:
         type: float
         default: 90.0
       kube_monitor_thanos: *thanos
+      kube_monitor_gossip_tls: *gossip_tls
   machine:
     short_description: (Internal) Expose this host's metrics to the monitors
     description:

@@ -18,7 +18,7 @@
     name: "{{ inventory_hostname }}"
     ca: "{{ __kube_monitor_authority.ca }}"
     within_days: "{{ kube_monitor_renew_within_days }}"
-    serving: "{{ kube_monitor_thanos }}"
+    serving: "{{ __kube_monitor_serves }}"
   register: __kube_monitor_request
 
 - name: certificate | Sign the request
@@ -26,12 +26,12 @@
     state: signed
     name: "{{ inventory_hostname }}"
     request: "{{ __kube_monitor_request.request }}"
-    serving: "{{ kube_monitor_thanos }}"
+    serving: "{{ __kube_monitor_serves }}"
   register: __kube_monitor_signed
   delegate_to: "{{ kube_monitor_ca_host }}"
   when: __kube_monitor_request.request | length > 0
 
-# Prometheus and Thanos reread the file for every connection, so they need no restart.
+# Prometheus, Alertmanager and Thanos reread the file for every connection, so they need no restart.
 - name: certificate | Install the certificate
   quorum.kubeadm.monitor_certificate:
     state: installed

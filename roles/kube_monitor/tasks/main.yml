@@ -16,7 +16,7 @@
     recommended: false
   when: kube_monitor_server | bool
 
-- name: Monitor | Write the nftables rules for Alertmanager's cluster port
+- name: Monitor | Write the nftables rules and TLS settings for Alertmanager's cluster port
   quorum.kubeadm.host_config:
     directories:
       - path: /etc/quorum-kubeadm

@@ -46,6 +46,8 @@ __kube_monitor_server_files:
 __kube_monitor_port_files:
   - path: "{{ __kube_monitor_directory }}/alertmanager.nft"
     content: "{{ lookup('ansible.builtin.template', 'alertmanager.nft.j2') }}"
+  - path: "{{ __kube_monitor_gossip_file }}"
+    content: "{{ __kube_monitor_gossip_config | to_json }}"
   - path: /etc/systemd/system/nftables.service.d/quorum-kubeadm-alertmanager.conf
     content: |
       # Kept by quorum.kubeadm.
@@ -55,6 +57,21 @@ __kube_monitor_port_files:
       ExecReload=-/usr/sbin/nft -f {{ __kube_monitor_directory }}/alertmanager.nft
 __kube_monitor_peers: "{{ kube_monitor_peers | quorum.kubeadm.as_list }}"
 __kube_monitor_gossip: "{{ kube_node_address | quorum.kubeadm.host_port(9094) if __kube_monitor_peers else '' }}"
+__kube_monitor_gossip_tls: "{{ kube_monitor_gossip_tls | bool and __kube_monitor_peers | length > 0 }}"
+__kube_monitor_gossip_file: "{{ __kube_monitor_directory }}/alertmanager-tls.yml"
+__kube_monitor_gossip_config:
+  tls_server_config:
+    cert_file: "{{ __kube_monitor_directory }}/client.pem"
+    key_file: "{{ __kube_monitor_directory }}/client.pem"
+    client_ca_file: "{{ __kube_monitor_directory }}/ca.crt"
+    client_auth_type: RequireAndVerifyClientCert
+  tls_client_config:
+    cert_file: "{{ __kube_monitor_directory }}/client.pem"
+    key_file: "{{ __kube_monitor_directory }}/client.pem"
+    ca_file: "{{ __kube_monitor_directory }}/ca.crt"
+    # Only the monitors' certificates are valid for this name.
+    server_name: thanos.quorum-kubeadm.invalid
+__kube_monitor_serves: "{{ kube_monitor_thanos | bool or kube_monitor_gossip_tls | bool }}"
 __kube_monitor_addon_program: /usr/local/lib/quorum-kubeadm/addon-metrics.pyz
 __kube_monitor_thanos: "{{ kube_monitor_thanos_setup | quorum.kubeadm.as_dict }}"
 __kube_monitor_runs_thanos: "{{ kube_monitor_thanos | bool and 'monitor' in kube_monitor_host_roles | quorum.kubeadm.as_list }}"

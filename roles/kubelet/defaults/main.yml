@@ -1,5 +1,12 @@
 ---
 kubelet_os_family: Debian
+kubelet_config: {}
+kubelet_reserve_resources: auto
+kubelet_graceful_shutdown: auto
+kubelet_cloud_provider: none
+kubelet_cluster_config: {}
+kubelet_cluster_defaults: []
+kubelet_drop_ins: []
 kubelet_extra_args: []
 kubelet_oom_score_adjust: -999
 kubelet_limit_nofile: 1048576

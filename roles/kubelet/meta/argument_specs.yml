@@ -15,6 +15,42 @@ argument_specs:
             time turn this off.
         type: bool
         default: true
+      kubelet_config:
+        description:
+          - KubeletConfiguration fields for a pool or a host, merged over C(kube_control_plane_kubelet_config).
+            C(rolling_restart) applies a change to a running node.
+        type: dict
+        default: {}
+      kubelet_reserve_resources:
+        description:
+          - Whether to reserve CPU and memory for the system, in proportion to the machine. V(true), V(false) or V(auto).
+          - V(auto) is on in new clusters, and off in clusters that were created before this variable existed.
+        type: raw
+        default: auto
+      kubelet_graceful_shutdown:
+        description:
+          - Whether the kubelet delays a shutdown by up to 45 seconds to stop its pods. V(true), V(false) or V(auto).
+          - V(auto) is on in new clusters, and off in clusters that were created before this variable existed.
+        type: raw
+        default: auto
+      kubelet_cloud_provider:
+        description:
+          - With V(external), a new node is tainted until a cloud controller manager has initialized it. Install one with
+            C(kube_addons).
+        type: str
+        default: none
+        choices: [none, external]
+      kubelet_cluster_config:
+        description: Set by the playbooks. The fields that kubeadm distributes to all nodes. Defaults never override them.
+        type: dict
+        default: {}
+      kubelet_cluster_defaults:
+        description:
+          - Set by the playbooks. What V(auto) turns on for a node that has not joined yet, V(reserve_resources) and
+            V(graceful_shutdown). A node that has joined keeps its record.
+        type: list
+        elements: str
+        default: []
       kubelet_extra_args:
         description: Command-line flags, for settings that KubeletConfiguration does not have.
         type: list
@@ -31,6 +67,15 @@ argument_specs:
       kube_node_labels:
         description: Shared variable. See the C(kube_inputs) role.
         type: dict
+  config:
+    short_description: (Internal) Write only the drop-in files of the KubeletConfiguration
+    description: Does not restart the kubelet. Does not connect to a node that has neither settings nor drop-in files.
+    options:
+      kubelet_drop_ins:
+        description: Set by the playbooks. The drop-in files that the node has now.
+        type: list
+        elements: str
+        default: []
   settle:
     short_description: (Internal) Restart an outdated kubelet and wait until the node is stable
     description:

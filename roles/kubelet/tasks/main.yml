@@ -27,8 +27,9 @@
           [Unit]
           RequiresMountsFor=/etc/kubernetes /var/lib/kubelet /var/lib/containerd /var/lib/etcd /var/log/pods
       - path: "{{ __kubelet_os.kubelet_environment_file }}"
-        content: "KUBELET_EXTRA_ARGS={{ kubelet_extra_args | quorum.kubeadm.as_list | join(' ') }}\n"
+        content: "KUBELET_EXTRA_ARGS={{ __kubelet_flags | join(' ') }}\n"
     kubelet_labels: "{{ kube_node_labels | quorum.kubeadm.as_dict }}"
+    kubelet_config: "{{ __kubelet_settings }}"
     units:
       # The unit is enabled but not started. The kubelet would crash until kubeadm writes its configuration and starts it.
       - name: kubelet.service
@@ -36,6 +37,8 @@
         reads:
           - /etc/systemd/system/kubelet.service
           - /etc/systemd/system/kubelet.service.d/10-kubeadm.conf
+          - /etc/systemd/system/kubelet.service.d/30-quorum-kubeadm-config.conf
+          - /var/lib/kubelet/config.d
           - "{{ __kubelet_os.kubelet_environment_file }}"
           - /etc/default/quorum-kubeadm-proxy
   register: __kubelet_config

@@ -107,7 +107,7 @@ def test_report_of_good_runs() -> None:
     assert "| site.yml / baseline.sh, median of the pairs | 1.2 | ≤ 1.3 (1.2 is the aim) | yes |" in text
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
-    assert "Not measured yet: small, scale, sources, upgrades, faults, vrrp, pods." in text
+    assert "Not measured yet: small, scale, sources, upgrades, faults, failover, vrrp, pods." in text
 
 
 def test_a_part_without_raw_figures_keeps_its_section() -> None:
@@ -119,7 +119,15 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    assert "Not measured yet: small, scale, sources, upgrades, faults, pods." in new
+    assert "Not measured yet: small, scale, sources, upgrades, faults, failover, pods." in new
+
+
+def test_the_slowest_failover_decides_its_goal() -> None:
+    run = {"node": "w1", "toleration": 45, "noticed": 50.0, "failed": False}
+    runs = [{**run, "number": number, "seconds": seconds} for number, seconds in enumerate((98.0, 99.0, 121.0))]
+    text = render({"failover": results("failover", *runs)})
+    assert "elsewhere, median | 99 s | ≤ 120 s | yes |" in text
+    assert "elsewhere, most | 121 s | ≤ 120 s | **no** |" in text
 
 
 def test_the_summary_is_fresh_and_has_one_row_for_each_part() -> None:

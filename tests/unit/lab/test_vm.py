@@ -41,6 +41,7 @@ def commands(monkeypatch: pytest.MonkeyPatch) -> list[list[str]]:
     monkeypatch.setattr(nodes, "run", run)
     monkeypatch.setattr(nodes, "containers", lambda _settings: {})
     monkeypatch.setattr(nodes, "_wait_until_booted", lambda *_: None)
+    monkeypatch.setattr(nodes, "allow_reboots", lambda *_: None)
     monkeypatch.setattr(nodes.nodeimage, "ensure", lambda *_: "image")
     monkeypatch.setattr(nodes.sshkey, "ensure", lambda *_: Path("/key"))
     monkeypatch.setattr(nodes.network, "ensure", lambda *_: "net")

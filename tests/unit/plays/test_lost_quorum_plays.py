@@ -11,6 +11,7 @@ import pytest
 
 from tests.consistency.repo import playbook_files
 from tests.unit.plays.rehearsal import Rehearsal
+from tests.unit.power_world import machine_state
 from tests.unit.preflight_world import MACHINES, PLANES, VIP, WORKERS, World
 
 # Each playbook's arguments, and whether etcd is external.
@@ -26,7 +27,10 @@ MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
     "upgrade_etcd": ((), True),
     "free_etcd_space": ((), False),
     "rolling_restart": ((), False),
+    "reboot": ((), False),
+    "shutdown": (("-e", "shutdown_confirm=kubernetes"), False),
     "scale_etcd": (("-e", "etcd_remove=etcd3"), True),
+    "enable_encryption": ((), False),
     "rotate_encryption_key": ((), False),
     "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes"), False),
 }
@@ -36,9 +40,9 @@ OTHERS = {"layout", "start", "bundle", "verify", "roll_nodes", "removal", "site_
 # This changes only the monitoring, and must work while etcd is down.
 OTHERS |= {"monitoring"}
 # These are meant for a cluster whose API is down, or are read-only.
-OTHERS |= {"backup_etcd", "certificates", "renew_certificates", "restore_cluster", "restore_etcd"}
+OTHERS |= {"backup_etcd", "certificates", "diff", "renew_certificates", "restore_cluster", "restore_etcd", "startup"}
 # These use only the API, and their first request gets no response.
-OTHERS |= {"approve_serving_certificates", "remove_addon"}
+OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
 NOBODY = "no API server answers: etcd has no leader"
 
 
@@ -60,6 +64,7 @@ def lost(folder: Path, *, external: bool) -> Rehearsal:
     plays.settle(*members)
     seen = {"members": rows, "voters": 3, "healthy_voters": 0, "tolerance": 1, "findings": []}
     plays.answers["etcd_info"] = {"*": {"etcd": seen}}
+    plays.answers["machine_info"] = {name: {"machine": machine_state(name)} for name in world.hosts}
     plays.answers |= {name: {"*": {"failed": True, "msg": NOBODY}} for name in ("cluster_info", "pod_network_info")}
     return plays
 
@@ -70,6 +75,7 @@ def test_fault_15_and_19_nothing_is_changed_without_a_majority(tmp_path: Path, p
     plays = lost(tmp_path / "rehearsal", external=external)
     assert plays.play(playbook, *arguments) != 0, plays.output
     assert plays.order() == [], plays.output
+    assert plays.of("machine_step") == [], plays.output
     words = " ".join(plays.output.split())
     # Any of these messages points to the cause, whichever step prints it.
     causes = ("quorum.kubeadm.recover_quorum -i INVENTORY", NOBODY, "is not healthy", "0 of 3 voters are healthy")

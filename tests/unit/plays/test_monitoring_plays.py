@@ -21,7 +21,7 @@ def written(plays: Rehearsal, host: str) -> dict[str, str]:
 
 def test_every_machine_is_read_and_the_monitors_read(tmp_path: Path) -> None:
     plays = watched(tmp_path, "lb1", "lb2")
-    assert plays.play("monitoring") == 0, plays.output
+    assert plays.play("monitoring", "-e", "kube_monitor_gossip_tls=true") == 0, plays.output
     sockets = {
         name: sorted(path for path in written(plays, name) if path.endswith(".socket")) for name in (*PLANES, "w1")
     }
@@ -31,6 +31,10 @@ def test_every_machine_is_read_and_the_monitors_read(tmp_path: Path) -> None:
     assert {one["labels"]["instance"] for one in targets} == {*PLANES, *WORKERS, "lb1", "lb2"}
     assert found["/etc/quorum-kubeadm/monitoring/ca.crt"] == "CA"
     assert "--cluster.peer=" in found["/etc/systemd/system/quorum-kubeadm-alertmanager.service"]
+    tls = "/etc/quorum-kubeadm/monitoring/alertmanager-tls.yml"
+    assert f" --cluster.tls-config={tls} " in found["/etc/systemd/system/quorum-kubeadm-alertmanager.service"]
+    assert yaml.safe_load(found[tls])["tls_server_config"]["client_ca_file"] in found
+    assert {call.arguments.get("serving", True) for call in plays.of("monitor_certificate")} == {True}
     assert "prometheus.yml" not in " ".join(written(plays, "cp1"))
     steps = [(call.arguments["state"], call.host) for call in plays.of("monitor_certificate")]
     assert set(steps) == {
@@ -47,6 +51,7 @@ def test_each_prometheus_is_kept_from_http2_in_the_way_that_it_knows(tmp_path: P
     assert plays.play("monitoring") == 0, plays.output
     new, old = ("".join(written(plays, name).values()) for name in ("lb1", "lb2"))
     assert ("enable_http2: false" in new, "DISABLE_HTTP2" in new) == (True, False)
+    assert "--cluster.tls-config" not in new + old
     assert ("enable_http2" in old, "DISABLE_HTTP2" in old) == (False, True)
 
 

@@ -178,6 +178,8 @@ def test_machines_of_an_external_etcd_are_renewed_and_restarted_behind_their_gat
 @pytest.mark.slow
 def test_site_brings_the_timer_to_control_planes_where_the_inventory_speaks_of_it(plays: Rehearsal) -> None:
     plays.variables = {"kube_certificates_renewal_timer": True, "kube_certificates_renewal_within_days": 45}
+    # The timer shares the Lease with playbooks, which also hold it through a jump host.
+    plays.variables["kube_api_via"] = "cp1"
     assert plays.play("site") == 0, plays.output
     calls = [call for call in plays.of("host_config") if "quorum-kubeadm-certificates.timer" in str(call.arguments)]
     assert sorted(call.host for call in calls) == sorted(PLANES)
@@ -189,12 +191,6 @@ def test_site_brings_the_timer_to_control_planes_where_the_inventory_speaks_of_i
     assert config.balanced
     timer, resume = calls[0].arguments["units"]
     assert (timer["enabled"], timer["state"], resume["enabled"]) == (True, "started", True)
-
-
-def test_a_timer_is_refused_where_playbooks_take_no_lease(plays: Rehearsal) -> None:
-    plays.variables = {"kube_certificates_renewal_timer": True, "kube_api_via": "cp1"}
-    assert plays.play("site") != 0
-    assert "could not see that a playbook is changing the cluster" in " ".join(plays.output.split())
 
 
 def test_unreachable_hosts_are_reported_and_the_others_are_renewed(plays: Rehearsal) -> None:

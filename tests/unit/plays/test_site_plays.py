@@ -227,10 +227,12 @@ def test_behind_a_jump_host_a_control_plane_asks_the_api(
     plays.answers["api_route"] = {"*": {"reached": False}}
     plays.play("site")
     asked = [call for call in plays.calls if {"kubeconfig", "endpoints"} <= set(call.arguments)]
-    asked = [call for call in asked if call.module != "run_lock"]
+    asked = [call for call in asked if call.module not in {"run_lock", "api_route"}]
     assert {call.module for call in asked} >= {"bootstrap_token", "certificate_key", "kube_node"}, plays.output[-3000:]
     assert {(call.host, call.arguments["kubeconfig"]) for call in asked} == {(via, "/etc/kubernetes/admin.conf")}
-    assert all(not call.arguments["kubeconfig"] for call in plays.of("run_lock") if "kubeconfig" in call.arguments)
+    lock = plays.of("run_lock")[0].arguments
+    assert (lock["kubeconfig"], lock["via"][0]) == ("/etc/kubernetes/admin.conf", via)
+    assert set(lock["via"]) == set(PLANES), "the lock outlives any one control plane"
 
 
 def test_a_proxy_reaches_the_services_and_its_password_no_log(make: Make) -> None:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -127,11 +128,19 @@ def test_a_drain_policy_from_the_inventory_is_shown_and_applied(
 
 def test_a_whole_upgrade_ends_with_the_addons_and_the_record(plays: Rehearsal) -> None:
     before = plays.answers["cluster_info"]["*"]
+    kept = [{"op": "add", "path": "/spec/template/spec/tolerations", "value": []}]
+    before["cluster"]["addons"]["coredns"]["kept"] = kept
     plays.answers["cluster_info"]["*"] = [before, {"cluster": cluster_result(NEW)}]
     plays.answers["kubeadm"] = {"*": {}}
     assert plays.play("upgrade", "-e", f"kube_version={NEW}") == 0, plays.output
     assert drained(plays) == [(node, None) for node in (None, "cp2", "cp3", "cp1", "w1")]
     assert len([call for call in plays.of("cluster_info") if call.arguments.get("addons")]) == 1
+    (patch,) = plays.of("host_config")[-1].arguments["files"]
+    (config,) = plays.of("kubeadm")[-1].arguments["config"]
+    assert (json.loads(patch["content"]), str(Path(patch["path"]).parent)) == (
+        kept,
+        config["node"]["patches"]["directory"],
+    )
     assert sorted(call.host for call in plays.of("image_pins") if "unpinned" in call.arguments) == [*PLANES, "w1"]
     assert plays.of("upgrade_record")[-1].arguments["event"] == "done"
 

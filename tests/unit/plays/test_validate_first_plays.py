@@ -20,7 +20,9 @@ import yaml
 from tests.consistency.repo import playbook_files
 from tests.unit.plays import test_restore_plays as restores
 from tests.unit.plays.rehearsal import Rehearsal, serving
+from tests.unit.plays.test_encryption_plays import unencrypted
 from tests.unit.plays.test_pod_network_plays import flannel_cluster
+from tests.unit.plays.test_power_plays import powered
 from tests.unit.plays.test_renewal_plays import look
 from tests.unit.plays.test_rotation_plays import seen
 from tests.unit.plays.test_upgrade_plays import running
@@ -31,9 +33,12 @@ from tests.unit.upgrade_world import NEW, OLD
 ONE_STAGE = {
     "approve_serving_certificates": "one request to the API",
     "remove_addon": "one action, which plans before it deletes",
+    "kubeconfig": "one action, which checks the role and the file before it creates anything",
     "bundle": "writes one file on the controller",
     "certificates": "only reads",
+    "diff": "only reads",
     "free_etcd_space": "one module call, which plans all of its steps",
+    "startup": "only uncordons, after its plan and its health checks",
     "verify": "only reads",
     **dict.fromkeys(("layout", "removal", "roll_nodes", "site_prepare", "start"), "a part of other playbooks"),
 }
@@ -210,7 +215,7 @@ CASES = (
     Case("replace_node", "site never upgrades", wiped_etcd_machine, "node=etcd3 kube_version=1.37.3"),
     Case(
         "remove_node",
-        "kube_monitor_receivers cannot be written",
+        "kube_monitor_receivers is not valid",
         options="node=w1",
         variables={"kube_monitor_receivers": {"page": "https://example.com"}},
         monitors=("lb1",),
@@ -221,9 +226,12 @@ CASES = (
     Case("upgrade_etcd", "verify_timeout is '5m'", external, "verify_timeout=5m"),
     Case("upgrade_cni", "denied request", flannel, answers={"kube_apply": {"*": DENIED}}),
     Case("migrate_cni", "denied request", flannel_cluster, answers={"pod_network_apply": {"*": DENIED}}),
+    Case("enable_encryption", "denied request", unencrypted, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("rotate_encryption_key", "denied request", one_key, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("renew_certificates", "not safe to take cp3 down", due, answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
+    Case("reboot", "w1: cannot read its state", powered, answers={"machine_info": {"w1": DENIED}}),
+    Case("shutdown", "-e shutdown_confirm=kubernetes", powered, "shutdown_confirm=yes"),
     Case("backup_etcd", "invalid: old_after_hours", variables={"etcd_backup_old_after_hours": 6}),
     Case("monitoring", "w2: it runs Rocky Linux 9.4", rocky_worker, monitors=("lb1",)),
     Case(

@@ -22,6 +22,13 @@ def test_a_server_and_a_machine_without_one_both_answer() -> None:
     assert subject.reaches_any([f"https://127.0.0.1:{free_port()}"], 5), "refused: a blank machine"
 
 
+def test_only_a_server_counts_as_listening() -> None:
+    fresh = f"https://127.0.0.1:{free_port()}"
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        assert subject.reaches_any([fresh, f"https://127.0.0.1:{server.getsockname()[1]}"], 5, subject.LISTENING)
+    assert not subject.reaches_any([fresh], 5, subject.LISTENING)
+
+
 def test_a_network_without_a_way_is_silent_for_a_moment_only(monkeypatch: pytest.MonkeyPatch) -> None:
     """Behind a jump host, either no packet comes back or the router reports that there is no route."""
     urls = ["https://127.0.0.1:1", "https://127.0.0.2:1"]

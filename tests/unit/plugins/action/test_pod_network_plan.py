@@ -43,7 +43,7 @@ def migrate(**given: Any) -> tuple[dict[str, Any], str]:
     options = {name: option.get("default") for name, option in SPEC.items()}
     options |= {"running": RUNNING, "variables": VARIABLES, "control_planes": ["cp1"], "workers": ["w1"], **given}
     action: Any = SimpleNamespace(_display=screen)
-    return ActionModule._migrate(action, options, ("hosts.yml",), {"cp1": {}, "w1": {}}), screen.words
+    return ActionModule._migrate(action, options, ("hosts.yml",), {"hostvars": {"cp1": {}, "w1": {}}}), screen.words
 
 
 def test_the_plan_is_printed_with_what_is_worth_knowing() -> None:

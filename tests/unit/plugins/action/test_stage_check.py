@@ -33,7 +33,6 @@ def refusal(stage: str, variables: dict[str, Any], **known: Any) -> str:
         ("backups", {}),
         ("backups", {"etcd_backup_keep": "7", "etcd_backup_pki_paths": "/a,/b"}),
         ("backups", {"etcd_backup_destinations": [{"name": "nfs", "type": "directory", "path": "/mnt/nfs"}]}),
-        ("renewal_timer", {"kube_certificates_renewal_timer": True}),
         ("monitoring", {**ROCKY, "kube_monitor_exporter": "false"}),
         ("monitoring", {**MONITOR, "kube_monitor_receivers": {"page": {"webhook_configs": [{"url": "http://a"}]}}}),
     ],
@@ -53,11 +52,6 @@ def test_accepted(stage: str, variables: dict[str, Any]) -> None:
 )
 def test_refused(stage: str, variables: dict[str, Any], says: str) -> None:
     assert says in refusal(stage, variables)
-
-
-def test_the_renewal_timer_needs_the_lease() -> None:
-    assert "only through cp2" in refusal("renewal_timer", {"kube_certificates_renewal_timer": "yes"}, api_via="cp2")
-    assert refusal("renewal_timer", {"kube_certificates_renewal_timer": "no"}, api_via="cp2") == ""
 
 
 def test_a_monitor_outside_the_play_is_checked_too() -> None:

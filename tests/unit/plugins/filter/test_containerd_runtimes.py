@@ -55,3 +55,11 @@ def test_without_runtimes_runc_is_the_default() -> None:
 def test_what_containerd_would_ignore_or_refuse(runtimes: dict[str, Any], default: str, words: str) -> None:
     with pytest.raises(AnsibleFilterError, match=words):
         subject.containerd_runtimes(runtimes, default)
+
+
+def test_nested_options_are_valid_toml() -> None:
+    options = {"Nested": {"a": [{"b": True}], "c": 1}}
+    found = table({"kata": {"runtime_type": "io.containerd.kata.v2", "options": options}})
+    assert found["runtimes"]["kata"]["options"] == options
+    with pytest.raises(AnsibleFilterError, match="has no value"):
+        table({"kata": {"runtime_path": None}})

@@ -214,7 +214,7 @@ def test_the_machine_knows_what_to_end_after_a_reboot() -> None:
     assert parse_armed(drill.as_text()) == drill
     service, timer = unit_files(70).values()
     assert "WantedBy=multi-user.target" in service
-    assert "OnActiveSec=70s" in timer
+    assert "\nOnStartupSec=70.0s\n" in timer
 
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", '{"name": "other", "node": "a", "seconds": 1, "endpoints": []}'])

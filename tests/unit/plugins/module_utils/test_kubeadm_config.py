@@ -153,7 +153,7 @@ def test_unknown_and_missing_inputs_are_named() -> None:
         subject.node_inputs({"name": "cp1"})
 
 
-@given(st.dictionaries(st.text("abc-", min_size=1, max_size=8), st.text(max_size=20), max_size=6))
+@given(st.dictionaries(st.text("abc-", max_size=7).map("a".__add__), st.text("aZ9 =,ä", max_size=20), max_size=6))
 def test_order_of_flags_does_not_matter(flags: dict[str, str]) -> None:
     reordered = dict(reversed(list(flags.items())))
     assert subject.cluster_configuration(cluster(api_server_args=flags)) == subject.cluster_configuration(

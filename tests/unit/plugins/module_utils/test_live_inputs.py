@@ -38,6 +38,11 @@ def runs(provider: str, stored: dict[str, str]) -> Callable[[dict[str, Any]], No
     return change
 
 
+def file_differs(name: str, change: str, words: str) -> tuple[dict[str, Any], str, str, str]:
+    path = f"/etc/kubernetes/component-files/kube-apiserver/{name}"
+    return {"component_files": {"changes": {path: change}}}, WARNING, f"{path} {words}", ROLLING
+
+
 # For each variable: the new inventory value, the severity in `site`, the finding and the next step.
 CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
     "kube_pod_cidr": (
@@ -144,6 +149,30 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         "kube-apiserver's flag --audit-log-maxage: the inventory has 60, the running cluster 30",
         ROLLING,
     ),
+    "kube_control_plane_toleration_seconds": (
+        {"toleration_seconds": 90},
+        WARNING,
+        "flag --default-unreachable-toleration-seconds: the inventory has 90, the running cluster nothing",
+        ROLLING,
+    ),
+    "kube_control_plane_files": file_differs("ca.crt", "extra", "is not in the inventory"),
+    "kube_control_plane_audit_policy": file_differs("audit-policy.yaml", "missing", "is missing"),
+    "kube_control_plane_authentication": file_differs("authentication.yaml", "changed", "differs from the inventory"),
+    "kube_control_plane_authorization": file_differs("authorization.yaml", "missing", "is missing"),
+    "kube_control_plane_admission": file_differs("admission.yaml", "missing", "is missing"),
+    "kube_control_plane_pod_security": file_differs("admission.yaml", "changed", "differs from the inventory"),
+    "kube_control_plane_volumes": (
+        {"volumes": {"kube-scheduler": [{"name": "kms", "hostPath": "/a", "mountPath": "/b", "readOnly": True}]}},
+        WARNING,
+        "kube-scheduler's volume kms: the inventory has /a at /b (read-only, any type), the running cluster nothing",
+        ROLLING,
+    ),
+    "kube_control_plane_etcd_args": (
+        {"etcd_args": {"quota-backend-bytes": "4294967296"}},
+        WARNING,
+        "etcd's flag --quota-backend-bytes: the inventory has 4294967296, the running cluster nothing",
+        ROLLING,
+    ),
     "kube_control_plane_controller_manager_args": (
         {"controller_manager_args": {"node-monitor-grace-period": "20s"}},
         WARNING,
@@ -185,7 +214,7 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         {"kube_proxy": {"mode": "nftables"}},
         WARNING,
         "kube-proxy's mode: the inventory has nftables, the running cluster ''",
-        "kubectl -n kube-system edit configmap kube-proxy",
+        "Apply it: ansible-playbook quorum.kubeadm.site",
     ),
 }
 
@@ -204,7 +233,8 @@ def test_nothing_differs_after_a_run_with_the_same_inventory() -> None:
 @pytest.mark.parametrize("variable", CHANGED)
 def test_a_changed_input_is_found_with_both_values_and_the_way(variable: str) -> None:
     inputs, level, found, step = CHANGED[variable]
-    (finding,) = find(settings(**inputs))
+    playbook = subject.UPGRADE if "quorum.kubeadm.site" in step else subject.SITE
+    (finding,) = find(settings(**inputs), playbook)
     assert (finding.host, finding.level) == ("cp1", level)
     assert found in finding.found
     assert step in finding.next_step
@@ -234,7 +264,7 @@ SAME: dict[str, dict[str, Any]] = {
 
 @pytest.mark.parametrize("name", SAME)
 def test_the_same_in_another_spelling_is_no_difference(name: str) -> None:
-    assert find(settings(**SAME[name])) == []
+    assert find(settings(**SAME[name])) == find(settings(**SAME[name]), subject.UPGRADE) == []
 
 
 NAME = "k8s.example.com"

@@ -65,6 +65,8 @@ EDGES: dict[str, tuple[World, str]] = {
     "an add-on is briefly unhealthy": (dict.fromkeys(map(wd.addon_check, wd.PLANES), BRIEFLY), ""),
     "one control plane disagrees": ({wd.addon_check("cp1"): DOWN}, ""),
     "a timer has stopped": ({wd.checked("cp1"): "1x90", wd.addon_check("cp1"): DOWN}, "MonitoringBroken"),
+    "the other Prometheus is down": ({wd.addon("prometheus_ready", "lb2"): DOWN}, "MonitoringBroken"),
+    "the other Prometheus restarts": ({wd.addon("prometheus_ready", "lb2"): BRIEFLY}, ""),
     "a backup is late by less than an hour": (dict.fromkeys(map(wd.deadline, wd.PLANES), f"60x50 {wd.DAY}x39"), ""),
     "the compactor has halted": ({wd.thanos("thanos_compact_halted", "compact"): "1x90"}, "ThanosBroken"),
     "the compactor keeps failing": ({wd.thanos("thanos_compact_retries_total", "compact"): "0+1x90"}, "ThanosBroken"),

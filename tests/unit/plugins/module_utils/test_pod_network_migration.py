@@ -208,3 +208,19 @@ def test_another_network_of_cilium_is_refused_once_it_runs() -> None:
     cluster.run(request("w1"))
     (finding,) = plan_migration(request(kube_cni_cilium_pod_cidr="10.246.0.0/16"), cluster.running()).findings
     assert "Cilium runs with 10.245.0.0/16" in finding.found
+
+
+def test_a_node_with_a_broken_agent_is_rolled_back_last() -> None:
+    cluster = MigratingCluster()
+    cluster.configure(second=True)
+    cluster.change("w1", switched=True, cordoned=True, agent_down=True)
+    cluster.change("w2", switched=True, inside=2, outside=0)
+    assert plan_migration(BACK, cluster.running()).nodes == ("w2", "w1")
+    assert plan_migration(request(), cluster.running()).nodes[0] == "w1"
+
+
+def test_a_rollback_is_not_finished_while_a_node_has_ciliums_taint() -> None:
+    cluster = MigratingCluster()
+    assert not plan_migration(BACK, cluster.running()).finishes
+    cluster.change("w1", tainted=True)
+    assert plan_migration(BACK, cluster.running()).finishes

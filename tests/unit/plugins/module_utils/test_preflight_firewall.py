@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import firewalld
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import rules as rl
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.openings import Opening
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import Chain, Rule
@@ -21,15 +22,16 @@ NFT_INPUT, NFT_FORWARD = "inet filter input", "inet filter forward"
 
 def only_ssh(program: str, *more: Rule) -> list[Chain]:
     """Drop everything except SSH."""
+    if program == "firewalld":
+        return list(firewalld.parse_chains("public\n  target: default\n  ports: 22/tcp\n", "public", lambda _name: ()))
     places = {
         "ufw": ("input", "forward"),
         "nftables": (NFT_INPUT, NFT_FORWARD),
-        "firewalld": ("public", "public"),
         "iptables": ("INPUT", "FORWARD"),
         "ip6tables": ("INPUT", "FORWARD"),
     }[program]
-    rules = tuple(replace(rule, place="public" if program == "firewalld" else "") for rule in (*more, SSH))
-    through, lasting = program in ("ufw", "iptables", "ip6tables"), "tables" not in program or program == "nftables"
+    rules = (*more, SSH)
+    through, lasting = program in ("ufw", "iptables", "ip6tables"), program in ("ufw", "nftables")
     family = {"iptables": 4, "ip6tables": 6}.get(program, 0)
     return [
         Chain(program, places[0], rl.INPUT, False, rules, lasting, family),

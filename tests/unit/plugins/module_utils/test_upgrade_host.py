@@ -13,6 +13,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeadm_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import parse_environment
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host as subject
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
@@ -133,7 +134,7 @@ def test_the_image_is_told_even_when_the_rest_cannot_be_read(tmp_path: Path) -> 
     ],
 )
 def test_environment_files(text: str, flags: list[str]) -> None:
-    assert subject.parse_environment(text) == flags
+    assert parse_environment(text) == flags
 
 
 @pytest.mark.parametrize(
@@ -151,7 +152,7 @@ def test_the_value_of_a_secret_flag_is_not_told(words: list[str], kept: list[str
 
 @given(st.text())
 def test_an_environment_file_may_hold_anything(text: str) -> None:
-    assert isinstance(subject.parse_environment(text), list)
+    assert isinstance(parse_environment(text), list)
 
 
 def running(host: FakeHost, program: str, argv: list[str]) -> None:

@@ -20,7 +20,7 @@ from tests.unit.plugins.modules.support import run_module
 KEYS = {
     "hostname", "machine_id", "product_uuid", "boot_id", "container", "python", "time", "os", "cpu_count", "delivered",
     "memory_mib", "swap", "cgroup", "init", "disks", "addresses", "default_route", "macs", "listening", "packages",
-    "ipv6_route", "origin", "firewall", "backups",
+    "ipv6_route", "origin", "firewall", "backups", "component_files",
     "kernel", "units", "kubernetes", "arp", "vrrp", "receipts", "etcd", "upgrade",
     "running",
 }  # fmt: skip
@@ -29,7 +29,7 @@ KUBERNETES = {
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
     "bootstrap_conf", "manifests", "marker", "etcd_data", "etcd_initial", "etcd_start",
     "etcd_servers", "pods_dir", "api", "busy",
-    "node_name",
+    "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet",
 }  # fmt: skip
 
 

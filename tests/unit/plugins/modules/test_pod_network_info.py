@@ -92,6 +92,22 @@ def test_each_node_says_which_network_its_pods_use() -> None:
     }
 
 
+def test_ciliums_taint_and_a_broken_agent_are_read() -> None:
+    api = NetworkObjects()
+    agent = {"metadata": {"namespace": "kube-system", "labels": {"k8s-app": "cilium"}}}
+    ready = {"conditions": [{"type": "Ready", "status": "True"}]}
+    api.lists = {
+        "/api/v1/nodes": [
+            {"metadata": {"name": "w1"}, "spec": {"taints": [{"key": subject.AGENT_TAINT}]}},
+            {"metadata": {"name": "w2"}, "spec": {"taints": [{"key": "gpu"}]}},
+        ],
+        "/api/v1/pods": [{**agent, "spec": {"nodeName": "w1"}}, {**agent, "spec": {"nodeName": "w2"}, "status": ready}],
+        subject.POLICIES: [],
+    }
+    broken = subject.NodeNetwork(tainted=True, agent_down=True)
+    assert read(api, nodes=True).nodes == {"w1": broken, "w2": subject.NodeNetwork()}
+
+
 def test_the_module_asks_the_api(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pod_network_info, "open_api", lambda _params, dry_run: NetworkObjects(calico="node:v3.32.1"))
     found = pod_network_info.call({"pool": "", "nodes": False, "workload_image": ""}, check_mode=False)

@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.discovery impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.node_switch import NodeSwitch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.removal import remove_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import (
+    AGENT_TAINT,
     CILIUM_CONFIG,
     DAEMONS,
     SERVED_LABEL,
@@ -126,6 +127,71 @@ def test_on_the_way_back_flannel_starts_again_as_well() -> None:
     switch.move_pods()
     assert (cluster.labels, cluster.address()[:7]) == ({}, "10.244.")
     assert switch.steps[1:3] == ["restart cilium on w1", "restart flannel on w1"]
+
+
+class BrokenAgent(TwoNetworks):
+    """Cilium's agent does not become ready once `fails` is set."""
+
+    fails = False
+
+    def start(self, app: str, space: str, *, host: bool = False) -> None:
+        super().start(app, space, host=host)
+        if app == "cilium" and self.fails:
+            self.pods[str(self.count)]["status"]["conditions"] = []
+
+
+@pytest.mark.parametrize(("was_ready", "waited"), [(True, 60), (False, 0)])
+def test_a_rollback_needs_no_working_agent(was_ready: bool, waited: int) -> None:
+    cluster = BrokenAgent(switched=True)
+    cluster.fails = True
+    if not was_ready:
+        cluster.delete("", next(uid for uid, pod in cluster.pods.items() if "cilium" in pod["metadata"]["name"]))
+    switch = cluster.switch("flannel")
+    switch.switch_agents()
+    assert cluster.time == waited
+    switch.move_pods()
+    assert cluster.address().startswith("10.244.")
+    with pytest.raises(CommandError, match="cilium's new pod is not ready"):
+        cluster.switch("cilium").switch_agents()
+
+
+def test_a_rollback_waits_for_the_old_agent_to_stop(monkeypatch: pytest.MonkeyPatch) -> None:
+    """It would rename flannel's CNI configuration again."""
+    cluster = TwoNetworks(switched=True)
+    monkeypatch.setattr(cluster, "delete", lambda _path, _uid: True)
+    with pytest.raises(CommandError, match="cilium's old pod has not stopped"):
+        cluster.switch("flannel").switch_agents()
+
+
+class Tainted(TwoNetworks):
+    """The first patch of the node's taints conflicts with another client's."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.taints = [{"key": AGENT_TAINT, "effect": "NoSchedule"}]
+        self.version = "1"
+
+    def node(self) -> Object:
+        return {"metadata": {"name": "w1", "resourceVersion": self.version}, "spec": {"taints": self.taints}}
+
+    def find(self, path: str) -> Object | None:
+        return self.node() if path == "/api/v1/nodes/w1" else super().find(path)
+
+    def list(self, path: str, query: Mapping[str, str] | None = None) -> Any:
+        return [self.node()] if path == "/api/v1/nodes" else super().list(path, query)
+
+    def patch(self, path: str, body: Object) -> Object:
+        if body["metadata"]["resourceVersion"] == "1":
+            self.version, self.taints = "2", [*self.taints, {"key": "gpu", "effect": "NoSchedule"}]
+            raise ApiError("conflict", status=409)
+        self.taints = body["spec"]["taints"]
+        return body
+
+
+def test_removing_cilium_removes_its_taint_and_no_other() -> None:
+    cluster = Tainted()
+    assert remove_network(cluster, "cilium", [])[-1] == f"remove the taint {AGENT_TAINT} from w1"
+    assert cluster.taints == [{"key": "gpu", "effect": "NoSchedule"}]
 
 
 def test_pods_that_nothing_would_start_again_are_left_to_the_user() -> None:

@@ -1,0 +1,31 @@
+---
+short_description: Compare the inventory with the running cluster
+description: >-
+  Lists every difference between the inventory and the running cluster, including manual changes to static pod manifests
+  and kubelet files, and names the playbook that resolves it.
+argument_specs:
+  diff:
+    short_description: Options of the diff playbook
+    changes: Nothing.
+    examples: ansible-playbook quorum.kubeadm.diff -i INVENTORY -e diff_fail=true
+    options:
+      diff_fail:
+        description: Fail if there is a difference, or if something could not be compared.
+        type: bool
+        default: false
+      diff_ignore:
+        description: Shell patterns for differences that do not count, separated by commas.
+        type: list
+        elements: str
+        metavar: PATTERNS
+      diff_output:
+        description: Report format. V(json) prints one JSON document on a line that starts with C({"diff":).
+        type: str
+        default: text
+        choices: [text, json]
+        metavar: json
+      diff_output_file:
+        description: Also write the JSON document to this file on the controller.
+        type: path
+        format: output_file
+        metavar: FILE

@@ -1,0 +1,214 @@
+---
+# Enables encryption at rest on a cluster that was created without it: gives every API server the key, switches them to encrypted
+# writes, rewrites every Secret, and checks the result in etcd. The API servers restart one at a time, twice.
+# Changes: The API server manifests, the encryption configuration, kubeadm-config, and the Secrets in etcd.
+#   --check                         Print the state of each API server and the steps
+#   -e upgrade_allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+# It also accepts the options of verify. First set kube_control_plane_encryption_at_rest to true in the inventory. If the run is
+# interrupted, run the same command again to resume. Encryption cannot be disabled again.
+# `make docs` generates this comment from enable_encryption.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: enable_encryption
+
+- name: Check | Read the state of every API server
+  hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Check | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Check | Return the API server of an interrupted run to service
+      ansible.builtin.import_tasks: tasks/rotate_resume.yml
+
+    - name: Check | Read the state
+      ansible.builtin.import_tasks: tasks/encryption_read.yml
+
+    - name: Check | Read the nodes of the cluster
+      quorum.kubeadm.cluster_info:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+      register: __enable_cluster
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: Check | Plan the run
+      quorum.kubeadm.encryption_plan:
+        operation: enable
+        stage: begin
+        hosts: "{{ __cluster.control_planes }}"
+        cluster: "{{ __enable_cluster.cluster }}"
+      register: __enable
+      run_once: true
+
+    - name: Check | Check that it is safe to stop each API server
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: gate
+        rolespec_validate: false
+      vars: &safety_check
+        kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
+        kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
+        kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
+        kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
+        kube_control_plane_allow_downtime: "{{ upgrade_allow_downtime | default(false) }}"
+      when: inventory_hostname in __enable.plan.checked
+
+    - name: Check | Check that kubeadm-config can be updated
+      quorum.kubeadm.encryption_enable:
+        state: checked
+      run_once: true
+
+    - name: Check | Check that no admission policy denies the rewrite
+      quorum.kubeadm.encryption_rewrite:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        resources: "{{ __encryption_seen.resources }}"
+      check_mode: true
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: Check | Group the control planes by the plan
+      ansible.builtin.add_host:
+        name: "{{ __member.name }}"
+        groups: "{{ __member.group }}"
+      loop: "{{ __enable.members }}"
+      loop_control:
+        loop_var: __member
+        label: "{{ __member.name }}: {{ __member.group }}"
+      changed_when: false # changes only the in-memory inventory
+      run_once: true
+
+- name: Decrypt | Give every API server the key
+  hosts: "{{ groups['kube_encryption_decrypt'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  vars:
+    __encryption_step: decrypting
+    <<: *safety_check
+  tasks:
+    - name: Decrypt | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Decrypt | Give the key to one control plane
+      ansible.builtin.include_tasks: tasks/rotate_node.yml
+
+- name: Encrypt | Check that every API server can decrypt
+  hosts: "{{ groups['kube_encryption_all'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Encrypt | Read the state
+      ansible.builtin.import_tasks: tasks/encryption_read.yml
+
+    - name: Encrypt | Check the state
+      quorum.kubeadm.encryption_plan:
+        operation: enable
+        stage: promote
+        hosts: "{{ __cluster.control_planes }}"
+      run_once: true
+
+    - name: Encrypt | Store the settings for control planes that join later
+      quorum.kubeadm.encryption_enable:
+        state: stored
+      run_once: true
+
+- name: Encrypt | Switch every API server to encrypted writes
+  hosts: "{{ groups['kube_encryption_encrypt'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  vars:
+    __encryption_step: encrypting
+    <<: *safety_check
+  tasks:
+    - name: Encrypt | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Encrypt | Switch one control plane
+      ansible.builtin.include_tasks: tasks/rotate_node.yml
+
+- name: Rewrite | Encrypt the stored Secrets
+  hosts: "{{ groups['kube_encryption_all'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Rewrite | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Rewrite | Read the state
+      ansible.builtin.import_tasks: tasks/encryption_read.yml
+
+    - name: Rewrite | Check that every API server encrypts
+      quorum.kubeadm.encryption_plan:
+        operation: enable
+        stage: rewrite
+        hosts: "{{ __cluster.control_planes }}"
+      run_once: true
+
+    - name: Rewrite | Write every object again
+      quorum.kubeadm.encryption_rewrite:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        resources: "{{ __encryption_seen.resources }}"
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: Rewrite | Count the values in etcd by key
+      quorum.kubeadm.encryption_stored:
+        endpoints: "{{ __cluster.etcd_urls }}"
+        resources: "{{ __encryption_seen.resources }}"
+      register: __enable_stored
+      delegate_to: "{{ __cluster.etcd_hosts | first }}"
+      run_once: true
+
+    - name: Rewrite | Check that no Secret is left in plaintext
+      quorum.kubeadm.encryption_plan:
+        operation: enable
+        stage: finish
+        hosts: "{{ __cluster.control_planes }}"
+        stored: "{{ __enable_stored.counts }}"
+        names: "{{ __enable_stored.names }}"
+      run_once: true
+
+    - name: Rewrite | Remove the marker of an unfinished run
+      quorum.kubeadm.encryption_enable:
+        state: finished
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: not ansible_check_mode
+  vars:
+    __imported: true
+    verify_running_version: true
+
+- name: End | Show the result
+  hosts: "{{ groups['kube_encryption_all'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: End | Show the result
+      ansible.builtin.debug:
+        msg:
+          - "Encrypted values in etcd: {{ __enable_stored.counts.values() | sum }}. No Secret is left in plaintext."
+          - "Take a backup now, because earlier ones lack the key: ansible-playbook quorum.kubeadm.backup_etcd -i INVENTORY"
+          - Earlier snapshots, and etcd's history until it is compacted and defragmented, still contain plaintext Secrets.
+      run_once: true

@@ -1,0 +1,50 @@
+---
+# Writes a kubeconfig with a short-lived token for a named user and role, in the whole cluster or in one namespace. Also lists the
+# credentials that it has issued, and revokes them.
+# Changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the controller.
+#   --check                       Print what would be issued or revoked
+#   -e kubeconfig_action=list     What to do (issue)
+#   -e kubeconfig_user=alice      The person or pipeline
+#   -e kubeconfig_role=view       A ClusterRole such as view, edit, admin or cluster-admin, or a Role in the namespace
+#   -e kubeconfig_namespace=NAME  Grant the role only in this namespace (the whole cluster)
+#   -e kubeconfig_duration=8h     The lifetime of a new credential, from 10m to 90d (8h)
+#   -e kubeconfig_file=FILE       The kubeconfig to write on the controller (.kube/USER.kubeconfig next to the inventory)
+#   -e kubeconfig_merge=true      Add a context to a file that has other entries, and keep its current context (false)
+# Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
+# `make docs` generates this comment from kubeconfig.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: kubeconfig
+
+- name: Access | Issue, list or revoke credentials
+  hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Access | Find the route to the API
+      ansible.builtin.import_tasks: tasks/api_route.yml
+
+    - name: Access | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Access | Issue, list or revoke credentials
+      quorum.kubeadm.user_kubeconfig:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        action: "{{ kubeconfig_action | default(omit) }}"
+        user: "{{ kubeconfig_user | default(omit) }}"
+        role: "{{ kubeconfig_role | default(omit) }}"
+        namespace: "{{ kubeconfig_namespace | default(omit) }}"
+        duration: "{{ kubeconfig_duration | default(omit) }}"
+        path: "{{ kubeconfig_file | default(omit) }}"
+        directory: "{{ lookup('quorum.kubeadm.record_directory', '.kube', kube_cluster_name) }}"
+        merge: "{{ kubeconfig_merge | default(omit) }}"
+        cluster: "{{ kube_cluster_name }}"
+        admin_kubeconfig: "{{ kube_kubeconfig }}"
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true

@@ -1,0 +1,182 @@
+---
+# Drains, optionally patches, reboots and checks every kind of machine, with the same safety checks as an upgrade. etcd leadership
+# and the VIP move away first. A second run resumes an interrupted one.
+# Changes: Every machine, or every machine that you select, is taken out of service and rebooted in turn.
+#   --check                           Print all findings and the plan
+#   -e reboot_hosts=cp1,w1            Reboot only these machines, separated by commas (all)
+#   -e reboot_only_if_needed=true     Reboot only machines on which installed updates are waiting for it (false)
+#   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain (false)
+#   -e reboot_batch=N                 Number or percentage of workers to take out of service at a time (1)
+#   -e reboot_allow_downtime=true     Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
+#   -e reboot_resume=false            Skip the machines that an interrupted run has rebooted (true)
+#   -e reboot_timeout=SECONDS         How long a machine may take to reboot and become healthy (1200)
+#   -e reboot_stable_seconds=SECONDS  How long a machine must stay healthy before it returns to service (15)
+#   -e roll_pools=ingress,general     Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress              Change only the machines in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING           Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE         Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE          Task files to run on each machine after it has returned to service, separated by commas
+#   -e drain_policy=POLICY            What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS          Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS     Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete         What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS     How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph     Drain without waiting for the gates of these add-ons, separated by commas
+# It also accepts the options of verify.
+# `make docs` generates this comment from reboot.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: reboot
+
+- name: Plan | Check every machine
+  hosts: >-
+    {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+  gather_facts: false
+  tasks:
+    - name: Plan | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Plan | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Plan | Read the pools and task files
+      ansible.builtin.import_tasks: tasks/roll_options.yml
+      vars:
+        roll_default_batch: "{{ reboot_batch | default(1) }}"
+
+    - name: Plan | Read the drain options
+      quorum.kubeadm.drain_options:
+      register: __drain
+
+    - name: Plan | Read the state of the machines
+      ansible.builtin.import_tasks: tasks/power_facts.yml
+      vars:
+        power_reboot_reasons: true
+        power_updates: "{{ reboot_upgrade_packages | default(false) }}"
+
+    - name: Plan | Read the state of the cluster
+      ansible.builtin.import_tasks: tasks/power_cluster.yml
+
+    - name: Plan | Select the nodes to drain
+      quorum.kubeadm.power_plan:
+        <<: &request
+          operation: reboot
+          roles: "{{ __cluster.host_roles }}"
+          vip: "{{ kube_vip }}"
+          cluster: "{{ __power_cluster }}"
+          hosts: "{{ reboot_hosts | default(omit) }}"
+          only_if_needed: "{{ reboot_only_if_needed | default(false) }}"
+          upgrade_packages: "{{ reboot_upgrade_packages | default(false) }}"
+          allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
+          resume: "{{ reboot_resume | default(true) }}"
+        preview: true
+      register: __reboot_preview
+      run_once: true
+
+    - name: Plan | Check which pods can be evicted
+      quorum.kubeadm.kube_drain:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        state: checked
+        nodes: "{{ __reboot_preview.plan.drained }}"
+        policy: "{{ __drain.options.policy | default(omit) }}"
+        drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
+        drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
+        unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+        variable_prefix: drain_
+      register: __reboot_drains
+      delegate_to: "{{ kube_api_via }}"
+      when: __reboot_preview.plan.drained is truthy
+      run_once: true
+
+    - name: Plan | Plan the run
+      quorum.kubeadm.power_plan:
+        <<: *request
+        drains: "{{ __reboot_drains.blocked | default([]) }}"
+        policy: "{{ __drain.options.policy | default(omit) }}"
+        addons: "{{ __addon_gates }}"
+      register: __power
+      run_once: true
+
+    - name: Plan | Group the machines
+      ansible.builtin.import_tasks: tasks/power_groups.yml
+
+- name: Queue | Record the run on its machines
+  hosts: "{{ groups['kube_reboot_queued'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Queue | Record that a reboot is due
+      quorum.kubeadm.machine_step:
+        step: record
+        stage: queued
+        selection: "{{ __power.plan.selection }}"
+
+- name: Reboot | Reboot the machines in turn
+  hosts: "{{ groups['kube_reboot'] | default([]) }}"
+  gather_facts: false
+  serial: "{{ hostvars[groups['kube_reboot'][0] | default('localhost')].__power.plan.serial | default(1) }}"
+  any_errors_fatal: true
+  vars:
+    kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
+    kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
+    kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
+    kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
+    kube_control_plane_allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
+  tasks:
+    - name: Reboot | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Reboot | Wait for the add-ons
+      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      vars:
+        gates_resume: true
+      when: __power_inputs.reboots and __power_inputs.is_node
+
+    - name: Reboot | Silence the machine's alerts
+      ansible.builtin.include_tasks: tasks/silence.yml
+      when: __cluster.monitors is truthy
+
+    - name: Reboot | Run the user's tasks before the reboot
+      ansible.builtin.import_tasks: tasks/roll_before.yml
+      when: __power_inputs.reboots
+
+    - name: Reboot | Take the machine down
+      ansible.builtin.include_tasks: tasks/reboot_take_down.yml
+      when: __power_inputs.reboots
+
+    - name: Reboot | Return the machine to service
+      ansible.builtin.include_tasks: tasks/reboot_return.yml
+      when: __power_inputs.reboots or __power_inputs.resumed
+
+    - name: Reboot | Run the user's tasks after the reboot
+      ansible.builtin.import_tasks: tasks/roll_after.yml
+
+    - name: Reboot | Expire the silence
+      ansible.builtin.include_tasks: tasks/silence_end.yml
+      when: __cluster.monitors is truthy
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: groups['kube_reboot_recorded'] is defined
+  vars:
+    __imported: true
+    verify_running_version: true
+
+# Until now, a second run has to know that these machines were rebooted.
+- name: End | Delete the records of the run
+  hosts: "{{ groups['kube_reboot_recorded'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: End | Delete the record
+      quorum.kubeadm.machine_step:
+        step: forget

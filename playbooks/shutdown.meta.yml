@@ -1,0 +1,44 @@
+---
+short_description: Back up the cluster and power it off
+description: >-
+  Takes a verified backup, cordons the nodes, and powers off the workers and monitors, the control planes, etcd and the
+  load balancers, in this order. Pods are not evicted.
+argument_specs:
+  shutdown:
+    short_description: Options of the shutdown playbook
+    changes: Every machine is powered off.
+    check_mode: Print all findings and the plan.
+    imports: [backup_etcd]
+    notes: To return the cluster to service, power on its machines and run C(startup).
+    examples: ansible-playbook quorum.kubeadm.shutdown -i INVENTORY -e shutdown_confirm=NAME
+    options:
+      shutdown_confirm:
+        description: The cluster name, C(kube_cluster_name), as confirmation.
+        type: str
+        required: true
+        metavar: NAME
+      shutdown_backup:
+        description: Take a backup first, and stop if it fails.
+        type: bool
+        default: true
+      shutdown_skip_unreachable:
+        description: Continue without the machines that do not respond.
+        type: bool
+        default: false
+      shutdown_timeout:
+        description: How long a machine may take to stop.
+        type: int
+        default: 600
+        minimum: 1
+        metavar: SECONDS
+      addon_gate_seconds:
+        description: How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup.
+        type: int
+        default: 3600
+        minimum: 0
+        metavar: SECONDS
+      addon_gates_skip:
+        description: Shut down without waiting for the gates of these add-ons, separated by commas.
+        type: list
+        elements: str
+        metavar: rook-ceph

@@ -1,0 +1,152 @@
+---
+# Takes a verified backup, cordons the nodes, and powers off the workers and monitors, the control planes, etcd and the load
+# balancers, in this order. Pods are not evicted.
+# Changes: Every machine is powered off.
+#   --check                            Print all findings and the plan
+#   -e shutdown_confirm=NAME           The cluster name, kube_cluster_name, as confirmation (required)
+#   -e shutdown_backup=false           Take a backup first, and stop if it fails (true)
+#   -e shutdown_skip_unreachable=true  Continue without the machines that do not respond (false)
+#   -e shutdown_timeout=SECONDS        How long a machine may take to stop (600)
+#   -e addon_gate_seconds=SECONDS      How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph      Shut down without waiting for the gates of these add-ons, separated by commas
+# To return the cluster to service, power on its machines and run startup.
+# `make docs` generates this comment from shutdown.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: shutdown
+
+- name: Plan | Check every machine
+  hosts: >-
+    {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+  gather_facts: false
+  tasks:
+    - name: Plan | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Plan | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Plan | Read the state of the machines
+      ansible.builtin.import_tasks: tasks/power_facts.yml
+
+    - name: Plan | Read the state of the cluster
+      ansible.builtin.import_tasks: tasks/power_cluster.yml
+
+    - name: Plan | Plan the shutdown
+      quorum.kubeadm.power_plan:
+        operation: shutdown
+        roles: "{{ __cluster.host_roles }}"
+        cluster: "{{ __power_cluster }}"
+        addons: "{{ __addon_gates }}"
+        cluster_name: "{{ kube_cluster_name }}"
+        confirm: "{{ shutdown_confirm | default('') }}"
+        backup: "{{ shutdown_backup | default(true) }}"
+        skip_unreachable: "{{ shutdown_skip_unreachable | default(false) }}"
+      register: __power
+      run_once: true
+
+    - name: Plan | Group the machines
+      ansible.builtin.import_tasks: tasks/power_groups.yml
+
+- name: Add-ons | Wait until the add-ons allow a shutdown
+  hosts: "{{ groups['kube_shutdown_cordon'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Add-ons | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Add-ons | Wait for the add-ons
+      ansible.builtin.import_tasks: tasks/addon_gates.yml
+
+- name: Backup
+  ansible.builtin.import_playbook: backup_etcd.yml
+  when: __power.plan.backup
+  vars:
+    __imported: true
+
+- name: Cordon | Keep pods from moving between the nodes
+  hosts: "{{ groups['kube_shutdown'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cordon | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    # Ansible continues with the other hosts when a play fails on only some.
+    - name: Cordon | Stop if the backup has failed
+      ansible.builtin.assert:
+        that: ansible_play_hosts | length == ansible_play_hosts_all | length
+        fail_msg: >-
+          The backup failed on {{ ansible_play_hosts_all | difference(ansible_play_hosts) | join(', ') }}, so nothing was shut
+          down. Next: Fix the error above and run the same playbook again. To shut down anyway: -e shutdown_backup=false
+        quiet: true
+      run_once: true
+
+    - name: Cordon | Record the shutdown
+      quorum.kubeadm.machine_step:
+        step: record
+        stage: shutdown
+
+    - name: Cordon | Cordon the node
+      quorum.kubeadm.kube_drain:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        node: "{{ inventory_hostname }}"
+        state: cordoned
+      delegate_to: "{{ kube_api_via }}"
+      when: "'kube_shutdown_cordon' in group_names"
+
+- name: Workers | Power off
+  hosts: "{{ groups['kube_shutdown_worker'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Workers | Power off the machines
+      ansible.builtin.import_tasks: tasks/power_off.yml
+
+# The Lease can be neither renewed nor released without the API, and startup would have to wait for it to expire.
+- name: Lock | Release the run lock before the API stops
+  hosts: "{{ groups['kube_shutdown'] | default([]) }}"
+  gather_facts: false
+  run_once: true
+  tasks:
+    - name: Lock | Release the lock
+      quorum.kubeadm.run_lock:
+        state: released
+
+- name: Control planes | Power off
+  hosts: "{{ groups['kube_shutdown_control_plane'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Control planes | Power off the machines
+      ansible.builtin.import_tasks: tasks/power_off.yml
+
+- name: Etcd | Power off
+  hosts: "{{ groups['kube_shutdown_etcd'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Etcd | Power off the machines
+      ansible.builtin.import_tasks: tasks/power_off.yml
+
+- name: Load balancers | Power off
+  hosts: "{{ groups['kube_shutdown_load_balancer'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Load balancers | Power off the machines
+      ansible.builtin.import_tasks: tasks/power_off.yml

@@ -1,0 +1,24 @@
+---
+short_description: Return the cluster to service after a shutdown or a power outage
+description: >-
+  Waits until the machines respond and are healthy, removes the cordons that C(shutdown) has set, and verifies the
+  cluster. It does not power on machines.
+argument_specs:
+  startup:
+    short_description: Options of the startup playbook
+    changes: The cordons and records that C(shutdown) has left.
+    check_mode: Print all findings and the plan, without waiting.
+    imports: [verify]
+    examples: ansible-playbook quorum.kubeadm.startup -i INVENTORY
+    options:
+      startup_timeout:
+        description: How long to wait for the machines to respond, and then again for them to become healthy.
+        type: int
+        default: 600
+        minimum: 1
+        metavar: SECONDS
+      serving_deny_others:
+        description: >-
+          Deny kubelet serving certificate requests that do not match the inventory. Otherwise they stay pending.
+        type: bool
+        default: false

@@ -1,0 +1,95 @@
+---
+# Waits until the machines respond and are healthy, removes the cordons that shutdown has set, and verifies the cluster. It does
+# not power on machines.
+# Changes: The cordons and records that shutdown has left.
+#   --check                      Print all findings and the plan, without waiting
+#   -e startup_timeout=SECONDS   How long to wait for the machines to respond, and then again for them to become healthy (600)
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
+# It also accepts the options of verify.
+# `make docs` generates this comment from startup.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: startup
+
+# The lock and the API credentials come from the machines, so this play precedes them.
+- name: Wait | Wait for the machines to boot
+  hosts: &machines >-
+    {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+  gather_facts: false
+  tasks:
+    - name: Wait | Wait until the machine responds
+      quorum.kubeadm.machine_wait:
+        state: responding
+        timeout: "{{ startup_timeout | default(600) }}"
+      failed_when: false # the plan reports this with everything else
+
+- name: Plan | Check every machine
+  hosts: *machines
+  gather_facts: false
+  tasks:
+    - name: Plan | Read the state of the machines
+      ansible.builtin.import_tasks: tasks/power_facts.yml
+
+    - name: Plan | Plan the startup
+      quorum.kubeadm.power_plan:
+        operation: startup
+        roles: "{{ __cluster.host_roles }}"
+      register: __power
+      run_once: true
+
+    - name: Plan | Group the machines
+      ansible.builtin.import_tasks: tasks/power_groups.yml
+
+- name: Health | Wait until the machines are healthy
+  hosts: "{{ groups['kube_startup'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Health | Wait until the machine is healthy
+      quorum.kubeadm.machine_wait:
+        state: healthy
+        roles: "{{ __power_inputs.roles }}"
+        node: "{{ inventory_hostname }}"
+        version: "{{ __power_inputs.version }}"
+        timeout: "{{ startup_timeout | default(600) }}"
+
+# Nodes are uncordoned together, or the first one would get all pending pods. One that failed above stays cordoned.
+- name: Service | Return the healthy machines to service
+  hosts: "{{ groups['kube_startup'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Service | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Service | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Service | Remove the shutdown's cordon
+      quorum.kubeadm.kube_drain:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        node: "{{ inventory_hostname }}"
+        state: uncordoned
+      delegate_to: "{{ kube_api_via }}"
+      when: __power_inputs.uncordon
+
+    - name: Service | Delete the record of the shutdown
+      quorum.kubeadm.machine_step:
+        step: forget
+      when: __power_inputs.was_shut_down
+
+    - name: Service | Approve the requests of kubelets whose serving certificate has expired
+      ansible.builtin.include_tasks: tasks/approve_serving.yml
+      when: kube_kubelet_serving_certificates | bool
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: not ansible_check_mode
+  vars:
+    __imported: true
+    verify_running_version: true

@@ -1,0 +1,155 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the settings that a node's kubelet would reject or ignore, or that would cut it off from the cluster. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from .kubelet_fields import FIELDS, FieldProblem, field_problems, percentage, quantity, seconds
+from .kubelet_settings import (
+    RESERVED_BY,
+    SHUTDOWN_BY_PRIORITY,
+    KubeletSettings,
+    Machine,
+    defaults_layer,
+    merge,
+)
+
+NODE, CLUSTER = "kubelet_config", "kube_control_plane_kubelet_config"
+MIB = 2**20
+# Fields that one node must not change, and what to do instead.
+CLUSTER_OWNED = {
+    **dict.fromkeys(
+        ("authentication", "authorization", "clusterDNS", "rotateCertificates", "staticPodURLHeader"),
+        f"Set it for all nodes in {CLUSTER}",
+    ),
+    **dict.fromkeys(
+        (
+            "cgroupDriver", "containerRuntimeEndpoint", "enableServer", "healthzBindAddress", "healthzPort", "port",
+            "registerNode", "runOnce", "staticPodPath",
+        ),
+        "Remove it: kubeadm and the playbooks depend on its value",
+    ),
+    "clusterDomain": "Set kube_dns_domain instead",
+    "podCIDR": "Set kube_pod_cidr instead",
+    "registerWithTaints": "Set kube_node_taints instead",
+    "serverTLSBootstrap": "Set kube_kubelet_serving_certificates instead",
+}  # fmt: skip
+# All other flags have the name of their field.
+FLAG_NAMES = {
+    "eventRecordQPS": "event-qps",
+    "imageGCHighThresholdPercent": "image-gc-high-threshold",
+    "imageGCLowThresholdPercent": "image-gc-low-threshold",
+    "imageMinimumGCAge": "minimum-image-ttl-duration",
+    "podPidsLimit": "pod-max-pids",
+    "registryPullQPS": "registry-qps",
+    "reservedSystemCPUs": "reserved-cpus",
+}
+
+
+def _flag(name: str, settings: KubeletSettings) -> str:
+    """The flag that overrides this field, or "". Feature gates are merged instead."""
+    spelling = FLAG_NAMES.get(name, name).replace("-", "").lower()
+    return next((flag for flag in settings.flags - {"feature-gates"} if flag.replace("-", "") == spelling), "")
+
+
+def _ownership(settings: KubeletSettings) -> Iterator[FieldProblem]:
+    for name, value in settings.config.items():
+        flag = _flag(str(name), settings)
+        if name in CLUSTER_OWNED:
+            yield FieldProblem(f"{NODE} has {name}, which belongs to the whole cluster", CLUSTER_OWNED[name])
+        elif value is None:
+            yield FieldProblem(f"{NODE}.{name} is empty", "Give it a value, or remove it")
+        elif flag:
+            yield FieldProblem(f"--{flag} in kubelet_extra_args would override {NODE}.{name}", "Remove one of them")
+    if "mergeDefaultEvictionSettings" in settings.config:
+        found = f"the kubelet would ignore {NODE}.mergeDefaultEvictionSettings"
+        yield FieldProblem(found, "Remove it: evictionHard is always merged with the cluster's thresholds")
+
+
+def _images(config: Mapping[str, Any]) -> Iterator[FieldProblem]:
+    low, high = config.get("imageGCLowThresholdPercent", 80), config.get("imageGCHighThresholdPercent", 85)
+    if low >= high:
+        found = f"imageGCLowThresholdPercent ({low}) is not below imageGCHighThresholdPercent ({high})"
+        yield FieldProblem(found, f"Set imageGCLowThresholdPercent to less than {high}")
+    if config.get("maxParallelImagePulls", 1) > 1 and config["serializeImagePulls"]:
+        yield FieldProblem(
+            "maxParallelImagePulls is above 1, but pulls are serialized", "Set serializeImagePulls: false"
+        )
+    oldest, youngest = seconds(config.get("imageMaximumGCAge")), seconds(config.get("imageMinimumGCAge")) or 120
+    if oldest and oldest <= youngest:
+        yield FieldProblem("imageMaximumGCAge is not above imageMinimumGCAge", f"Set it to more than {youngest:.0f}s")
+
+
+def _shutdown(config: Mapping[str, Any]) -> Iterator[FieldProblem]:
+    total, critical = (seconds(config.get(f"shutdownGracePeriod{part}")) or 0 for part in ("", "CriticalPods"))
+    if critical > total:
+        found = "shutdownGracePeriodCriticalPods is longer than shutdownGracePeriod, which includes it"
+        yield FieldProblem(found, f"Set shutdownGracePeriod to at least {critical:.0f}s")
+    if total and config.get(SHUTDOWN_BY_PRIORITY):
+        yield FieldProblem(f"both shutdownGracePeriod and {SHUTDOWN_BY_PRIORITY} are set", "Remove one of them")
+
+
+def _requirements(config: Mapping[str, Any]) -> Iterator[FieldProblem]:
+    for signal in sorted(config.get("evictionSoft", {}).keys() - config.get("evictionSoftGracePeriod", {}).keys()):
+        yield FieldProblem(f"evictionSoft has no grace period for {signal}", "Add it to evictionSoftGracePeriod")
+    for kind in ("system", "kube"):
+        is_enforced = any(one.startswith(f"{kind}-reserved") for one in config.get("enforceNodeAllocatable", ()))
+        if is_enforced and not config.get(f"{kind}ReservedCgroup"):
+            found = f"enforceNodeAllocatable has {kind}-reserved, but no cgroup is named for it"
+            yield FieldProblem(found, f"Set {kind}ReservedCgroup")
+    if config.get("memoryManagerPolicy") == "Static" and not config.get(RESERVED_BY["memory"]):
+        yield FieldProblem("memoryManagerPolicy is Static, but reservedMemory is not set", "Set reservedMemory")
+    if config.get("cpuManagerPolicy") == "static" and not (config.get(RESERVED_BY["cpu"]) or _reserved(config, "cpu")):
+        step = "Set kubelet_reserve_resources: true, or use reservedSystemCPUs, kubeReserved or systemReserved"
+        yield FieldProblem("cpuManagerPolicy is static, but no CPU is reserved", step)
+
+
+def _reserved(config: Mapping[str, Any], resource: str) -> float:
+    return sum(quantity(config.get(name, {}).get(resource)) or 0 for name in ("kubeReserved", "systemReserved"))
+
+
+def _capacity(config: Mapping[str, Any], machine: Machine) -> Iterator[FieldProblem]:
+    step = "Lower kubeReserved or systemReserved for this host"
+    threshold = config.get("evictionHard", {"memory.available": "100Mi"}).get("memory.available")
+    eviction = (quantity(threshold) or 0) / MIB + (percentage(threshold) or 0) * machine.memory_mib / 100
+    memory = _reserved(config, "memory") / MIB + eviction
+    if 0 < machine.memory_mib <= memory:
+        found = f"reservations and evictionHard take {memory:.0f} MiB, but the machine has {machine.memory_mib} MiB"
+        yield FieldProblem(found, step)
+    cpus = 0 if config.get(RESERVED_BY["cpu"]) else _reserved(config, "cpu")
+    if 0 < machine.cpus < cpus:
+        yield FieldProblem(f"{cpus:g} CPUs are reserved, but the machine has {machine.cpus}", step)
+
+
+def _combined(settings: KubeletSettings, machine: Machine, cluster_defaults: Collection[str]) -> Iterator[FieldProblem]:
+    defaults = defaults_layer(settings, machine, cluster_defaults)
+    if (defaults or settings.config) and "config-dir" in settings.flags:
+        found = f"--config-dir in kubelet_extra_args would hide {NODE}, the reservations and graceful shutdown"
+        yield FieldProblem(found, f"Remove the flag, and move the settings to {NODE}")
+    # The kubelet chooses this default before it reads the drop-in files.
+    serialized = {"serializeImagePulls": settings.cluster_config.get("maxParallelImagePulls", 1) <= 1}
+    config = merge(serialized, settings.cluster_config, defaults, settings.config)
+    problems = [*_images(config), *_requirements(config), *_shutdown(config), *_capacity(config, machine)]
+    # A flag overrides its field, and may have a value that solves the problem.
+    by_flag = [name for name in FIELDS if _flag(name, settings)] if problems else []
+    yield from (one for one in problems if not any(name in f"{one.found} {one.next_step}" for name in by_flag))
+
+
+def cluster_problems(config: Mapping[str, Any], minor: tuple[int, int] | None) -> list[FieldProblem]:
+    """Check the fields that all nodes share."""
+    return list(field_problems(CLUSTER, config, minor))
+
+
+def node_problems(
+    settings: KubeletSettings, machine: Machine, cluster_defaults: Collection[str], minor: tuple[int, int] | None
+) -> list[FieldProblem]:
+    """Check the node's own fields and then, if all layers are valid, their combination."""
+    problems = [*field_problems(NODE, settings.config, minor), *_ownership(settings)]
+    if problems or not all(problem.ignored for problem in cluster_problems(settings.cluster_config, minor)):
+        return [replace(problem, ignored=False) for problem in problems]
+    return list(_combined(settings, machine, cluster_defaults))

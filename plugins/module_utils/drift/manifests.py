@@ -1,0 +1,153 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare static pod manifests setting by setting, so that formatting and order do not count. Pure."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from ..common.secret_flags import HIDDEN, shown_value
+from ..common.unchecked import items, mapping, rows
+from ..host.kubeadm_files import COMPONENTS, MANIFESTS
+from ..host.kubelet_files import joined_flags
+from ..kube.kubeconfig import load_yaml
+from .difference import EDITED, PENDING, ROLLING_RESTART, SITE, STORED, Difference, origin_of, versus
+
+Settings = dict[str, str]
+VOLUME, ENV = "volume=", "env="
+FLAG_VARIABLES = {
+    "etcd": "kube_control_plane_etcd_args",
+    "kube-apiserver": "kube_control_plane_api_server_args",
+    "kube-controller-manager": "kube_control_plane_controller_manager_args",
+    "kube-scheduler": "kube_control_plane_scheduler_args",
+}
+ETCD_SERVERS = "--etcd-servers"
+# The join and etcd_guard set these, and they survive a regeneration.
+IGNORED = ("--initial-cluster", "--initial-cluster-state", "metadata.uid")
+# kubeadm mounts these directories only if they exist, so they come and go with OS packages.
+OPTIONAL_MOUNT = re.compile(r"/etc/pki(/ca-trust|/tls/certs)?|/(etc|usr/share|usr/local/share)/ca-certificates")
+# The values of all other fields are hidden, because users may put secrets anywhere.
+SHOWN_FIELD = re.compile(r"image(PullPolicy)?|resources\..*|\w+Probe\.\w*(Seconds|Threshold)|spec\.priority\w*")
+
+
+def _fields(value: Any, path: str) -> Iterator[tuple[str, str]]:
+    if isinstance(value, Mapping):
+        for key, inner in value.items():
+            yield from _fields(inner, f"{path}.{key}" if path else str(key))
+    elif value not in (None, []):
+        yield path, json.dumps(value, sort_keys=True, default=str) if isinstance(value, (list, bool)) else str(value)
+
+
+def _without(document: Mapping[str, Any], *keys: str) -> dict[str, Any]:
+    return {key: value for key, value in document.items() if key not in keys}
+
+
+def _flags(container: Mapping[str, Any]) -> Settings:
+    words = [str(word) for key in ("command", "args") for word in items(container.get(key))]
+    start = next((number for number, word in enumerate(words) if word.startswith("-")), len(words))
+    values: dict[str, list[str]] = {}
+    for word in joined_flags(words[start:]):
+        name, equals, value = word.partition("=")
+        # The order of the etcd endpoints follows the inventory, and has no effect.
+        value = ",".join(sorted(value.split(","))) if name == ETCD_SERVERS else value
+        values.setdefault(name, []).append(value if equals else "true")
+    return {"command": " ".join(words[:start]), **{name: " ".join(given) for name, given in values.items()}}
+
+
+def _mounts(container: Mapping[str, Any], spec: Mapping[str, Any]) -> Settings:
+    volumes = {str(volume.get("name")): volume for volume in rows(spec.get("volumes"))}
+    found = {}
+    for mount in rows(container.get("volumeMounts")):
+        volume, path = volumes.get(str(mount.get("name")), {}), str(mount.get("mountPath"))
+        source = mapping(volume.get("hostPath")).get("path") or " ".join(map(str, _without(volume, "name")))
+        if not OPTIONAL_MOUNT.fullmatch(path):
+            found[f"{VOLUME}{path}"] = f"{source} ({'read-only' if mount.get('readOnly') else 'writable'})"
+    return found
+
+
+def settings_of(component: str, manifest: str) -> Settings:
+    """The manifest's settings by name. Raises ValueError if it is not a pod."""
+    pod = mapping(load_yaml(manifest))
+    spec = mapping(pod.get("spec"))
+    containers = sorted(rows(spec.get("containers")), key=lambda one: one.get("name") != component)
+    if not containers:
+        raise ValueError("no container")
+    main, *sidecars = containers
+    found = {
+        **dict(_fields(_without(main, "command", "args", "env", "volumeMounts"), "")),
+        **dict(_fields(pod.get("metadata"), "metadata")),
+        **dict(_fields(_without(spec, "containers", "volumes"), "spec")),
+        **_flags(main),
+        **_mounts(main, spec),
+        **{f"{ENV}{one.get('name')}": json.dumps(one, sort_keys=True) for one in rows(main.get("env"))},
+        **{f"container={one.get('name')}": json.dumps(one, sort_keys=True) for one in sidecars},
+    }
+    return _without(found, *IGNORED)
+
+
+def _shown(name: str, value: str | None) -> str | None:
+    if value is None:
+        return None
+    return shown_value(name, value) if name.startswith("-") else value if _is_public(name) else HIDDEN
+
+
+def _is_public(name: str) -> bool:
+    return name.startswith(VOLUME) or bool(SHOWN_FIELD.fullmatch(name))
+
+
+def _keep(component: str, name: str, value: str | None) -> str:
+    if value is None:
+        return ""
+    if name.startswith("--"):
+        return f"add {name[2:]}: {json.dumps(_shown(name, value))} to {FLAG_VARIABLES[component]}"
+    if name.startswith(VOLUME):
+        return "add the volume to kube_control_plane_volumes, or its files to kube_control_plane_files"
+    return "make the change again afterwards, because no variable sets it"
+
+
+def _compare(host: str, component: str, running: Settings, stored: Settings, desired: Settings) -> Iterator[Difference]:
+    for name in sorted({*running, *desired}):
+        current, wanted = running.get(name), desired.get(name)
+        if current == wanted:
+            continue
+        found = Difference(host, component, name, versus(_shown(name, current), _shown(name, wanted)), ROLLING_RESTART)
+        # A setting that is only missing may not have reached this node yet, and adding it discards nothing.
+        origin = PENDING if current is None else origin_of(current, stored.get(name), wanted)
+        if origin != PENDING:
+            yield replace(found, origin=origin, keep=_keep(component, name, current))
+        else:
+            yield replace(found, playbook=SITE) if name == ETCD_SERVERS else found
+
+
+def _compare_stored(component: str, running: Settings, stored: Settings, desired: Settings) -> Iterator[Difference]:
+    """Settings that are only wrong in the ConfigMap. A control plane that joins would get them."""
+    for name in sorted({*stored, *desired}):
+        if running.get(name) == desired.get(name) != stored.get(name):
+            found = versus(_shown(name, stored.get(name)), _shown(name, desired.get(name)), "stored")
+            playbook = SITE if name == ETCD_SERVERS else ROLLING_RESTART
+            yield Difference("", STORED, f"{component}:{name}", found, playbook)
+
+
+def compare_manifests(host: str, manifests: Mapping[str, Any]) -> Iterator[Difference]:
+    """manifests: the result of node_files.read_manifests. If one generated set is unknown, the other stands in."""
+    desired = manifests["desired"] or manifests["stored"] or {}
+    stored = manifests["stored"] or desired
+    for component in (name for name in COMPONENTS if name in desired):
+        path = f"{MANIFESTS}/{component}.yaml"
+        if component not in manifests["running"]:
+            yield Difference(host, component, path, "the manifest is missing", ROLLING_RESTART)
+            continue
+        try:
+            running = settings_of(component, manifests["running"][component])
+        except ValueError:
+            # The parser's message would quote the file.
+            yield Difference(host, component, path, "the manifest is not a valid pod", ROLLING_RESTART, origin=EDITED)
+            continue
+        before, after = (settings_of(component, one.get(component) or desired[component]) for one in (stored, desired))
+        yield from _compare(host, component, running, before, after)
+        yield from _compare_stored(component, running, before, after)

@@ -1,0 +1,81 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The flags of a stacked etcd, from the same variables as an external one. Pure.
+
+Only values that differ from etcd's defaults become flags, so a cluster that sets none keeps its manifests.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ..common.flag_values import invalid, render_flags
+from ..errors import InputError
+from .environment import FORBIDDEN, NOT_SUPPORTED, EtcdInputs, etcd_inputs, problems, timing
+
+VARIABLE = "kube_control_plane_etcd_args"
+# The member's identity, addresses, certificates and storage. kubeadm, the probes and the playbooks depend on them.
+OWNED = frozenset({
+    "name", "data-dir", "advertise-client-urls", "listen-client-urls", "listen-peer-urls", "listen-metrics-urls",
+    "cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "auto-tls", "peer-cert-file", "peer-key-file",
+    "peer-trusted-ca-file", "peer-client-cert-auth", "peer-auto-tls", "strict-reconfig-check",
+})  # fmt: skip
+DEDICATED = {
+    "heartbeat-interval": "etcd_profile or etcd_heartbeat_ms",
+    "election-timeout": "etcd_profile or etcd_election_ms",
+    "quota-backend-bytes": "etcd_quota_mib",
+    "max-request-bytes": "etcd_max_request_kib",
+    "auto-compaction-mode": "etcd_compaction_mode",
+    "auto-compaction-retention": "etcd_compaction_retention",
+}
+CORRUPTION_GATE = "InitialCorruptCheck"
+
+
+def _tuning(inputs: EtcdInputs) -> dict[str, str]:
+    heartbeat, election = timing(inputs)
+    return {
+        "heartbeat-interval": str(heartbeat),
+        "election-timeout": str(election),
+        "quota-backend-bytes": str(inputs.quota_mib << 20),
+        "max-request-bytes": str(inputs.max_request_kib << 10),
+        "auto-compaction-mode": inputs.compaction_mode,
+        "auto-compaction-retention": str(inputs.compaction_retention),
+    }
+
+
+def _check_flag(name: str) -> None:
+    variable = f"ETCD_{name.upper().replace('-', '_')}"
+    if name in DEDICATED:
+        raise invalid(VARIABLE, f"the flag {name} has a dedicated variable", f"Remove it, and set {DEDICATED[name]}")
+    if name in OWNED or variable.startswith(FORBIDDEN):
+        raise invalid(VARIABLE, f"the flag {name} is managed by the collection", "Remove it")
+    if variable in NOT_SUPPORTED:
+        raise invalid(VARIABLE, f"the flag {name} is not supported, because {NOT_SUPPORTED[variable]}", "Remove it")
+
+
+def _extra(given: Mapping[str, Any]) -> dict[str, str]:
+    flags = {entry["name"]: entry["value"] for entry in render_flags(VARIABLE, given)}
+    for name in flags:
+        _check_flag(name)
+    gates = flags.get("feature-gates")
+    if gates is not None and CORRUPTION_GATE not in gates:
+        # The flag replaces kubeadm's, which keeps a corrupt member from starting.
+        flags["feature-gates"] = ",".join(filter(None, (f"{CORRUPTION_GATE}=true", gates)))
+    return flags
+
+
+def stacked_flags(values: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[str, str]:
+    """values: fields of EtcdInputs, None if the variable is not set. Raises SettingError."""
+    default = EtcdInputs("", "")
+    try:
+        given = {name: value for name, value in values.items() if value is not None}
+        inputs = etcd_inputs({"name": "", "address": "", **given})
+        found = problems(inputs)
+    except InputError as exc:
+        found = [f"{exc.what}: {exc.found}"]
+    if found:
+        raise invalid("etcd settings", "; ".join(found), "Correct these etcd_* variables")
+    defaults = _tuning(default)
+    return {name: value for name, value in _tuning(inputs).items() if value != defaults[name]} | _extra(extra)

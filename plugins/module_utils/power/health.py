@@ -1,0 +1,62 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The services of each kind of machine, and whether they work after a boot."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+
+from ..errors import UnreachableError
+from ..host.host import Host
+from ..host.systemd import Unit, read_units
+from ..kubeadm.node_settled import NodeHealth
+from ..load_balancer.haproxy_servers import backends_up, read_servers
+from ..load_balancer.haproxy_socket import AdminSocket
+
+CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
+SERVICES = {
+    CONTROL_PLANE: ("containerd", "kubelet"),
+    WORKER: ("containerd", "kubelet"),
+    ETCD: ("etcd",),
+    BALANCER: ("haproxy", "keepalived"),
+    MONITOR: ("quorum-kubeadm-prometheus", "quorum-kubeadm-alertmanager"),
+}
+
+
+def read_services(host: Host, roles: Collection[str]) -> dict[str, Unit]:
+    """The systemd units that these roles need."""
+    # Stacked etcd is a static pod.
+    kinds = [role for role in roles if not (role == ETCD and CONTROL_PLANE in roles)]
+    units = read_units(host, [name for role in kinds for name in SERVICES[role]])
+    # A monitor has its services only once the monitoring playbook has run.
+    optional = {f"{name}.service" for name in SERVICES[MONITOR]}
+    return {name: unit for name, unit in units.items() if name not in optional or unit.load != "not-found"}
+
+
+def servers_in_service() -> int:
+    """The number of API servers to which this machine's HAProxy sends connections."""
+    try:
+        return backends_up(read_servers(AdminSocket("/run/haproxy/admin.sock"), "kube_api"))
+    except UnreachableError:
+        return 0
+
+
+def check_machine(
+    host: Host, roles: Collection[str], node: Callable[[], NodeHealth], backends: Callable[[], int] = servers_in_service
+) -> NodeHealth:
+    """Check the machine once. `node` is called only on a Kubernetes node whose services are running."""
+    units = read_services(host, roles)
+    problems = [f"{name} is {unit.active}" for name, unit in units.items() if not unit.is_running]
+    if BALANCER in roles and not problems and not backends():
+        problems.append("HAProxy has no API server in service")
+    health = node() if not problems and (CONTROL_PLANE in roles or WORKER in roles) else NodeHealth()
+    pids = {name: (unit.main_pid,) for name, unit in units.items()}
+    return NodeHealth((*problems, *health.problems), {**pids, **health.processes}, health.pending)
+
+
+def failed_logs(host: Host, roles: Collection[str]) -> str:
+    """The end of the log of each service that is down, or else of the kubelet's."""
+    units = read_services(host, roles)
+    down = [name for name, unit in units.items() if not unit.is_running]
+    return "".join(host.journal(name, 10) for name in down or {"kubelet.service"} & set(units))

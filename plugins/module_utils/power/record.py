@@ -1,0 +1,74 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The file in which a machine keeps its progress through a reboot or a shutdown, so that any controller can resume."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from typing import Any
+
+from ..host.atomic_write import sync_path, write_file
+from ..host.host import Host
+
+PATH = "/var/lib/quorum-kubeadm/power.json"
+# A reboot passes through these stages. REQUESTED is skipped if the machine turns out not to need one.
+QUEUED, STARTED, REQUESTED, DONE = "queued", "started", "requested", "done"
+SHUTDOWN = "shutdown"
+STAGES = (QUEUED, STARTED, REQUESTED, DONE, SHUTDOWN)
+
+
+@dataclass(frozen=True)
+class PowerRecord:
+    # One of STAGES, or "" if the machine has no record.
+    stage: str = ""
+    # The boot during which it was written, and the time on the machine's clock.
+    boot: str = ""
+    time: float = 0.0
+    # Identifies the selection of machines that the run was given.
+    selection: str = ""
+
+    @classmethod
+    def parse(cls, raw: Any) -> PowerRecord:
+        if not isinstance(raw, Mapping) or raw.get("stage") not in STAGES:
+            return cls()
+        moment = raw.get("time")
+        return cls(
+            str(raw["stage"]),
+            str(raw.get("boot") or ""),
+            float(moment) if isinstance(moment, (int, float)) else 0.0,
+            str(raw.get("selection") or ""),
+        )
+
+    def has_rebooted(self, boot: str) -> bool:
+        """Whether the requested reboot has happened."""
+        return self.stage == REQUESTED and self.boot != boot
+
+
+def read_boot(host: Host) -> str:
+    """A value that changes with every boot. A system container keeps the kernel's boot ID, but gets a new PID 1."""
+    kernel = (host.read_text("/proc/sys/kernel/random/boot_id") or "").strip()
+    fields = (host.read_text("/proc/1/stat") or "").rpartition(")")[2].split()
+    return f"{kernel}/{''.join(fields[19:20])}"
+
+
+def read_record(host: Host) -> PowerRecord:
+    try:
+        return PowerRecord.parse(json.loads(host.read_text(PATH) or "null"))
+    except ValueError:
+        return PowerRecord()
+
+
+def write_record(host: Host, record: PowerRecord) -> None:
+    os.makedirs(os.path.dirname(host.real(PATH)), mode=0o755, exist_ok=True)
+    write_file(host.real(PATH), json.dumps(asdict(record)) + "\n", 0o644)
+
+
+def delete_record(host: Host) -> None:
+    with suppress(FileNotFoundError):
+        os.unlink(host.real(PATH))
+        sync_path(os.path.dirname(host.real(PATH)))

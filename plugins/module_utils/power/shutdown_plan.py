@@ -1,0 +1,127 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan the shutdown of a whole cluster. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from datetime import datetime
+
+from ..common import x509
+from ..common.commands import playbook_command
+from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.report_rows import counted
+from ..common.text_tables import host_list
+from ..errors import KubeadmError, RefusedError
+from ..upgrade.facts import parse_upgrade_facts
+from .health import BALANCER, CONTROL_PLANE, ETCD
+from .machines import AGAIN, PoweredCluster, PoweredMachine, PowerPlan, boot_problems, check_names, foreign_cordon
+from .reboot_order import is_out_of_service
+from .record import SHUTDOWN
+
+# Each machine goes down with the first of these roles that it has, or else with the workers. Monitors go early,
+# so that they do not page for every machine.
+LATER = {CONTROL_PLANE: "control_plane", ETCD: "etcd", BALANCER: "load_balancer"}
+WAVES = {
+    "worker": "workers and monitors",
+    "control_plane": "control planes",
+    "etcd": "etcd machines",
+    "load_balancer": "load balancers",
+}
+
+
+@dataclass(frozen=True)
+class ShutdownRequest:
+    cluster_name: str
+    confirm: str
+    backup: bool = True
+    skip_unreachable: bool = False
+
+
+def wave_of(machine: PoweredMachine) -> str:
+    return next((wave for role, wave in LATER.items() if role in machine.roles), "worker")
+
+
+def first_expiry(cluster: PoweredCluster) -> datetime | None:
+    """When the first certificate of the cluster expires."""
+    ends = []
+    for machine in cluster.responding:
+        facts = parse_upgrade_facts(machine.name, machine.facts)
+        for pem in facts.certificates.values() if facts else ():
+            try:
+                ends += [x509.validity(der)[1] for der in x509.certificates(pem)[:1]]
+            except KubeadmError:
+                continue
+    return min(ends, default=None)
+
+
+def _unreachable(cluster: PoweredCluster, *, accepted: bool) -> Iterator[Finding]:
+    for machine in (machine for machine in cluster.machines if machine.problem):
+        found = f"cannot read its state: {machine.problem}"
+        if accepted and cluster.responding:
+            yield warning(machine.name, "unreachable", found, "Check that it is off. This run skips it")
+        else:
+            step = "Nothing, if it is off already" if accepted or not cluster.responding else "Make it reachable"
+            skip = ", or skip it: -e shutdown_skip_unreachable=true" if cluster.responding else ""
+            yield fatal(machine.name, "unreachable", found, step + skip)
+
+
+def _machine(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
+    if machine.runs(cluster.controller_boot):
+        found = "Ansible runs on this machine, so powering it off would kill the run"
+        yield fatal(machine.name, "controller", found, "Run the playbook from a machine outside the cluster")
+    if is_out_of_service(machine):
+        command = playbook_command("reboot", inventory=cluster.inventory, reboot_hosts=machine.name)
+        yield fatal(machine.name, "interrupted", "an interrupted reboot left it out of service", command)
+    elif machine.is_cordoned_by_a_playbook and machine.record.stage != SHUTDOWN:
+        yield foreign_cordon(machine)
+    # The power may be about to go, so these do not stop the run.
+    for found_problem in boot_problems(machine):
+        yield warning(machine.name, found_problem.check, found_problem.found, "Fix this before or after the shutdown")
+
+
+def _backup(cluster: PoweredCluster, request: ShutdownRequest, *, resuming: bool) -> tuple[bool, list[Finding]]:
+    """Whether to take a backup. The records of an interrupted run prove that it took one."""
+    if not request.backup:
+        return False, [warning("", "backup", "no backup is taken", "If this is not intended, unset shutdown_backup")]
+    complete = not any(machine.problem for machine in (*cluster.having(CONTROL_PLANE), *cluster.having(ETCD)))
+    if cluster.etcd.members and cluster.etcd.has_quorum and (complete or not resuming):
+        return True, []
+    if resuming:
+        return False, []
+    found = f"no backup can be taken: {cluster.etcd_problem or 'etcd has no quorum'}"
+    return False, [fatal("", "backup", found, f"Fix etcd, {AGAIN}. To shut down anyway: -e shutdown_backup=false")]
+
+
+def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> PowerPlan:
+    if request.confirm != request.cluster_name:
+        raise RefusedError(
+            "A shutdown must be confirmed with the cluster's name; nothing was changed",
+            where="shutdown_confirm",
+            found=repr(request.confirm[:80]) if request.confirm else "nothing",
+            next_step=f"To power off every machine of this cluster, add -e shutdown_confirm={request.cluster_name}",
+        )
+    machines = cluster.responding
+    resuming = any(machine.record.stage == SHUTDOWN and machine.record.boot == machine.boot for machine in machines)
+    backup, findings = _backup(cluster, request, resuming=resuming)
+    findings += [*_unreachable(cluster, accepted=resuming or request.skip_unreachable), *check_names(cluster)]
+    findings += [finding for machine in machines for finding in _machine(machine, cluster)]
+    if cluster.api_problem and machines and not resuming:
+        findings.append(warning("", "api", cluster.api_problem, "Nothing: the nodes are not cordoned"))
+    cordon = [machine.name for machine in machines if machine.node]
+    waves = {wave: [machine.name for machine in machines if wave_of(machine) == wave] for wave in WAVES}
+    steps = ["Take a backup and verify it"] if backup else []
+    steps += [f"Cordon {host_list(cordon)}"] if cordon else []
+    steps += [f"Power off the {WAVES[wave]}: {host_list(names)}" for wave, names in waves.items() if names]
+    lines = [f"Shutdown of {request.cluster_name}: {counted(len(machines), 'machine')}."]
+    lines += [f"  {number}. {step}" for number, step in enumerate(steps, 1)]
+    if (expiry := first_expiry(cluster)) and not any(one.level == FATAL for one in findings):
+        lines.append(f"The first certificate expires on {expiry:%Y-%m-%d}. A later startup needs renew_certificates.")
+    groups = {
+        "kube_shutdown": [machine.name for machine in machines],
+        "kube_shutdown_cordon": cordon,
+        **{f"kube_shutdown_{wave}": names for wave, names in waves.items()},
+    }
+    return PowerPlan(sorted(findings), lines, groups, values={"backup": backup})

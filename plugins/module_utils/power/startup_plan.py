@@ -1,0 +1,74 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan a cluster's return to service after a shutdown or a power outage. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..common.commands import playbook_command
+from ..common.findings import Finding, fatal, warning
+from ..common.text_tables import host_list
+from ..etcd.quorum import quorum
+from ..upgrade.host_checks import RENEW
+from .health import BALANCER, CONTROL_PLANE, ETCD
+from .machines import AGAIN, TITLES, PoweredCluster, PoweredMachine, PowerPlan, check_names, invalid_certificates
+from .record import SHUTDOWN
+
+# A machine without a working hardware clock can boot with any date, and then rejects every certificate.
+CLOCK_SECONDS = 3600.0
+
+
+def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
+    for machine in (machine for machine in cluster.machines if machine.problem):
+        step = f"Power it on, {AGAIN}. This run continues without it"
+        yield warning(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
+    for role in (ETCD, CONTROL_PLANE, BALANCER):
+        machines = cluster.having(role)
+        needed = quorum(len(machines)) if role == ETCD else 1
+        up = sum(not machine.problem for machine in machines)
+        if machines and up < needed:
+            found = f"{up} of {len(machines)} {TITLES[role]} machines respond, and the API needs {needed}"
+            step = f"Power on the others, {AGAIN}. Use a recovery playbook only if their disks are lost"
+            yield fatal("", "quorum", found, step)
+
+
+def _clock(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
+    epoch = (machine.facts.get("time") or {}).get("epoch")
+    if epoch is not None and abs(epoch - cluster.now.timestamp()) > CLOCK_SECONDS:
+        found = f"its clock differs from the controller's by {abs(epoch - cluster.now.timestamp()) / 3600:.0f} hours"
+        yield fatal(machine.name, "clock", found, f"Set the clock, {AGAIN}")
+
+
+def _certificates(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
+    """One row per machine and remedy, because a control plane's certificates all expire together."""
+    remedies: dict[str, list[Finding]] = {}
+    renew = f"Run {playbook_command('renew_certificates', inventory=cluster.inventory)}, then run startup again"
+    for finding in invalid_certificates(machine, cluster.now):
+        remedies.setdefault(renew if RENEW in finding.next_step else finding.next_step, []).append(finding)
+    for step, (first, *others) in remedies.items():
+        yield fatal(machine.name, first.check, first.found + (f", and {len(others)} more" if others else ""), step)
+
+
+def plan_startup(cluster: PoweredCluster) -> PowerPlan:
+    machines = cluster.responding
+    findings = [*_missing(cluster), *check_names(cluster)]
+    for machine in machines:
+        findings += [*_clock(machine, cluster), *_certificates(machine, cluster)]
+    inputs = {
+        machine.name: {
+            "roles": list(machine.roles),
+            "version": (machine.facts.get("kubernetes") or {}).get("kubelet_version") or "",
+            "was_shut_down": machine.record.stage == SHUTDOWN,
+            "uncordon": machine.record.stage == SHUTDOWN and machine.is_node,
+        }
+        for machine in machines
+    }
+    uncordon = [name for name, own in inputs.items() if own["uncordon"]]
+    lines = [f"Startup: {len(machines)} of {len(cluster.machines)} machines respond."]
+    if uncordon:
+        lines.append(f"Once they are healthy, remove the shutdown's cordon from {host_list(uncordon)}.")
+    else:
+        lines.append("There is no shutdown to undo. This run only waits for the machines and verifies the cluster.")
+    return PowerPlan(sorted(findings), lines, {"kube_startup": list(inputs)}, inputs)

@@ -1,0 +1,56 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the files of a control plane's components."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: component_files_info
+short_description: (Internal) Read the files of a control plane's components
+version_added: 0.1.0
+description:
+  - Returns the files in C(/etc/kubernetes/component-files) and the default audit policy. A control plane that joins
+    needs them, because it starts from the cluster's stored configuration and not from the inventory.
+  - The files may contain secrets. Set C(no_log) on the task.
+author:
+  - quorum.kubeadm contributors (@quorum-kubeadm)
+extends_documentation_fragment:
+  - quorum.kubeadm.attributes
+"""
+
+EXAMPLES = r"""
+- name: Read the files of a running control plane
+  quorum.kubeadm.component_files_info:
+  delegate_to: cp1
+  register: cp1_files
+  no_log: true
+"""
+
+RETURN = r"""
+files:
+  description: The content in base64, by path.
+  returned: success
+  type: dict
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import encode, read_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.config import AUDIT_POLICY
+
+
+def collect(host: Host) -> dict[str, str]:
+    policy = host.read_bytes(AUDIT_POLICY)
+    return encode({**read_files(host), **({AUDIT_POLICY: policy} if policy else {})})
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
+    module.exit_json(changed=False, files=collect(Host()))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,178 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run one step of a reboot or a shutdown on a machine."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: machine_step
+short_description: (Internal) Run one step of a reboot or a shutdown on a machine
+version_added: 0.1.0
+author:
+  - quorum.kubeadm contributors (@quorum-kubeadm)
+description:
+  - Does not drain the machine or check etcd's quorum. The playbooks do that first.
+options:
+  step:
+    description:
+      - V(record) stores O(stage) on the machine, so that the next run can resume. V(forget) deletes the record.
+      - V(check_peers) fails unless one of O(peers) could serve the VIP. V(release_vip) also stops keepalived and waits
+        until O(vip_url) accepts connections again. V(start_keepalived) undoes that.
+      - V(upgrade_packages) upgrades the OS packages, except those of Kubernetes and the container runtime.
+      - V(reboot) and V(power_off) return just before the machine goes down. V(reboot) does nothing if the record shows
+        that it has happened.
+    type: str
+    required: true
+    choices: [record, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off]
+  stage:
+    description: The stage to record.
+    type: str
+    choices: [queued, started, done, shutdown]
+  selection:
+    description: Identifies the machines that the run has selected.
+    type: str
+    default: ""
+  peers:
+    description: RV(quorum.kubeadm.machine_info#module:machine) of the other load balancers.
+    type: list
+    elements: dict
+    default: []
+  vip_url:
+    description: The URL of the API at the VIP.
+    type: str
+  only_if_needed:
+    description: Reboot only if installed updates are waiting for it.
+    type: bool
+    default: false
+extends_documentation_fragment:
+  - quorum.kubeadm.attributes
+"""
+
+EXAMPLES = r"""
+- name: Upgrade the OS packages of a drained node
+  quorum.kubeadm.machine_step:
+    step: upgrade_packages
+"""
+
+RETURN = r"""
+packages:
+  description: The packages that were installed.
+  returned: O(step=upgrade_packages)
+  type: list
+  elements: str
+"""
+
+import socket
+import time
+from typing import Any
+from urllib.parse import urlsplit
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, operation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record, switch, vip_handover
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.os_packages import UPGRADE_SECONDS, upgrade_packages
+
+CONNECT_SECONDS = 0.5
+
+
+def accepts_connections(url: str) -> bool:
+    parts = urlsplit(url)
+    try:
+        socket.create_connection((parts.hostname, parts.port or 443), timeout=CONNECT_SECONDS).close()
+    except OSError:
+        return False
+    return True
+
+
+def store(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    current, boot = record.read_record(host), record.read_boot(host)
+    # The reboot of an interrupted run may have happened since the plan was made, and must not be repeated.
+    if params["stage"] == record.STARTED and current.stage == record.REQUESTED:
+        return {"changed": False}
+    if effects:
+        record.write_record(host, record.PowerRecord(params["stage"], boot, time.time(), params["selection"]))
+    return {"changed": True}
+
+
+def forget(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    exists = host.exists(record.PATH)
+    if effects:
+        record.delete_record(host)
+    return {"changed": exists}
+
+
+def check_peers(_host: Host, params: dict[str, Any], _effects: bool) -> dict[str, Any]:
+    vip_handover.check_peers(params["peers"])
+    return {"changed": False}
+
+
+def release_vip(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    vip_handover.check_peers(params["peers"])
+    url = params["vip_url"]
+    return {"changed": vip_handover.release_vip(host, lambda: accepts_connections(url), time.sleep, effects=effects)}
+
+
+def start_keepalived(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    return {"changed": vip_handover.start_keepalived(host, effects=effects)}
+
+
+def upgrade(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    packages = upgrade_packages(host, effects=effects)
+    return {"changed": bool(packages), "packages": packages}
+
+
+def reboot(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    return {"changed": switch.reboot(host, only_if_needed=params["only_if_needed"], effects=effects)}
+
+
+def power_off(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    if effects:
+        switch.schedule(host, "poweroff")
+    return {"changed": True}
+
+
+STEPS = {
+    "record": store,
+    "forget": forget,
+    "check_peers": check_peers,
+    "release_vip": release_vip,
+    "start_keepalived": start_keepalived,
+    "upgrade_packages": upgrade,
+    "reboot": reboot,
+    "power_off": power_off,
+}
+SPEC: dict[str, Any] = {
+    "step": {"type": "str", "required": True, "choices": list(STEPS)},
+    "stage": {"type": "str", "choices": [record.QUEUED, record.STARTED, record.DONE, record.SHUTDOWN]},
+    "selection": {"type": "str", "default": ""},
+    "peers": {"type": "list", "elements": "dict", "default": []},
+    "vip_url": {"type": "str"},
+    "only_if_needed": {"type": "bool", "default": False},
+}
+
+
+def run(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    step = STEPS[params["step"]]
+    if check_mode:
+        return step(host, params, False)
+    # A package upgrade outlives a killed run, and no later step may interrupt it.
+    with operation(UPGRADE_SECONDS, host.real(LOCK)):
+        return step(host, params, True)
+
+
+def main() -> None:
+    required = [("step", "record", ["stage"]), ("step", "release_vip", ["vip_url"])]
+    module = AnsibleModule(argument_spec=SPEC, required_if=required, supports_check_mode=True)
+    try:
+        module.exit_json(**run(Host(), module.params, check_mode=module.check_mode))
+    except KubeadmError as exc:
+        module.fail_json(**exc.result())
+
+
+if __name__ == "__main__":
+    main()

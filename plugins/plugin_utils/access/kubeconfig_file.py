@@ -1,0 +1,120 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Add an issued credential to a kubeconfig without losing anything that it holds. Pure."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+import yaml
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import IssuedCredential
+
+EMPTY = "apiVersion: v1\nkind: Config\n"
+SECTIONS = ("clusters", "contexts", "users")
+# This extension marks the users that a later run may replace. kubectl keeps it when it rewrites the file.
+EXTENSION = "quorum.kubeadm"
+Entry = dict[str, Any]
+
+
+@dataclass(frozen=True)
+class KubeconfigTarget:
+    """cluster: the server and CA, as a kubeconfig has them. merge: whether the file may hold other entries."""
+
+    path: str
+    cluster_name: str
+    cluster: Mapping[str, str]
+    merge: bool
+
+
+def with_credential(text: str, target: KubeconfigTarget, credential: IssuedCredential, token: str) -> tuple[str, str]:
+    """The new content of the file, and the name of the credential's context."""
+    document, tree = _parse(text if text.strip() else EMPTY, target.path)
+    clusters, contexts, users = (tree.get(section) or [] for section in SECTIONS)
+    owner = {"user": credential.user, "server": target.cluster["server"]}
+    mark = owner | {"role": credential.role, "namespace": credential.namespace}
+    is_shared = any(not owner.items() <= _mark(user).items() for user in users) or bool(clusters and not users)
+    if is_shared and not target.merge:
+        raise RefusedError(
+            "The kubeconfig will not be overwritten. Nothing was changed",
+            where=target.path,
+            found="it has entries for other users or clusters",
+            next_step="Add -e kubeconfig_merge=true to add a context to it, or set kubeconfig_file to another path",
+        )
+    cluster = _free_name(target.cluster_name, clusters, lambda entry: entry.get("cluster") == target.cluster)
+    own = {user["name"] for user in users if _mark(user) == mark}
+    base = "-".join(filter(None, (credential.user, credential.role, credential.namespace)))
+    name = _free_name(
+        f"{base}@{target.cluster_name}",
+        [*users, *contexts],
+        lambda entry: entry["name"] in own and (entry.get("context") or {}).get("user", entry["name"]) == entry["name"],
+    )
+    earlier = next((entry.get("context") or {} for entry in contexts if entry["name"] == name), {})
+    context = {**({"namespace": credential.namespace} if credential.namespace else {}), **earlier}
+    user = {"token": token, "extensions": [{"name": EXTENSION, "extension": mark}]}
+    _put(document, "clusters", clusters, {"name": cluster, "cluster": dict(target.cluster)})
+    _put(document, "contexts", contexts, {"name": name, "context": context | {"cluster": cluster, "user": name}})
+    _put(document, "users", users, {"name": name, "user": user})
+    if not (target.merge and tree.get("current-context")):
+        _set(document, "current-context", _node(name))
+    return str(yaml.serialize(document, allow_unicode=True, width=2**16)), name
+
+
+def _parse(text: str, path: str) -> tuple[yaml.MappingNode, dict[str, Any]]:
+    """The document is edited as nodes, so that every other value is written back exactly as it was."""
+    try:
+        document, tree = yaml.compose(text, yaml.SafeLoader), yaml.safe_load(text)
+    except (yaml.YAMLError, ValueError):
+        # PyYAML's message would quote the line, which may contain a key.
+        document = tree = None
+    if not isinstance(document, yaml.MappingNode) or not _is_kubeconfig(tree):
+        raise RefusedError(
+            "The file will not be overwritten. Nothing was changed",
+            where=path,
+            found="it is not a valid kubeconfig",
+            next_step="Set kubeconfig_file to another path",
+        )
+    return document, tree
+
+
+def _is_kubeconfig(tree: Any) -> bool:
+    if not isinstance(tree, dict) or not (tree.get("kind") == "Config" or "clusters" in tree):
+        return False
+    sections = {section[:-1]: tree.get(section) or [] for section in SECTIONS}
+    return all(
+        isinstance(entries, list)
+        and all(isinstance(one, dict) and "name" in one and isinstance(one.get(kind) or {}, dict) for one in entries)
+        for kind, entries in sections.items()
+    )
+
+
+def _mark(user: Entry) -> dict[str, str]:
+    extensions = (user.get("user") or {}).get("extensions") or []
+    return next((dict(one["extension"]) for one in extensions if one.get("name") == EXTENSION), {})
+
+
+def _free_name(wanted: str, entries: list[Entry], is_replaceable: Callable[[Entry], bool]) -> str:
+    taken = {entry["name"] for entry in entries if not is_replaceable(entry)}
+    names = itertools.chain([wanted], (f"{wanted}-{number}" for number in itertools.count(2)))
+    return next(name for name in names if name not in taken)
+
+
+def _node(value: Any) -> yaml.Node:
+    return yaml.representer.SafeRepresenter(default_flow_style=False).represent_data(value)
+
+
+def _set(document: yaml.MappingNode, key: str, value: yaml.Node) -> None:
+    pairs = [(name, value if name.value == key else old) for name, old in document.value]
+    document.value = pairs if any(name.value == key for name, _value in pairs) else [*pairs, (_node(key), value)]
+
+
+def _put(document: yaml.MappingNode, section: str, entries: list[Entry], new: Entry) -> None:
+    """Replace the entry of the same name, or append one. entries: the parsed section."""
+    nodes = [node.value for name, node in document.value if name.value == section][-1] if entries else []
+    kept = [node for node, entry in zip(nodes, entries) if entry["name"] != new["name"]]
+    _set(document, section, yaml.SequenceNode("tag:yaml.org,2002:seq", [*kept, _node(new)], flow_style=False))

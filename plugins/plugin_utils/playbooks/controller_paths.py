@@ -1,0 +1,24 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Where a run may write on the controller. The project may be read-only, as it can be in AWX."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+
+def write_obstacle(directory: str) -> str:
+    """Why no file can be created in this directory, which need not exist yet. "" if one can."""
+    real = Path(os.path.realpath(os.path.expanduser(directory)))
+    nearest = next(one for one in (real, *real.parents) if os.path.exists(one))
+    writable = nearest.is_dir() and os.access(nearest, os.W_OK | os.X_OK)
+    return "" if writable else f"{nearest} is not a writable directory"
+
+
+def record_directory(inventory_dir: str, name: str, ansible_home: str, cluster: str) -> str:
+    """The directory `name` next to the inventory if it is writable, otherwise one in Ansible's home directory."""
+    if inventory_dir and not write_obstacle(os.path.join(inventory_dir, name)):
+        return os.path.join(inventory_dir, name)
+    return os.path.join(os.path.expanduser(ansible_home), "quorum-kubeadm", "records", cluster, name.lstrip("."))

@@ -1,0 +1,103 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find values that pass Ansible's argument validation, but would be dropped or misread. No message quotes a secret."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import check_receivers
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos_settings import duration_seconds
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.registries import parse_logins, parse_registries
+
+Option = Mapping[str, Any]
+# A path such as "/srv/Project #2/config" is not taken for a comment.
+COMMENT = re.compile(r"[ \t][#;](?:\s|[^/]*$)")
+EXTERNAL_ETCD_KEYS = ("endpoints", "httpEndpoints", "caFile", "certFile", "keyFile")
+KINDS = {list: "a list", dict: "a mapping", bool: "a boolean"}
+TEMPLATE_HINT = "Mark Alertmanager's own templates as text, like title: !unsafe '{{ .CommonLabels.alertname }}'"
+
+
+def _comment(value: Any) -> str:
+    """Ansible keeps a comment after a value in an INI inventory. as_dict drops one that follows a literal."""
+    if isinstance(value, str) and "\n" not in value.strip() and not value.startswith("{") and COMMENT.search(value):
+        return "it ends with a comment, which an INI inventory keeps as part of the value. Move it to its own line"
+    return ""
+
+
+def _python_text(option: Option, value: Any) -> str:
+    """Ansible accepts any value as a string, and a boolean as a number. Templates then print ['a'] or True."""
+    if option["type"] in ("int", "float") and isinstance(value, bool):
+        return "it is a boolean, not a number"
+    # False is a common way to leave an optional value unset.
+    is_set = bool(value) or bool(option.get("default"))
+    if option["type"] in ("str", "path") and type(value) in KINDS and is_set and "choices" not in option:
+        return f"it is {KINDS[type(value)]}, not a string. Write a single value, in quotes if necessary"
+    if option["type"] == "list" and option.get("elements") in ("str", "path") and not isinstance(value, Mapping):
+        for number, entry in enumerate(as_list(value), 1):
+            if entry is None or type(entry) in KINDS:
+                return f"entry {number} is {KINDS.get(type(entry), 'empty')}, not a string. Put it in quotes"
+    return ""
+
+
+def _retention(value: Any) -> str:
+    if str(value) == "0" or duration_seconds(value) is not None:
+        return ""
+    return f"{str(value)[:40]!r} is not a Prometheus duration. Use a number with y, w, d, h, m or s, like 30d or 1y26w"
+
+
+def _unknown_keys(known: Sequence[str]) -> Callable[[Any], str]:
+    def check(value: Any) -> str:
+        unknown = sorted(map(str, set(as_dict(value)) - set(known)))
+        return f"it has the unknown key {unknown[0][:40]}. Use {', '.join(known)}" if unknown else ""
+
+    return check
+
+
+def _environment(value: Any) -> str:
+    for name, entry in as_dict(value).items():
+        if entry is None or isinstance(entry, (list, dict)):
+            return f"{str(name)[:60]} is not a string. Write it as etcd reads it, like 'a,b' or 'A=true,B=false'"
+    return ""
+
+
+def _parsed_by(parse: Callable[[Any], object]) -> Callable[[Any], str]:
+    def check(value: Any) -> str:
+        try:
+            parse(as_dict(value))
+        except KubeadmError as exc:
+            return f"{exc.what}. {exc.next_step}"
+        return ""
+
+    return check
+
+
+CHECKS: dict[str, Callable[[Any], str]] = {
+    "containerd_registry_mirrors": _parsed_by(parse_registries),
+    "etcd_extra_env": _environment,
+    "kube_control_plane_etcd_external": _unknown_keys(EXTERNAL_ETCD_KEYS),
+    "kube_monitor_receivers": _parsed_by(check_receivers),
+    "kube_monitor_retention": _retention,
+    "kube_source_logins": _parsed_by(parse_logins),
+}
+
+
+def value_problem(name: str, option: Option, value: Any) -> str:
+    """What is wrong with a role variable, or "". A value of the wrong type is left to the argument validation."""
+    try:
+        return _comment(value) or _python_text(option, value) or (CHECKS[name](value) if name in CHECKS else "")
+    except (TypeError, ValueError):
+        return ""
+
+
+def template_problem(name: str, error: str) -> str:
+    """The message for a variable whose Jinja template fails."""
+    text = " ".join(error.split())
+    if name == "kube_monitor_receivers" and "syntax error" in text.lower():
+        return f"Ansible reads its {{{{ }}}} as Jinja. {TEMPLATE_HINT}"
+    return text[:200]

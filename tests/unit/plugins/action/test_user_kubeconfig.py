@@ -1,0 +1,218 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Issuing, listing and revoking credentials against an API in memory, and what happens to the user's file."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+import pytest
+import yaml
+
+from ansible_collections.quorum.kubeadm.plugins.action import user_kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
+from ansible_collections.quorum.kubeadm.plugins.modules.user_kubeconfig import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import ACCOUNTS, RBAC
+
+CLUSTER = {"server": "https://k8s.example.com:6443", "certificate-authority-data": "Q0E="}
+THEIRS = """\
+apiVersion: v1
+kind: Config
+current-context: work
+preferences: {colors: true}
+clusters:
+- name: kubernetes
+  cluster: {server: "https://other.example.com", certificate-authority: ca.pem}
+contexts:
+- name: work
+  context: {cluster: kubernetes, user: alice-view@kubernetes, namespace: 0123}
+users:
+- name: alice-view@kubernetes
+  user:
+    exec: {command: login, args: [--user, Jürgen], expiry: 2026-01-01T00:00:00Z}
+"""
+
+
+class Cluster:
+    """A transport that stores objects by their path. `denied`: the end of a path that admission refuses."""
+
+    def __init__(self, folder: Path) -> None:
+        info = {"data": {"kubeconfig": yaml.safe_dump({"clusters": [{"name": "", "cluster": CLUSTER}]})}}
+        self.objects: dict[str, Any] = {user_kubeconfig.CLUSTER_INFO: info}
+        for path in ("/api/v1/namespaces/shop", f"{RBAC}/clusterroles/view", f"{RBAC}/namespaces/shop/roles/deploy"):
+            self.objects[path] = {"metadata": {}}
+        self.file = folder / "alice.kubeconfig"
+        self.date, self.denied = "Thu, 01 Jan 2026 00:00:00 GMT", "nothing"
+        self.said: list[str] = []
+
+    def send(self, _endpoint: str, request: Request) -> Response:
+        path, body = urlsplit(request.target).path, json.loads(request.body or "{}")
+        answer = self.objects.get(path)
+        if request.method == "POST" and path.endswith(self.denied):
+            return Response(403, "Forbidden", b"{}")
+        if path.endswith("/token"):
+            answer = {
+                "status": {"token": f"secret-{path.split('/')[-2]}", "expirationTimestamp": "2026-01-01T01:00:00Z"}
+            }
+        elif request.method == "POST":
+            body["metadata"] |= {"namespace": path.split("/")[-2]} if "/namespaces/" in path else {}
+            answer = self.objects[f"{path}/{body['metadata']['name']}"] = body
+        elif request.method == "PATCH":
+            self.objects[path]["metadata"] |= body["metadata"]
+        elif request.method == "DELETE":
+            self.objects.pop(path, None)
+        elif "labelSelector" in request.target:
+            answer = {"items": self.of(path.rpartition("/")[2])}
+        return Response(200 if answer else 404, "", json.dumps(answer).encode(), {"date": self.date})
+
+    def of(self, resource: str) -> list[Any]:
+        return [obj for path, obj in self.objects.items() if path.split("/")[-2] == resource]
+
+    def run(self, *, check: bool = False, **given: Any) -> dict[str, Any]:
+        options = {name: spec.get("default") for name, spec in SPEC.items()} | {"directory": str(self.file.parent)}
+        api = KubeApi(self, [CLUSTER["server"]], timeout=0, dry_run=check)
+        return user_kubeconfig.manage(api, options | given, self.said.append)
+
+    def issue(self, **given: Any) -> dict[str, Any]:
+        return self.run(**{"user": "alice", "role": "view", **given})
+
+    def tree(self) -> Any:
+        return yaml.safe_load(self.file.read_text())
+
+
+@pytest.fixture(name="cluster")
+def _cluster(tmp_path: Path) -> Cluster:
+    return Cluster(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("given", "resource", "kind"),
+    [
+        ({}, "clusterrolebindings", "ClusterRole"),
+        ({"namespace": "shop"}, "rolebindings", "ClusterRole"),
+        ({"namespace": "shop", "role": "deploy"}, "rolebindings", "Role"),
+    ],
+)
+def test_a_credential_has_one_binding_and_a_private_file(
+    cluster: Cluster, given: dict[str, str], resource: str, kind: str
+) -> None:
+    before = dict(cluster.objects)
+    planned = cluster.issue(check=True, **given)
+    assert (cluster.objects, cluster.file.exists()) == (before, False)
+    result = cluster.issue(**given)
+    name = result["credentials"][0]["name"]
+    (binding,) = cluster.of("clusterrolebindings") + cluster.of("rolebindings")
+    assert cluster.of(resource) == [binding]
+    assert (binding["roleRef"]["kind"], binding["subjects"][0]["name"]) == (kind, name)
+    tree = cluster.tree()
+    assert (tree["clusters"][0]["cluster"], tree["users"][0]["user"]["token"]) == (CLUSTER, f"secret-{name}")
+    assert tree["current-context"] == result["context"] == planned["context"]
+    assert tree["contexts"][0]["context"].get("namespace") == given.get("namespace")
+    assert cluster.file.stat().st_mode & 0o777 == 0o600
+    assert "secret-" not in f"{result}{cluster.said}"
+    assert cluster.run(action="list")["credentials"][0]["expires"] == "2026-01-01T01:00:00Z", "the server shortened it"
+
+
+def test_a_revoked_credential_stays_dead_when_the_user_gets_a_new_one(cluster: Cluster) -> None:
+    old = [cluster.issue(**given)["credentials"][0]["name"] for given in ({}, {"namespace": "shop"})]
+    other = cluster.issue(user="alice2")["credentials"][0]["name"]
+    assert len(cluster.run(action="revoke", user="alice", namespace="shop", check=True)["credentials"]) == 1
+    assert {one["name"] for one in cluster.run(action="revoke", user="alice")["credentials"]} == set(old)
+    new = cluster.issue()["credentials"][0]["name"]
+    assert not [path for path in cluster.objects for name in old if name in path]
+    assert [one["name"] for one in cluster.run(action="list")["credentials"]] == [new, other]
+    assert len(cluster.of("clusterrolebindings")) == 2
+    assert len(cluster.tree()["users"]) == 2, "one for the namespace, and the replaced one"
+
+
+def test_revoking_a_mistyped_name_fails(cluster: Cluster) -> None:
+    cluster.issue()
+    with pytest.raises(KubeadmError, match=r"nothing was revoked.*alice \(view in the whole cluster\)"):
+        cluster.run(action="revoke", user="alcie")
+
+
+def test_expired_credentials_are_shown_and_deleted_by_the_next_issue(cluster: Cluster) -> None:
+    name = cluster.issue(user="bob@example.com")["credentials"][0]["name"]
+    cluster.date = "Thu, 01 Jan 2026 02:00:00 GMT"
+    cluster.run(action="list")
+    assert cluster.said[-1].splitlines()[-1].split()[:4] == ["bob@example.com", "view", "(all)", "expired"]
+    cluster.issue()
+    assert name.startswith("bob-example-com-")
+    assert f"{ACCOUNTS}/{name}" not in cluster.objects
+    assert len(cluster.of("clusterrolebindings")) == 1
+
+
+@pytest.mark.parametrize("denied", ["clusterrolebindings", "token"])
+def test_a_failed_issue_leaves_nothing(cluster: Cluster, denied: str) -> None:
+    cluster.denied = denied
+    with pytest.raises(KubeadmError, match="403"):
+        cluster.issue()
+    assert (cluster.of("serviceaccounts"), cluster.of("clusterrolebindings"), cluster.file.exists()) == ([], [], False)
+
+
+@pytest.mark.parametrize(
+    ("given", "text", "message"),
+    [
+        ({"user": None}, "", "kubeconfig_user is required"),
+        ({"user": "../alice"}, "", "kubeconfig_user is invalid"),
+        ({"action": "revoke", "user": None}, "", "kubeconfig_user is required"),
+        ({"role": None}, "", "kubeconfig_role is required"),
+        ({"role": "veiw"}, "", "The role does not exist"),
+        ({"role": "deploy"}, "", "The role does not exist"),
+        ({"namespace": ""}, "", "kubeconfig_namespace is invalid"),
+        ({"namespace": "shpo"}, "", "The namespace does not exist"),
+        *(({"duration": duration}, "", "from 10m to 90d") for duration in ("8", "9m", "91d")),
+        ({"path": "/dev/null/config"}, "", "not a writable directory"),
+        ({}, THEIRS, "kubeconfig_merge=true"),
+        ({"merge": True}, "Dear diary", "not a valid kubeconfig"),
+        ({"merge": True}, "kind: Config\nusers: [key: 'secret-key", "not a valid kubeconfig"),
+    ],
+)
+def test_bad_input_changes_nothing(cluster: Cluster, given: dict[str, Any], text: str, message: str) -> None:
+    cluster.file.write_text(text)
+    before = dict(cluster.objects)
+    with pytest.raises(KubeadmError, match=message) as caught:
+        cluster.issue(**given)
+    assert (cluster.objects, cluster.file.read_text()) == (before, text)
+    assert "secret" not in str(caught.value)
+
+
+def test_the_administrators_path_is_not_taken(cluster: Cluster) -> None:
+    with pytest.raises(KubeadmError, match="it is kube_kubeconfig"):
+        cluster.issue(admin_kubeconfig=str(cluster.file))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [THEIRS, "\ufeff" + THEIRS.replace("\n", "\r\n"), json.dumps(yaml.safe_load(THEIRS), default=str)],
+    ids=["yaml", "windows", "json"],
+)
+def test_merging_keeps_every_entry_even_with_the_same_names(cluster: Cluster, text: str) -> None:
+    cluster.file.write_bytes(text.encode())
+    before = cluster.tree()
+    results = [cluster.issue(merge=True) for _run in range(2)]
+    after = cluster.tree()
+    added = {section: after[section].pop() for section in ("clusters", "contexts", "users")}
+    assert after == before
+    assert added["contexts"]["context"] == {"cluster": "kubernetes-2", "user": "alice-view@kubernetes-2"}
+    assert added["users"]["user"]["token"] == f"secret-{results[1]['credentials'][0]['name']}"
+    assert [path.name for path in cluster.file.parent.iterdir()] == [cluster.file.name]
+
+
+def test_merging_keeps_values_as_written_and_saves_a_file_with_comments(cluster: Cluster) -> None:
+    cluster.file.write_text(f"# Ask Bob before you edit this.\n{THEIRS}")
+    cluster.issue(merge=True)
+    assert all(value in cluster.file.read_text() for value in ("namespace: 0123", "2026-01-01T00:00:00Z", "Jürgen"))
+    (saved,) = cluster.file.parent.glob("*.old")
+    assert (saved.read_text().startswith("# Ask Bob"), saved.stat().st_mode & 0o777) == (True, 0o600)
+
+
+def test_a_file_that_kubectl_has_emptied_gets_a_current_context(cluster: Cluster) -> None:
+    cluster.file.write_text('kind: Config\nclusters: null\ncontexts: []\ncurrent-context: ""\nusers: null\n')
+    assert cluster.issue(merge=True)["context"] == cluster.tree()["current-context"] == "alice-view@kubernetes"

@@ -1,0 +1,288 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The plans of reboot, shutdown and startup."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import HostRollOptions, Pool, Pools
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.machines import (
+    PoweredCluster,
+    PoweredMachine,
+    PowerPlan,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_order import DAY, RebootRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan import plan_reboot
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.shutdown_plan import ShutdownRequest, plan_shutdown
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.startup_plan import plan_startup
+from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.power_world import machine_state
+
+VIP = "192.0.2.100"
+ROLES = {"cp": ("control_plane", "etcd"), "w": ("worker",), "lb": ("load_balancer",), "mon": ("monitor",)}
+ROLES |= {"api": ("control_plane",), "etcd": ("etcd",), "all": ("control_plane", "etcd", "load_balancer")}
+STACKED = "cp1 cp2 cp3 w1 w2 w3 lb1 lb2"
+EVERYTHING = RebootRequest()
+CONFIRMED = ShutdownRequest("prod", "prod")
+
+
+def cluster_of(names: str = STACKED, **changed: dict[str, Any]) -> PoweredCluster:
+    """The first etcd member leads, and the first load balancer holds the VIP."""
+    machines, members = [], []
+    for name in names.split():
+        roles, own = ROLES[name.rstrip("0123456789")], dict(changed.get(name, {}))
+        node = {"ready": True, "kubelet_version": "1.37.3", **own.pop("node", {})}
+        addresses = [{"interface": "eth0", "address": VIP, "prefix": 32, "family": 4}]
+        facts = {"addresses": addresses if name in ("lb1", "all1") else [], **own.pop("facts", {})}
+        healthy, problem = own.pop("member", True), own.pop("problem", "")
+        members += [Member(name, name, healthy=healthy, leader=name.endswith("1"))] if "etcd" in roles else []
+        machine = PoweredMachine(name, roles, machine_state(name, **own), facts)
+        machine = PoweredMachine(name, roles, problem=problem) if problem else machine
+        machines.append(replace(machine, node=node if machine.is_node else {}))
+    return PoweredCluster(tuple(machines), datetime.now(UTC), Cluster(tuple(members)), vip=VIP, controller_boot="c/1")
+
+
+def found(plan: PowerPlan, level: str = "fatal") -> set[tuple[str, str]]:
+    return {(finding.host, finding.check) for finding in plan.findings if finding.level == level}
+
+
+def rebooted(plan: PowerPlan) -> str:
+    assert not found(plan)
+    return " ".join(name for name in plan.groups["kube_reboot"] if plan.inputs[name]["reboots"])
+
+
+@pytest.mark.parametrize(
+    ("names", "order"),
+    [
+        (STACKED, "cp2 cp3 cp1 lb2 lb1 w1 w2 w3"),
+        ("w1 mon1 lb1 lb2 etcd1 etcd2 etcd3 api1 api2", "api1 api2 etcd2 etcd3 etcd1 lb2 lb1 mon1 w1"),
+        ("all1 all2 all3", "all2 all3 all1"),
+    ],
+)
+def test_the_leader_and_the_holder_of_the_vip_go_last(names: str, order: str) -> None:
+    assert rebooted(plan_reboot(cluster_of(names), EVERYTHING)) == order
+
+
+def test_a_machine_with_several_roles_gives_up_each() -> None:
+    plan = plan_reboot(cluster_of("all1 all2 all3"), EVERYTHING)
+    inputs = plan.inputs["all1"]
+    assert (inputs["vip_peers"], inputs["drain_on"]) == (["all2", "all3"], ["all1", "all2", "all3"])
+    assert inputs["moves_leader"]
+
+
+def test_only_workers_are_batched_and_a_batch_stays_in_its_pool() -> None:
+    pools = Pools((Pool("gpu", frozenset({"w3"})),), options=dict.fromkeys(STACKED.split(), HostRollOptions("100%")))
+    plan = plan_reboot(cluster_of(), RebootRequest(pools=pools))
+    assert rebooted(plan).endswith("lb1 w3 w1 w2")
+    assert plan.values["serial"] == [1, 1, 1, 1, 1, 1, 2]
+
+
+@pytest.mark.parametrize(
+    ("hosts", "order"),
+    [(("w2", "lb1"), "lb1 w2"), (("!cp1", "!w1"), "cp2 cp3 lb2 lb1 w2 w3"), (("w1", "w2", "!w1"), "w2")],
+)
+def test_hosts_are_selected_and_excluded(hosts: tuple[str, ...], order: str) -> None:
+    assert rebooted(plan_reboot(cluster_of(), RebootRequest(hosts))) == order
+
+
+@pytest.mark.parametrize("hosts", [(), ("w",), ("!w9",), ("w1", "!w1")])
+def test_a_mistaken_selection_never_means_all(hosts: tuple[str, ...]) -> None:
+    with pytest.raises(InputError, match="reboot_hosts"):
+        plan_reboot(cluster_of(), RebootRequest(hosts))
+
+
+def test_roll_only_selects_groups_and_does_not_override_a_name() -> None:
+    pools = Pools(only=frozenset({"lb1", "w1", "w2"}))
+    assert rebooted(plan_reboot(cluster_of(), RebootRequest(("!w1",), pools=pools))) == "lb1 w2"
+    with pytest.raises(InputError, match="roll_only excludes"):
+        plan_reboot(cluster_of(), RebootRequest(("w1", "w3"), pools=pools))
+
+
+def test_only_if_needed_selects_pending_reboots_and_with_an_upgrade_also_updates() -> None:
+    cluster = cluster_of(w1={"reboot_reasons": ["kernel 6.13 is installed"]}, lb2={"updates": ["haproxy"]})
+    plan = plan_reboot(cluster, RebootRequest(only_if_needed=True))
+    assert rebooted(plan) == "w1"
+    assert "No reboot is needed: cp1, cp2, cp3, lb1, lb2, w2, w3" in plan.lines
+    assert rebooted(plan_reboot(cluster, RebootRequest(only_if_needed=True, upgrade_packages=True))) == "lb2 w1"
+
+
+def interrupted(age: float = 60, **at_cp3: Any) -> PoweredCluster:
+    queued = {name: {"stage": "queued", "age": age} for name in STACKED.split()}
+    down = {"member": False, "node": {"ready": False, "cordoned": True, "unschedulable": True}, "age": age}
+    done = {"stage": "done", "age": age, "reboot_reasons": ["a kernel that does not boot"]}
+    return cluster_of(**queued | {"cp2": done, "cp3": down | at_cp3})
+
+
+def test_a_resumed_run_reboots_no_machine_twice() -> None:
+    plan = plan_reboot(interrupted(stage="requested", rebooted=True), EVERYTHING)
+    assert plan.groups["kube_reboot"][0] == "cp3"
+    assert rebooted(plan) == "cp1 lb2 lb1 w1 w2 w3"
+    assert set(plan.groups["kube_reboot_recorded"]) == set(STACKED.split())
+
+
+@pytest.mark.parametrize("stage", ["started", "requested"])
+def test_a_machine_that_has_not_rebooted_yet_goes_first_and_keeps_its_record(stage: str) -> None:
+    plan = plan_reboot(interrupted(stage=stage), EVERYTHING)
+    assert rebooted(plan).startswith("cp3 cp1")
+    assert "cp3" not in plan.groups["kube_reboot_queued"]
+
+
+def test_an_interrupted_machine_that_is_no_longer_selected_only_returns_to_service() -> None:
+    plan = plan_reboot(interrupted(stage="started"), RebootRequest(("w1",)))
+    assert (plan.groups["kube_reboot"], rebooted(plan)) == (["cp3", "w1"], "w1")
+
+
+def test_an_old_or_abandoned_run_is_not_resumed() -> None:
+    assert "cp2" in rebooted(plan_reboot(interrupted(8 * DAY, stage="started"), EVERYTHING))
+    assert "cp2" in rebooted(plan_reboot(interrupted(stage="started"), RebootRequest(resume=False)))
+
+
+def test_a_run_killed_while_it_deleted_its_records_is_only_completed() -> None:
+    done = {"stage": "done", "selection": EVERYTHING.selection}
+    plan = plan_reboot(cluster_of(w1=done), EVERYTHING)
+    assert (rebooted(plan), plan.groups["kube_reboot_recorded"]) == ("", ["w1"])
+    assert rebooted(plan_reboot(cluster_of(w1=done), RebootRequest(("w1",)))) == "w1"
+    assert "w1" in rebooted(plan_reboot(cluster_of(w1=done | {"age": 2 * DAY}), EVERYTHING))
+
+
+@pytest.mark.parametrize(
+    ("names", "affected"),
+    [("cp1 w1 lb1 lb2", "cp1"), ("cp1 cp2 w1 lb1 lb2", "cp1, cp2"), ("cp1 cp2 cp3 w1 lb1", "lb1")],
+)
+def test_an_outage_has_to_be_accepted(names: str, affected: str) -> None:
+    assert found(plan_reboot(cluster_of(names), EVERYTHING)) == {(affected, "gap")}
+    accepted = plan_reboot(cluster_of(names), RebootRequest(allow_downtime=True))
+    assert rebooted(accepted)
+    assert (affected, "gap") in found(accepted, "warning")
+    assert rebooted(plan_reboot(cluster_of(names), RebootRequest(("w1",)))) == "w1"
+
+
+def test_the_only_worker_and_the_only_monitor_get_a_warning() -> None:
+    tainted = {"node": {"taints": [{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}]}}
+    cluster = cluster_of("cp1 cp2 cp3 w1 mon1", cp1=tainted, cp2=tainted, cp3=tainted)
+    assert found(plan_reboot(cluster, EVERYTHING), "warning") == {("w1", "capacity"), ("mon1", "gap")}
+
+
+def test_accepted_downtime_does_not_cover_a_lost_quorum() -> None:
+    plan = plan_reboot(cluster_of(cp3={"member": False}), RebootRequest(("cp2",), allow_downtime=True))
+    assert found(plan) == {("cp2", "etcd"), ("cp3", "health")}
+
+
+def test_an_unhealthy_machine_is_rebooted_only_by_name_and_is_not_drained() -> None:
+    cluster = cluster_of(cp3={"member": False, "node": {"ready": False}})
+    assert found(plan_reboot(cluster, EVERYTHING)) == {("cp3", "health")}
+    plan = plan_reboot(cluster, RebootRequest(("cp2", "cp3")))
+    assert (rebooted(plan), plan.inputs["cp3"]["drain"], plan.values["drained"]) == ("cp3 cp2", "cordoned", ["cp2"])
+
+
+@pytest.mark.parametrize(
+    ("state", "check"),
+    [
+        ({"problem": "timed out"}, "unreachable"),
+        ({"boot": "c/1"}, "controller"),
+        # Ansible runs in a pod, which has the node's kernel but its own PID 1.
+        ({"boot": "c/77"}, "controller"),
+        ({"services": {"kubelet.service": {"active": "active", "starts_at_boot": False}}}, "boot"),
+        ({"facts": {"kubernetes": {"kubelet_version": "1.38.0"}}}, "version"),
+        ({"facts": {"kubernetes": {"marker": {"action": "upgrade"}}}}, "interrupted"),
+        ({"facts": {"kubernetes": {"node_name": "w2"}}}, "identity"),
+        ({"node": {"cordoned": True, "unschedulable": True}}, "interrupted"),
+        ({"stage": "shutdown"}, "shutdown"),
+        ({"updates_error": {"what": "Cannot refresh", "found": "404", "next": "Fix it"}}, "packages"),
+    ],
+)
+def test_refusals(state: dict[str, Any], check: str) -> None:
+    assert found(plan_reboot(cluster_of(w1=state), EVERYTHING)) == {("w1", check)}
+
+
+def test_a_system_container_on_the_controller_is_not_the_controller() -> None:
+    assert "w1" in rebooted(plan_reboot(cluster_of(w1={"boot": "c/77", "facts": {"container": "lxc"}}), EVERYTHING))
+
+
+def test_a_dead_worker_does_not_block_the_others_but_a_dead_load_balancer_does() -> None:
+    assert rebooted(plan_reboot(cluster_of(w1={"problem": "down"}), RebootRequest(("w2",)))) == "w2"
+    assert found(plan_reboot(cluster_of(lb1={"problem": "down"}), RebootRequest(("lb2",)))) == {("lb1", "unreachable")}
+
+
+def test_a_blocked_eviction_stops_the_plan() -> None:
+    row = {"node": "w1", "pod": "a/b", "pdb": "a/b", "found": "no", "next": "Wait", "reason": "budget", "storage": ""}
+    assert found(plan_reboot(cluster_of(), EVERYTHING, [row])) == {("w1", "drain")}
+
+
+def test_a_shutdown_goes_from_the_workers_to_the_load_balancers() -> None:
+    plan = plan_shutdown(cluster_of("lb1 etcd1 api1 w1 mon1"), CONFIRMED)
+    assert not plan.findings
+    assert plan.lines[1:] == [
+        "  1. Take a backup and verify it",
+        "  2. Cordon api1, w1",
+        "  3. Power off the workers and monitors: mon1, w1",
+        "  4. Power off the control planes: api1",
+        "  5. Power off the etcd machines: etcd1",
+        "  6. Power off the load balancers: lb1",
+    ]
+
+
+@pytest.mark.parametrize("confirm", ["", "true", "Prod"])
+def test_a_shutdown_needs_the_name_of_the_cluster(confirm: str) -> None:
+    with pytest.raises(RefusedError, match="-e shutdown_confirm=prod"):
+        plan_shutdown(cluster_of(), ShutdownRequest("prod", confirm))
+
+
+@pytest.mark.parametrize(
+    ("state", "check"),
+    [({"problem": "down"}, "unreachable"), ({"boot": "c/1"}, "controller"), ({"stage": "started"}, "interrupted")],
+)
+def test_shutdown_refusals(state: dict[str, Any], check: str) -> None:
+    assert found(plan_shutdown(cluster_of(w1=state), CONFIRMED)) == {("w1", check)}
+
+
+def test_only_a_resumed_shutdown_or_the_operator_can_waive_the_backup() -> None:
+    def without_etcd(**lb1: Any) -> PoweredCluster:
+        return replace(cluster_of(lb1=lb1, w1={"problem": "off"}), etcd=Cluster(()))
+
+    resumed = plan_shutdown(without_etcd(stage="shutdown"), CONFIRMED)
+    assert (found(resumed), resumed.values["backup"]) == (set(), False)
+    assert "w1" not in resumed.groups["kube_shutdown"]
+    # This record is from an earlier shutdown, after which nobody ran startup.
+    stale = without_etcd(stage="shutdown", rebooted=True)
+    assert found(plan_shutdown(stale, CONFIRMED)) == {("", "backup"), ("w1", "unreachable")}
+    assert not found(plan_shutdown(stale, replace(CONFIRMED, backup=False, skip_unreachable=True)))
+
+
+def test_startup_uncordons_only_nodes_that_were_shut_down() -> None:
+    plan = plan_startup(cluster_of(w1={"stage": "shutdown"}, lb1={"stage": "shutdown"}, w2={"stage": "started"}))
+    assert [name for name, inputs in plan.inputs.items() if inputs["uncordon"]] == ["w1"]
+    assert [name for name, inputs in plan.inputs.items() if inputs["was_shut_down"]] == ["w1", "lb1"]
+
+
+def test_startup_continues_without_a_minority() -> None:
+    off = {"problem": "timed out"}
+    plan = plan_startup(cluster_of(cp1=off, w1=off, lb1=off))
+    assert (found(plan), plan.groups["kube_startup"]) == (set(), ["cp2", "cp3", "w2", "w3", "lb2"])
+    assert found(plan_startup(cluster_of(cp1=off, cp2=off))) == {("", "quorum")}
+
+
+def test_startup_names_a_wrong_clock() -> None:
+    assert found(plan_startup(cluster_of(cp1={"facts": {"time": {"epoch": 0.0}}}))) == {("cp1", "clock")}
+
+
+def test_certificates_that_expire_during_the_pause(tmp_path: Path) -> None:
+    text = self_signed(tmp_path / "one.pem").read_text()
+    pem = text[text.index("-----BEGIN CERT") :]
+    files = {f"/etc/kubernetes/pki/{name}.crt": pem for name in ("apiserver", "front-proxy-client")}
+    cluster = cluster_of(cp1={"facts": {"upgrade": {"certificates": files}}})
+    assert plan_shutdown(cluster, CONFIRMED).lines[-1].startswith("The first certificate expires on")
+    later = replace(cluster, now=cluster.now + timedelta(days=40000))
+    (finding,) = plan_startup(later).findings
+    assert ("expired on" in finding.found, finding.found.endswith("and 1 more")) == (True, True)
+    assert "quorum.kubeadm.renew_certificates" in finding.next_step
+    assert found(plan_reboot(later, EVERYTHING)) == {("cp1", "certificate")}

@@ -1,0 +1,271 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""CoreDNS and kube-proxy settings, against an API that keeps objects in memory and completes or stalls rollouts."""
+
+from __future__ import annotations
+
+import copy
+import json
+from collections.abc import Mapping
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons import corefile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.plan import CONFIG_MAPS, WORKLOADS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.rollout import CoreAddonsRunner
+from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.settings import parse_core_addons
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import coredns_deployment as stock
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.cluster import addons
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_text, plan_upgrade
+from ansible_collections.quorum.kubeadm.plugins.modules import core_addons
+from tests.unit.plugins.module_utils.test_upgrade_plan import inputs
+
+COREFILE = ".:53 {\n    health {\n       lameduck 5s\n    }\n    forward . /etc/resolv.conf\n    reload\n}\n"
+PROXY = (
+    'conntrack:\n  maxPerCore: null\n  min: 0\niptables:\n  syncPeriod: 1m0s\nkind: KubeProxyConfiguration\nmode: ""\n'
+)
+DNS, DAEMONS = WORKLOADS["coredns"], WORKLOADS["kube-proxy"]
+DEFAULTS = {name: option.get("default") for name, option in core_addons.SPEC.items()}
+
+
+class KilledError(Exception):
+    pass
+
+
+def merge(target: dict[str, Any], patch: Mapping[str, Any]) -> None:
+    for key, value in patch.items():
+        if value is None:
+            target.pop(key, None)
+        elif key == "containers":
+            merge(target[key][0], value[0])
+        elif isinstance(value, Mapping):
+            merge(target.setdefault(key, {}), value)
+        else:
+            target[key] = value
+
+
+class Cluster:
+    dry_run = False
+
+    def __init__(self) -> None:
+        pod = {**stock.SCHEDULING, "containers": [{"name": "coredns", "resources": stock.RESOURCES}]}
+        self.objects: dict[str, Any] = {
+            DNS: {"spec": {"replicas": 2, "template": {"spec": copy.deepcopy(pod)}}},
+            DAEMONS: {"spec": {"template": {}}},
+            f"{CONFIG_MAPS}/coredns": {"metadata": {"resourceVersion": "1"}, "data": {"Corefile": COREFILE}},
+            f"{CONFIG_MAPS}/kube-proxy": {"metadata": {"resourceVersion": "1"}, "data": {"config.conf": PROXY}},
+        }
+        self.ready = "True"
+        self.stalls = self.crashes = False
+        self.writes = 0
+        self.killed_at = -1
+
+    def find(self, path: str) -> dict[str, Any] | None:
+        found: dict[str, Any] | None = copy.deepcopy(self.objects.get(path))
+        if found and path in (DNS, DAEMONS):
+            wanted = found["spec"].get("replicas", 3)
+            updated = 1 if self.stalls and stock.RESTART_ANNOTATION in str(found) else wanted
+            found["status"] = {"desiredNumberScheduled": 3, "updatedReplicas": updated, "availableReplicas": wanted}
+        return found
+
+    get = find
+
+    def list(self, path: str, _query: object = None) -> list[dict[str, Any]]:
+        node = {"metadata": {"name": "w1"}, "status": {"conditions": [{"type": "Ready", "status": self.ready}]}}
+        status = {"containerStatuses": [{"restartCount": 2}]}
+        crashing = self.crashes and stock.RESTART_ANNOTATION in str(self.objects[DAEMONS])
+        return [node] if path.endswith("/nodes") else [{"metadata": {"name": "new"}, "status": status}] * crashing
+
+    def raw(self, *_request: str, **_options: object) -> SimpleNamespace:
+        return SimpleNamespace(status=200, body=b"invalid configuration\n")
+
+    def create(self, path: str, body: dict[str, Any]) -> None:
+        self.patch(f"{path}/{body['metadata']['name']}", body)
+
+    def patch(self, path: str, body: dict[str, Any], _content_type: str = "") -> None:
+        if self.writes == self.killed_at:
+            self.killed_at = -1
+            raise KilledError
+        self.writes += 1
+        merge(self.objects.setdefault(path, {}), json.loads(json.dumps(body)))
+        merge(self.objects[path], {"metadata": {"resourceVersion": str(self.writes + 1)}})
+
+    def site(self, **options: Any) -> dict[str, Any]:
+        return CoreAddonsRunner(cast(KubeApi, self), 10, lambda _seconds: None).run(
+            parse_core_addons(DEFAULTS | options)
+        )
+
+    @property
+    def resources(self) -> Any:
+        return stock.coredns_container(self.objects[DNS])["resources"]
+
+    def config(self, name: str) -> str:
+        return str(*self.objects[f"{CONFIG_MAPS}/{name}"]["data"].values())
+
+
+EVERYTHING: dict[str, Any] = {
+    "replicas": "3",
+    "resources": {"limits": {"memory": "512Mi"}, "requests": {"cpu": None}},
+    "forward_zones": {"Corp.Example.": ["192.0.2.53", "[2001:db8::53]:5353"]},
+    "kube_proxy": {"mode": "nftables", "conntrack": {"min": 0}},
+}
+
+
+def test_settings_are_applied_once_and_return_to_their_defaults_when_removed() -> None:
+    cluster = Cluster()
+    assert cluster.site(**EVERYTHING)["steps"] == [
+        "kube-proxy: mode default -> nftables",
+        "coredns: forward corp.example to 192.0.2.53, [2001:db8::53]:5353",
+        "coredns: requests.cpu 100m -> none",
+        "coredns: limits.memory 170Mi -> 512Mi",
+        "coredns: replicas 2 -> 3",
+    ]
+    assert cluster.resources == {"limits": {"memory": "512Mi"}, "requests": {"memory": "70Mi"}}
+    assert cluster.config("coredns").startswith(f"{COREFILE}corp.example:53 {{\n")
+    assert cluster.objects[DAEMONS]["spec"]["minReadySeconds"] == 10
+    assert not cluster.site(**EVERYTHING)["changed"]
+
+    assert "kube-proxy: mode nftables -> default" in cluster.site()["steps"]
+    assert (cluster.resources, cluster.objects[DNS]["spec"]["replicas"]) == (stock.RESOURCES, 2)
+    assert cluster.config("coredns") == COREFILE
+    proxy = json.loads(cluster.config("kube-proxy"))
+    assert ("mode" in proxy, proxy["conntrack"], proxy["iptables"]) == (
+        False,
+        {"maxPerCore": None},
+        {"syncPeriod": "1m0s"},
+    )
+    assert not cluster.site()["changed"]
+
+
+def test_manual_changes_that_the_inventory_does_not_mention_are_kept() -> None:
+    cluster = Cluster()
+    cluster.resources["limits"]["memory"] = "1Gi"
+    cluster.objects[DNS]["spec"]["replicas"] = 5
+    assert (cluster.site()["changed"], cluster.writes) == (False, 0)
+    assert cluster.site(resources={"requests": {"cpu": 0.2}})["steps"] == ["coredns: requests.cpu 100m -> 0.2"]
+    assert (cluster.resources["limits"], cluster.objects[DNS]["spec"]["replicas"]) == ({"memory": "1Gi"}, 5)
+
+
+def test_another_spelling_restarts_nothing() -> None:
+    same = {"resources": {"requests": {"cpu": "0.1"}}, "kube_proxy": {"iptables": {"syncPeriod": "60s"}}}
+    cluster = Cluster()
+    before = copy.deepcopy(cluster.objects)
+    assert cluster.site(**same)["steps"] == []
+    assert {path: cluster.objects[path] for path in before} == before
+
+
+@pytest.mark.parametrize("option", ["kube_proxy", "forward_zones"])
+def test_a_stalled_rollout_is_rolled_back(option: str) -> None:
+    cluster = Cluster()
+    cluster.stalls = True
+    with pytest.raises(KubeadmError, match=r"previous ones were restored.*1 of \d pods were updated"):
+        cluster.site(**{option: EVERYTHING[option]})
+    assert (cluster.config("coredns"), cluster.config("kube-proxy")) == (COREFILE, PROXY)
+    assert stock.RESTART_ANNOTATION not in str([cluster.objects[DNS], cluster.objects[DAEMONS]])
+    assert not cluster.site()["changed"]
+
+
+def test_a_crashing_pod_stops_the_rollout_before_the_timeout() -> None:
+    cluster = Cluster()
+    cluster.stalls = cluster.crashes = True
+    pauses: list[float] = []
+    settings = parse_core_addons(DEFAULTS | {"kube_proxy": {"mode": "nftables"}})
+    with pytest.raises(KubeadmError, match="new: invalid configuration"):
+        CoreAddonsRunner(cast(KubeApi, cluster), 180, pauses.append).run(settings)
+    assert (len(pauses), cluster.config("kube-proxy")) == (1, PROXY)
+
+
+@pytest.mark.parametrize("write", range(8))
+def test_the_next_run_finishes_a_killed_one(write: int) -> None:
+    cluster = Cluster()
+    cluster.killed_at = write
+    with pytest.raises(KilledError):
+        cluster.site(**EVERYTHING)
+    cluster.site(**EVERYTHING)
+    assert all(stock.RESTART_ANNOTATION in str(cluster.objects[path]) for path in (DNS, DAEMONS))
+    assert cluster.resources["limits"] == {"memory": "512Mi"}
+    assert not cluster.site(**EVERYTHING)["changed"]
+
+
+@pytest.mark.parametrize(
+    ("ready", "config", "words"),
+    [
+        ("False", {"mode": "nftables"}, "not Ready: w1"),
+        ("True", {"mode": "ipvs"}, "rules behind"),
+        ("True", {"mdoe": 1}, "no field mdoe"),
+    ],
+)
+def test_kube_proxy_is_left_alone_with_a_reason(ready: str, config: dict[str, Any], words: str) -> None:
+    cluster = Cluster()
+    cluster.ready = ready
+    (note,) = cluster.site(kube_proxy=config)["notes"]
+    assert (words in note, cluster.writes) == (True, 0)
+
+
+def test_a_dns_server_that_kubeadm_does_not_manage_is_left_alone() -> None:
+    cluster = Cluster()
+    cluster.objects[f"{CONFIG_MAPS}/kubeadm-config"] = {"data": {"ClusterConfiguration": "dns:\n  disabled: true\n"}}
+    (note,) = cluster.site(replicas=3)["notes"]
+    assert ("do not apply" in note, cluster.writes) == (True, 0)
+
+
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        ({"replicas": 0}, "1 or more"),
+        ({"replicas": True}, "1 or more"),
+        ({"replicas": 2, "coredns": False}, "that you manage"),
+        ({"resources": {"limit": {"memory": "1Gi"}}}, "limit"),
+        ({"resources": {"limits": {"memory": "512MB"}}}, "512MB"),
+        ({"resources": {"limits": {"memory": "512m"}}}, "less than 1Mi"),
+        ({"resources": {"requests": {"memory": "1Gi"}}}, "more memory than its limit"),
+        ({"forward_zones": {".": "192.0.2.1"}}, "resolvConf"),
+        ({"forward_zones": {"a {": "192.0.2.1"}}, "domain name"),
+        ({"forward_zones": {"svc.cluster.local": "192.0.2.1"}}, "own records"),
+        ({"forward_zones": {"corp": "ns.example.com"}}, "IP addresses"),
+        ({"forward_zones": {"corp": "127.0.0.53"}}, "IP addresses"),
+        ({"forward_zones": {"corp": []}}, "IP addresses"),
+        ({"forward_zones": {"corp": "192.0.2.1", "CORP.": "192.0.2.2"}}, "twice"),
+    ],
+)
+def test_invalid_settings_are_refused_without_a_cluster(options: dict[str, Any], words: str) -> None:
+    with pytest.raises(InputError, match=words):
+        core_addons.call(DEFAULTS | options | {"state": "checked"}, check_mode=False)
+
+
+def test_only_the_block_of_the_zone_is_replaced() -> None:
+    others = "import custom/*.server\n# corp:53 {\nother.corp:53 {\n  forward . {$SERVER}\n}\n"
+    text, changes = corefile.with_zones(
+        f"{others}corp {{\n  forward . 10.0.0.1\n}}\n{COREFILE}", {"corp": ["10.0.0.2"]}, ()
+    )
+    assert text == f"{others}{corefile.forward_block('corp', ['10.0.0.2'])}\n{COREFILE}"
+    assert changes == ["forward corp to 10.0.0.2, replacing its manually added server block"]
+    for unusable in ("corp:53 lab:53 {\n}\n", ".:53 {\n"):
+        with pytest.raises(RefusedError):
+            corefile.with_zones(unusable, {"corp": ["10.0.0.2"]}, ())
+
+
+def test_an_upgrade_keeps_resources_and_scheduling_and_names_what_it_discards() -> None:
+    cluster = Cluster()
+    assert (stock.kept_fields(cluster.objects[DNS]), stock.discarded_fields(cluster.objects[DNS])) == ([], [])
+    cluster.resources["limits"]["memory"] = "512Mi"
+    cluster.objects[DNS]["spec"]["template"]["spec"] |= {"tolerations": [], "volumes": [{"name": "zones"}]}
+    given = inputs()
+    found = addons(cluster.find)["coredns"] or {}
+    given.cluster["addons"]["coredns"] |= {key: found[key] for key in ("kept", "discarded")}
+    plan = plan_upgrade(given)
+    assert [change["value"] for change in plan.as_dict()["coredns_patch"]] == [cluster.resources, []]
+    assert "CoreDNS keeps its resources, tolerations." in plan_text(plan)
+    assert [finding.found.rpartition(": ")[2] for finding in plan.findings] == ["volume zones"]
+
+    for host in given.hosts.values():
+        cast(dict[str, Any], host)["desired"] = {
+            "documents": [{"kind": "ClusterConfiguration", "dns": {"disabled": True}}]
+        }
+    plan = plan_upgrade(given)
+    assert (plan.addons, plan.coredns_patch, plan.findings) == (("kube-proxy",), (), ())
