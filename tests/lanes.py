@@ -138,7 +138,8 @@ def newest() -> list[Part]:
 
     plugins = [f"tests/unit/plugins/{kind}" for kind in ("action", "callback", "filter", "plugin_utils")]
     # test_validate_first_plays.py has a case for every playbook with more than one stage. The others run to the end.
-    plays = [f"{REHEARSALS}/test_{name}_plays.py" for name in ("validate_first", "upgrade", "etcd_guard")]
+    plays = [f"{REHEARSALS}/test_{name}_plays.py" for name in ("validate_first", "etcd_guard")]
+    plays += [f"{REHEARSALS}/test_upgrade_plays.py::test_a_whole_upgrade_ends_with_the_addons_and_the_record"]
     return [
         part("plugins", *plays, *plugins),
         part("all", "tests/unit", "tests/consistency", by_hand="all fast tests on the newest ansible-core"),
