@@ -62,8 +62,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
-KUBEADM, KUBECONFIG = "/usr/bin/kubeadm", "/etc/kubernetes/kubelet.conf"
-KUBEADM_SECONDS, API_SECONDS = scaled(60.0), 5
+KUBEADM = "/usr/bin/kubeadm"
+KUBECONFIG = "/etc/kubernetes/kubelet.conf"
+KUBEADM_SECONDS = scaled(60.0)
+API_SECONDS = 5
 
 
 def main() -> None:
