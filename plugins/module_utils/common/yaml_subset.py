@@ -1,16 +1,17 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses the subset of YAML that Kubernetes tools write, for hosts without PyYAML.
+"""Parses the subset of YAML that Kubernetes tools and ordinary manual edits produce, for hosts without PyYAML.
 
-Supports block mappings and sequences, plain and quoted scalars, `{}` and `[]`. The result is always the same as
-PyYAML's; all other syntax is refused.
+Supports block mappings and sequences, one-line flow collections, plain and quoted scalars, and comments. The result is
+always the same as PyYAML's; all other syntax is refused.
 """
 
 from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -32,6 +33,10 @@ _NUMERIC = re.compile(
 )
 _SINGLE = re.compile(r"'((?:[^'\x00-\x1f\x7f-\xa0\ufeff]|'')*)'")
 _DOUBLE = re.compile(r'"(?:[^"\\\x00-\x1f\x7f-\xa0\ufeff]|\\["\\/bfnrt])*"')
+_QUOTED = r"""(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"""
+# A line without its comment. Quotes only count at the start of a value, and a "#" between them is text.
+_COMMENTED = re.compile(rf"""((?:(?<![^ \[{{,]){_QUOTED}|(?<=[^ \[{{,])['"]|(?<! )#|[^'"#])*) #.*""")
+_FLOW_TOKEN = re.compile(rf""" *([\[\]{{}},]|:(?= )|{_QUOTED}|(?![ :])(?:[^\[\]{{}},:?'"]|:(?=[^ \[\]{{}},]))+)""")
 _ODD = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029\\ufeff]")
 _RESERVED = re.compile(r"null|true|false|yes|no|on|off", re.IGNORECASE)
 _WORDS: dict[str, Any] = {"null": None, "~": None, "true": True, "false": False}
@@ -56,7 +61,7 @@ def loads(text: str) -> Any:
     """Parse one document. An empty one is None."""
     lines: list[_Line] = []
     started = False
-    for number, raw in enumerate(text.split("\n"), 1):
+    for number, raw in enumerate(text.removeprefix("\ufeff").replace("\r\n", "\n").split("\n"), 1):
         if _ODD.search(raw):
             raise UnsupportedYamlError(f"line {number}: a tab, a control character or an unusual line break")
         body = raw.strip(" ")
@@ -66,6 +71,8 @@ def loads(text: str) -> Any:
             started = True
             continue
         started = True
+        if commented := _COMMENTED.fullmatch(body):
+            body = commented[1].rstrip(" ")
         lines.append(_Line(number, len(raw) - len(raw.lstrip(" ")), body))
     if not lines:
         return None
@@ -99,7 +106,7 @@ class _Reader:
             if match is None or _RESERVED.fullmatch(match[1]) or match[1] in out:
                 raise UnsupportedYamlError(f"line {line.number}: not a valid key, or a duplicate")
             self._at += 1
-            out[match[1]] = _scalar(match[2], line.number) if match[2] else self._below(indent, items_at=indent)
+            out[match[1]] = _value(match[2], line.number) if match[2] else self._below(indent, items_at=indent)
         return out
 
     def _below(self, indent: int, items_at: int) -> Any:
@@ -125,15 +132,64 @@ class _Reader:
                 out.append(self.block(deeper))
             else:
                 self._at += 1
-                out.append(_scalar(rest, line.number))
+                out.append(_value(rest, line.number))
         return out
+
+
+class _FlowReader:
+    """Reads a flow collection that ends on the line where it starts."""
+
+    def __init__(self, text: str, number: int) -> None:
+        self._rest = text
+        self._number = number
+        self._unsupported = UnsupportedYamlError(f"line {number}: a flow collection that only PyYAML can read")
+
+    def whole(self) -> Any:
+        value = self._node(self._token())
+        self._expect(not self._rest)
+        return value
+
+    def _expect(self, condition: bool) -> None:
+        if not condition:
+            raise self._unsupported
+
+    def _token(self) -> str:
+        match = _FLOW_TOKEN.match(self._rest)
+        if match is None:
+            raise self._unsupported
+        self._rest = self._rest[match.end() :]
+        return match[1].rstrip(" ")
+
+    def _entries(self, closing: str) -> Iterator[str]:
+        """Yield the first token of each entry. The caller reads the rest of it."""
+        token = self._token()
+        while token != closing:
+            yield token
+            token = self._token()
+            if token != closing:
+                self._expect(token == ",")
+                token = self._token()
+
+    def _node(self, token: str) -> Any:
+        if token == "[":
+            return [self._node(first) for first in self._entries("]")]
+        if token != "{":
+            return _scalar(token, self._number)
+        out: dict[str, Any] = {}
+        for first in self._entries("}"):
+            key = _scalar(first, self._number)
+            self._expect(isinstance(key, str) and key not in out and self._token() == ":")
+            out[key] = self._node(self._token())
+        return out
+
+
+def _value(text: str, number: int) -> Any:
+    return _FlowReader(text, number).whole() if text[0] in "[{" else _scalar(text, number)
 
 
 def _scalar(text: str, number: int) -> Any:
     if text in _WORDS:
         return _WORDS[text]
-    if text in ("{}", "[]"):
-        return json.loads(text)
     if _INT.fullmatch(text) or _FLOAT.fullmatch(text):
         return float(text) if "." in text else int(text)
     if _NUMERIC.fullmatch(text) or (_PLAIN.fullmatch(text) and not _RESERVED.fullmatch(text)):

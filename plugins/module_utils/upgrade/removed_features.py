@@ -225,8 +225,8 @@ def _unreadable(node: HostUpgradeFacts) -> Iterator[Finding]:
     if node.kubelet.config_present and node.kubelet.config is None:
         paths.append(KUBELET_CONFIG)
     for path in paths:
-        found = f"cannot read {path}: its YAML style differs from kubeadm's"
-        step = "Write it in block style with plain or quoted values: no anchors, no tabs, no multi-line strings"
+        found = f"cannot read {path}: it uses YAML syntax that the check does not support"
+        step = "Remove anchors, tags, tabs and values that span lines, and quote unusual values"
         yield fatal(node.host, "unreadable", found, step)
 
 

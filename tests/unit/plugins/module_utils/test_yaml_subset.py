@@ -69,6 +69,36 @@ def test_a_text_means_what_it_means_to_pyyaml_or_nothing(text: str) -> None:
     assert repr(found) == repr(theirs)
 
 
+FLOW_PIECES = st.sampled_from([*"[]{}", ", ", ",", ": ", " ", " # c", "a", "b", "'", '"', "'a, #b'", '"a: ]"']) | PIECES
+
+
+@given(st.sampled_from(["a: [", "a: {b: ", "- [", "a: "]), st.lists(FLOW_PIECES, max_size=6), st.sampled_from("]} "))
+@example("a: ", ["b#c"], " ")
+@example("a: [", ["::1"], "]")
+def test_flow_collections_and_comments_match_pyyaml_or_are_refused(start: str, middle: list[str], end: str) -> None:
+    text = "".join([start, *middle, end])
+    try:
+        found = loads(text)
+    except UnsupportedYamlError:
+        return
+    assert repr(found) == repr(yaml.safe_load(text))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "podsPerCore: 77 # By hand.",
+        "a: # it's a list\n- b # one\n- 'c # d' # two\n- it's # three\n- # four\n  e: f",
+        "env: [{name: A, value: b-c}, {name: 'B', value: \"1, 2]\"},] # two",
+        'a: {"b": [1, true, null, [], {}], c: https://example.org:6443}',
+        "- [--a=b, 10.0.0.1, 100Mi]",
+        "\ufeffa: b\r\nc:\r\n- d\r\n",
+    ],
+)
+def test_manual_edits_are_read(text: str) -> None:
+    assert loads(text) == yaml.safe_load(text)
+
+
 def test_kubeadm_writes_nothing_that_is_refused() -> None:
     text = """\
 apiServer:
@@ -136,14 +166,17 @@ status: {}
     [
         "a: |\n  b",
         "a: &x b",
-        "a: {b: c}",
+        "a: {b: c,\n  d: e}",
+        "a: {b}",
+        "a: [b: c]",
+        "a: {b: c, b: d}",
+        "a: [b] c",
         "a: yes",
         "a: 0x10",
         "a: 1.5e3",
         "a: .5",
         "a: 2026-01-31",
         "a: b\na: c",
-        "a: b # c",
         "\ta: b",
     ],
 )
