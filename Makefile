@@ -61,9 +61,11 @@ verify: venv ## Run the verify playbook against the lab
 test: venv ## Lint, types, unit and consistency tests, rehearsals, docs build (no root, containers or Go)
 	@python3 -m tests.run fast
 
-.PHONY: test-cluster
+.PHONY: test-cluster test-cluster-quick
 test-cluster: venv ## System, integration, Molecule and end-to-end tests (needs root)
 	@python3 -m tests.run cluster
+test-cluster-quick: venv ## The same without the upgrade and the other long parts, as in CI
+	@python3 -m tests.run cluster --quick
 
 .PHONY: test-newest test-newest-plugins venv-newest
 test-newest: venv-newest ## Unit and consistency tests and rehearsals on the newest ansible-core

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -17,6 +17,13 @@ NEWEST = "newest"
 LANES = (*FAST, *CLUSTER, NEWEST)
 SUITES = {"fast": FAST, "cluster": CLUSTER}
 SETUP = "setup"
+# `make test-cluster-quick` omits these parts, so that CI ends within 90 minutes on a new two-core machine.
+LONG = {
+    "system:rehearsals": "long variants of the rehearsals",
+    "system:sanity": "the slow tests of ansible-test sanity",
+    "molecule:cluster": "the cluster roles, and the manifests of Cilium and Calico",
+    "e2e:pytest": "a power cut and an upgrade",
+}
 # The version under test, and the version that e2e upgrades from. Campaigns build other versions on demand.
 KUBE_VERSION = "1.37.3"
 KUBE_VERSION_BEFORE = "1.36.3"
@@ -176,14 +183,15 @@ def integration() -> list[Part]:
     return [Part("integration", "pytest", argv, needs=("setup:artifacts",), minutes=60, env=WIDE)]
 
 
-def e2e() -> list[Part]:
+def e2e(*, quick: bool) -> list[Part]:
     def part(name: str, lab: str, *tests: str, by_hand: str = "") -> Part:
         argv = pytest(*(f"tests/e2e/test_{test}.py" for test in tests))
-        needs = ("setup:artifacts", "setup:artifacts-before", "setup:image")
+        needs = ("setup:artifacts", "setup:image", *([] if name == "quick" else ["setup:artifacts-before"]))
         # These tests measure outages and search every process for secrets, so nothing else may run.
         return Part("e2e", name, argv, needs=needs, alone=True, lab=lab, minutes=60, by_hand=by_hand, env=WIDE)
 
     return [
+        *([part("quick", TEST_LAB, "site", "replace")] if quick else []),
         part("pytest", TEST_LAB, "site", "power_cut", "upgrade", "replace"),
         part("policies", TEST_LAB, "site", "validate_first", by_hand="operations under admission policies"),
         part("small", SMALL_LAB, "small", by_hand="three all-in-one machines"),
@@ -191,14 +199,15 @@ def e2e() -> list[Part]:
     ]
 
 
-def all_parts() -> list[Part]:
+def all_parts(*, quick: bool = False) -> list[Part]:
     """Return every part, in the order in which the runner tries to start them."""
-    return [*setup(), *fast(), *integration(), *molecule(), *system(), *e2e(), *newest()]
+    parts = [*setup(), *fast(), *integration(), *molecule(), *system(), *e2e(quick=quick), *newest()]
+    return [replace(part, by_hand=LONG[part.id]) if quick and part.id in LONG else part for part in parts]
 
 
-def select(lanes: list[str], only: str = "") -> list[Part]:
+def select(lanes: list[str], only: str = "", *, quick: bool = False) -> list[Part]:
     """Return the parts of these lanes, or the part named by `only`, together with their prerequisites."""
-    parts = all_parts()
+    parts = all_parts(quick=quick)
     by_id = {part.id: part for part in parts}
     chosen = {part.id for part in parts if (part.id == only if only else part.lane in lanes and not part.by_hand)}
     waiting = list(chosen)

@@ -1,6 +1,6 @@
 """Run test lanes in parallel, show progress, and report the time of each part.
 
-Usage: python3 -m tests.run [SUITE | LANE ...] [--only PART] [--list]
+Usage: python3 -m tests.run [SUITE | LANE ...] [--only PART] [--quick] [--list]
 Logs are written to .build/logs. The exit status is 0 only if every part passed.
 """
 
@@ -309,12 +309,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="tests.run", description="Run the tests.")
     parser.add_argument("lanes", nargs="*", choices=[*SUITES, *LANES, []], help="default: fast")
     parser.add_argument("--only", default="", metavar="PART", help="one part, for example molecule:containerd")
+    parser.add_argument("--quick", action="store_true", help="omit the longest parts of the cluster suite")
     parser.add_argument("--list", action="store_true", help="list the parts and exit")
     args = parser.parse_args()
     default = LANES if args.list else FAST
     lanes = [lane for name in args.lanes or default for lane in SUITES.get(name, (name,))]
-    parts = select(lanes, args.only)
-    by_hand = [part for part in all_parts() if part.by_hand and part.lane in lanes and not args.only]
+    parts = select(lanes, args.only, quick=args.quick)
+    by_hand = [part for part in all_parts(quick=args.quick) if part.by_hand and part.lane in lanes and not args.only]
     if args.list:
         print(*(part.id for part in parts), *(f"{part.id}  by hand: {part.by_hand}" for part in by_hand), sep="\n")
         return 0

@@ -13,7 +13,7 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-# `make test-cluster` needs root on Debian and privileged containers. It runs through .ci/run on a dedicated machine.
+# `make test-cluster-quick` needs root on Debian and privileged containers. It runs through .ci/run on a dedicated machine.
 jobs:
   test:
     name: make ${{ matrix.target }}

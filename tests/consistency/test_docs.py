@@ -131,6 +131,6 @@ def test_named_files_exist(path: Path) -> None:
 
 
 def test_readme_gives_the_commands_that_ci_runs() -> None:
-    assert {"suite test", "suite test-cluster"} <= set((ROOT / ".ci" / "run").read_text().splitlines())
+    assert {"suite test", "suite test-cluster-quick"} <= set((ROOT / ".ci" / "run").read_text().splitlines())
     assert re.search(r"^make lab(?: +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
     assert re.search(r"^make test(?: +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)

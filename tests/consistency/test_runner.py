@@ -174,7 +174,7 @@ def test_a_signal_ends_the_children_too(tmp_path: Path) -> None:
     code = (
         "import sys; from tests import run, lanes; from pathlib import Path; "
         f"run.LOGS = Path({str(tmp_path)!r}); "
-        f"run.select = lambda *_: [lanes.Part('unit', 'x', (sys.executable, '-c', {child!r}))]; sys.argv = ['x']; "
+        f"run.select = lambda *_, **__: [lanes.Part('unit', 'x', (sys.executable, '-c', {child!r}))]; sys.argv = ['x']; "
         "sys.exit(run.main())"
     )
     process = subprocess.Popen([PYTHON, "-c", code], cwd=ROOT, stdout=subprocess.DEVNULL)
@@ -208,6 +208,14 @@ def test_the_cluster_suite_always_upgrades_and_replaces_a_node() -> None:
     for name in ("tests/e2e/test_upgrade.py", "tests/e2e/test_replace.py"):
         assert name in arguments
         assert not re.search(r"^pytestmark.*by_hand", (ROOT / name).read_text(), re.MULTILINE)
+
+
+def test_the_quick_suite_omits_only_the_long_parts_and_needs_one_kubernetes_build() -> None:
+    full, quick = ({part.id: part for part in select(list(lanes.CLUSTER), quick=quick)} for quick in (False, True))
+    assert full.keys() - quick.keys() == {*lanes.LONG, "setup:artifacts-before", "setup:chart"}
+    assert quick.keys() - full.keys() == {"e2e:quick"}
+    assert {"tests/e2e/test_site.py", "tests/e2e/test_replace.py"} <= set(quick["e2e:quick"].argv)
+    assert set(lanes.LONG) <= {part.id for part in lanes.all_parts(quick=True) if part.by_hand}
 
 
 def test_every_e2e_file_belongs_to_a_part() -> None:
