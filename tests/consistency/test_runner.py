@@ -174,8 +174,8 @@ def test_a_signal_ends_the_children_too(tmp_path: Path) -> None:
     code = (
         "import sys; from tests import run, lanes; from pathlib import Path; "
         f"run.LOGS = Path({str(tmp_path)!r}); "
-        f"run.select = lambda *_, **__: [lanes.Part('unit', 'x', (sys.executable, '-c', {child!r}))]; sys.argv = ['x']; "
-        "sys.exit(run.main())"
+        f"run.select = lambda *_, **__: [lanes.Part('unit', 'x', (sys.executable, '-c', {child!r}))]; "
+        "sys.argv = ['x']; sys.exit(run.main())"
     )
     process = subprocess.Popen([PYTHON, "-c", code], cwd=ROOT, stdout=subprocess.DEVNULL)
     deadline = time.monotonic() + 60

@@ -36,7 +36,7 @@ _DOUBLE = re.compile(r'"(?:[^"\\\x00-\x1f\x7f-\xa0\ufeff]|\\["\\/bfnrt])*"')
 _QUOTED = r"""(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"""
 # A line without its comment. Quotes only count at the start of a value, and a "#" between them is text.
 _COMMENTED = re.compile(rf"""((?:(?<![^ \[{{,]){_QUOTED}|(?<=[^ \[{{,])['"]|(?<! )#|[^'"#])*) #.*""")
-_FLOW_TOKEN = re.compile(rf""" *([\[\]{{}},]|:(?= )|{_QUOTED}|(?![ :])(?:[^\[\]{{}},:?'"]|:(?=[^ \[\]{{}},]))+)""")
+_FLOW_WORD = re.compile(rf""" *([\[\]{{}},]|:(?= )|{_QUOTED}|(?![ :])(?:[^\[\]{{}},:?'"]|:(?=[^ \[\]{{}},]))+)""")
 _ODD = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029\\ufeff]")
 _RESERVED = re.compile(r"null|true|false|yes|no|on|off", re.IGNORECASE)
 _WORDS: dict[str, Any] = {"null": None, "~": None, "true": True, "false": False}
@@ -145,7 +145,7 @@ class _FlowReader:
         self._unsupported = UnsupportedYamlError(f"line {number}: a flow collection that only PyYAML can read")
 
     def whole(self) -> Any:
-        value = self._node(self._token())
+        value = self._node(self._word())
         self._expect(not self._rest)
         return value
 
@@ -153,33 +153,33 @@ class _FlowReader:
         if not condition:
             raise self._unsupported
 
-    def _token(self) -> str:
-        match = _FLOW_TOKEN.match(self._rest)
+    def _word(self) -> str:
+        match = _FLOW_WORD.match(self._rest)
         if match is None:
             raise self._unsupported
         self._rest = self._rest[match.end() :]
         return match[1].rstrip(" ")
 
     def _entries(self, closing: str) -> Iterator[str]:
-        """Yield the first token of each entry. The caller reads the rest of it."""
-        token = self._token()
-        while token != closing:
-            yield token
-            token = self._token()
-            if token != closing:
-                self._expect(token == ",")
-                token = self._token()
+        """Yield the first word of each entry. The caller reads the rest of it."""
+        word = self._word()
+        while word != closing:
+            yield word
+            word = self._word()
+            if word != closing:
+                self._expect(word == ",")
+                word = self._word()
 
-    def _node(self, token: str) -> Any:
-        if token == "[":
+    def _node(self, word: str) -> Any:
+        if word == "[":
             return [self._node(first) for first in self._entries("]")]
-        if token != "{":
-            return _scalar(token, self._number)
+        if word != "{":
+            return _scalar(word, self._number)
         out: dict[str, Any] = {}
         for first in self._entries("}"):
             key = _scalar(first, self._number)
-            self._expect(isinstance(key, str) and key not in out and self._token() == ":")
-            out[key] = self._node(self._token())
+            self._expect(isinstance(key, str) and key not in out and self._word() == ":")
+            out[key] = self._node(self._word())
         return out
 
 
