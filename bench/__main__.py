@@ -9,7 +9,7 @@ import argparse
 import os
 import sys
 
-from bench import failover, faults, pods, report, scale, site, sources, upgrades, vrrp
+from bench import failover, faults, join, pods, report, scale, site, sources, upgrades, vrrp
 from bench.cluster import BenchCluster
 from lab import nodes
 from lab.errors import LabError
@@ -59,6 +59,7 @@ def main() -> int:
         "site": lambda: site.pairs(settings, args.pairs),
         "small": lambda: site.small(settings, args.small_pairs),
         "scale": lambda: scale.compare(lambda: cluster_for(settings, site.FULL, "scale", args), args.times),
+        "join": lambda: join.campaign(cluster_for(settings, join.TOPOLOGY, "join", args)),
         "sources": lambda: sources.compare(settings, args.source_times),
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
         "faults": lambda: faults.campaign(cluster_for(settings, site.FULL, "faults", args), args.times, args.scenario),

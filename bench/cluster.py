@@ -69,17 +69,17 @@ class MeasuredRun:
         return found | ({"status": self.status, "tail": self.tail} if self.status else {})
 
 
+def cpu_ticks() -> tuple[int, int]:
+    """This machine's idle and total CPU time since it booted."""
+    times = [int(word) for word in Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0].split()[1:]]
+    return times[3] + times[4], sum(times)
+
+
 def idle_share(seconds: float) -> float:
     """Sample this machine's CPU for a few seconds and return the idle fraction."""
-
-    def read() -> tuple[int, int]:
-        words = Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0].split()[1:]
-        times = [int(word) for word in words]
-        return times[3] + times[4], sum(times)
-
-    idle, total = read()
+    idle, total = cpu_ticks()
     time.sleep(seconds)
-    idle_after, total_after = read()
+    idle_after, total_after = cpu_ticks()
     return round((idle_after - idle) / max(1, total_after - total), 2)
 
 

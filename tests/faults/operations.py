@@ -25,6 +25,7 @@ from tests.faults import (
     operations_reboot,
     operations_rolling,
     operations_teams,
+    operations_vm,
     report_rows,
 )
 from tests.faults.cases import save_output
@@ -87,6 +88,7 @@ def groups(site: Site) -> dict[int, Steps]:
             ("`replace_node` replaces a control plane and a worker", partial(replace_nodes, site)),
             ("every setting is in effect after the replacements", partial(in_effect, site)),
         ],
+        85: operations_vm.steps(site),
         90: [fresh, *operations_kubelet.fresh_steps(site)],
         95: [fresh, *operations_inputs.fresh_steps(site)],
     }

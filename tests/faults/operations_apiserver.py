@@ -144,7 +144,7 @@ def applies(site: Site) -> str:
     source(site).touch(mode=0o600)
     source(site).write_text(yaml.safe_dump({"kube_control_plane": {"vars": variables(token)}}), encoding="utf-8")
     pending = play(site, "site", "--check", "--diff")
-    if pending.status or "tokens.csv" not in pending.text:
+    if pending.status or "admission.yaml" not in pending.text:
         return pending.problem() or "site does not report the pending files"
     run = play(site, "rolling_restart", "--diff", "-v", "-e", f"restart_nodes={','.join(control_planes(site))}")
     if problem := problem_of(run) or in_effect(site):

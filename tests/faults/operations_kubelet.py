@@ -34,7 +34,8 @@ def member(site: Site) -> str:
 def configure(site: Site, config: dict[str, Any], **others: Any) -> None:
     """Write a separate inventory file, because the lab's group_vars are a link into the repository."""
     variables = {"kubelet_config": config, "kubelet_reserve_resources": True, "kubelet_graceful_shutdown": True}
-    pool = {"hosts": {member(site): None}, "vars": variables | others}
+    # The lab's group_vars would override `others` as group variables.
+    pool = {"hosts": {member(site): others or None}, "vars": variables}
     (site.inventory / "settings_kubelet.yml").write_text(yaml.safe_dump({"tuned_kubelets": pool}), encoding="utf-8")
 
 

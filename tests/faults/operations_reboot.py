@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.record import PATH
@@ -98,23 +100,26 @@ def all_have_booted(site: Site) -> bool:
     return set(states.values()) <= {"running", "degraded"}
 
 
-def reboot_all(site: Site) -> str:
+def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
+    """Reboot these machines, or all of them."""
     prepare(site)
+    names = list(only) or machines(site)
+    options = (*QUICKLY, "-e", f"reboot_hosts={','.join(only)}") if only else QUICKLY
     out = site.work / "probes-reboot"
     kubeconfig = site.work / "probes-reboot.conf"
     site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
     with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):
-        killed = kill_at(site, REBOOT, HALFWAY, *QUICKLY)
+        killed = kill_at(site, REBOOT, replace(HALFWAY, nth=1) if only else HALFWAY, *options)
         save_output("operations-reboot-killed", killed)
         if not killed.reached:
             return f"the run ended before it was killed: {killed.text[-300:]}"
         time.sleep(3)
         wait_for("the rebooting machine", partial(all_have_booted, site), vm.BOOT_TIMEOUT, pause=3)
-        run = play(site, "reboot-resumed", REBOOT, *QUICKLY)
+        run = play(site, "reboot-resumed", REBOOT, *options)
     seen = report(out)
-    problems = [problem_of(run) or leftovers(site, machines(site)), *seen["ledger"]["problems"]]
+    problems = [problem_of(run) or leftovers(site, names), *seen["ledger"]["problems"]]
     problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
-    note = f"{len(machines(site))} machines; gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept"
+    note = f"{len(names)} rebooted; gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept"
     return "; ".join(filter(None, problems)) or Passed(note)
 
 
@@ -162,7 +167,7 @@ def power_cycle(site: Site) -> str:
 
 def steps(site: Site) -> list[tuple[str, StepAction]]:
     return [
-        ("`reboot` of all machines, killed halfway and resumed", partial(reboot_all, site)),
+        ("`reboot` of all machines, killed halfway and resumed", partial(killed_and_resumed, site)),
         ("`reboot` upgrades OS packages and keeps those of Kubernetes", partial(patch, site)),
         ("`shutdown` and `startup` keep the operator's cordon", partial(power_cycle, site)),
     ]

@@ -107,7 +107,7 @@ def test_report_of_good_runs() -> None:
     assert "| site.yml / baseline.sh, median of the pairs | 1.2 | ≤ 1.3 (1.2 is the aim) | yes |" in text
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
-    assert "Not measured yet: small, scale, sources, upgrades, faults, failover, vrrp, pods." in text
+    assert "Not measured yet: small, scale, join, sources, upgrades, faults, failover, vrrp, pods." in text
 
 
 def test_a_part_without_raw_figures_keeps_its_section() -> None:
@@ -119,7 +119,7 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    assert "Not measured yet: small, scale, sources, upgrades, faults, failover, pods." in new
+    assert "Not measured yet: small, scale, join, sources, upgrades, faults, failover, pods." in new
 
 
 def test_the_slowest_failover_decides_its_goal() -> None:
@@ -128,6 +128,13 @@ def test_the_slowest_failover_decides_its_goal() -> None:
     text = render({"failover": results("failover", *runs)})
     assert "elsewhere, median | 99 s | ≤ 120 s | yes |" in text
     assert "elsewhere, most | 121 s | ≤ 120 s | **no** |" in text
+
+
+def test_the_join_rate_is_compared_with_the_limit_of_the_cores() -> None:
+    run = {"kind": "join", "failed": False, "workers": 20, "wall": 400.0, "cpu_seconds": 600, "roles": {"kubelet": 9.6}}
+    text = render({"join": results("join", run)})
+    assert "| 20 | 400.0 | 3.0 | 30 | 4.0 |" in text
+    assert "| 400 s | ≤ 24 s (50 workers per minute) | **no** |" in text
 
 
 def test_the_summary_is_fresh_and_has_one_row_for_each_part() -> None:
