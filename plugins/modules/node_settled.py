@@ -81,7 +81,8 @@ def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     reason = "requested" if params["restart"] else kubelet.restart_reason()
     if check_mode:
         return {"changed": bool(reason), "restarted": reason, "seconds": 0.0}
-    since = time.time() if reason else 0.0
+    # A handler or kubeadm may have restarted the kubelet just before.
+    since = time.time() if reason else kubelet.recent_start()
     if reason:
         kubelet.restart()
     check = NodeHealthCheck(params["node"], params["version"], since)

@@ -23,13 +23,15 @@ STOP_FLAG = "--max-open-files"
 OVERRIDES = ("--fail-cgroupv1=false", f"{STOP_FLAG}=-1")
 # The kubelet logs its last error as text or as JSON.
 ERROR = re.compile(r'"command failed"[ ,]+"?err"?[=:]"((?:[^"\\]|\\.)*)"')
+# An unknown feature gate in a drop-in file makes it panic instead.
+PANIC = re.compile(r"^panic: (?:.*error: )?(.*)", re.MULTILINE)
 EXPECTED = re.compile(rf"(?:invalid configuration: )?[^,]*{STOP_FLAG}[^,]*")
 VALIDATION = re.compile(r"failed to validate kubelet configuration, error: \[?(.*?)\]?, path: ")
 
 
 def errors_in(output: str) -> list[str]:
     """The kubelet's complaints, except for the expected one."""
-    failure = ERROR.search(output)
+    failure = ERROR.search(output) or PANIC.search(output)
     text = failure[1].replace('\\"', '"') if failure else ""
     validation = VALIDATION.match(text)
     if not validation:

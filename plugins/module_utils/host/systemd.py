@@ -48,12 +48,14 @@ class Unit:
     def is_running(self) -> bool:
         return self.active in RUNNING
 
+    def age(self) -> float | None:
+        """The seconds since the unit was last started or reloaded."""
+        return None if self.changed_at is None else time.clock_gettime(time.CLOCK_MONOTONIC) - self.changed_at
+
     def is_older_than(self, mtime_ns: int) -> bool:
         """Whether the unit was last started or reloaded before a file was changed."""
-        if self.changed_at is None:
-            return False
-        age = time.clock_gettime(time.CLOCK_MONOTONIC) - self.changed_at
-        return (time.time() - age) * 1e9 < mtime_ns
+        age = self.age()
+        return age is not None and (time.time() - age) * 1e9 < mtime_ns
 
     def info(self) -> dict[str, Any]:
         return {

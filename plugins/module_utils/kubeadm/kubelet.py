@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import time
 
 from ..errors import CommandError
 from ..host.host import Host
@@ -30,6 +31,8 @@ STARTUP_FILES = (
     FOLDER,
 )
 RESTART_SECONDS = 90.0
+# A Node stays Ready for a while after its kubelet has failed: 50 s by default. This leaves room for longer settings.
+RECENT_SECONDS = 300.0
 
 
 class KubeletService:
@@ -46,6 +49,11 @@ class KubeletService:
         return self._binary_changed(unit) or next(
             (f"{path} changed" for path in STARTUP_FILES if self._is_newer(unit, path)), ""
         )
+
+    def recent_start(self) -> float:
+        """When the kubelet started, in epoch seconds. 0.0 if the Node's status cannot be from before that."""
+        age = read_units(self.host, [UNIT])[UNIT].age()
+        return time.time() - age if age is not None and age < RECENT_SECONDS else 0.0
 
     def _binary_changed(self, unit: Unit) -> str:
         """Detect a replaced binary through /proc. The mtime is useless, since packaged files keep their build time."""

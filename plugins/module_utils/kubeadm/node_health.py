@@ -27,7 +27,8 @@ class NodeHealthCheck:
 
     def __call__(self) -> NodeHealth:
         manifests = self.pods.manifests()
-        problems = [
+        problems = [] if processes("kubelet") else ["the kubelet is not running"]
+        problems += [
             f"{name}: {why}" for name, text in manifests.items() if (why := self.pods.health_problem(name, text))
         ]
         pending: list[str] = []

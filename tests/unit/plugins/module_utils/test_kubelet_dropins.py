@@ -167,6 +167,15 @@ def test_only_unexpected_errors_of_the_kubelet_count(error: str, found: list[str
     assert errors_in(f'{{"ts":1,"msg":"command failed","err":"{error}"}}') == found
 
 
+def test_a_panic_of_the_kubelet_counts() -> None:
+    output = (
+        "Flag --max-open-files has been deprecated\n"
+        "panic: failed to merge global and in-flight KubeletConfiguration while setting defaults, "
+        "error: unrecognized feature gate: NoSuchGate\n\ngoroutine 1 [running]:\n"
+    )
+    assert errors_in(output) == ["unrecognized feature gate: NoSuchGate"]
+
+
 def test_the_kubelet_sees_the_new_files_before_they_are_written(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     script = f"""#!/bin/sh
 grep -qr Nope "${{3#--config-dir=}}" && echo '{FAILED.format("unrecognized feature gate: Nope").strip()}' >&2

@@ -11,7 +11,10 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import Unit
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import node_health as node_look
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet import RECENT_SECONDS, UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_settled import MIRROR_ANNOTATION, NodeHealth
 from ansible_collections.quorum.kubeadm.plugins.modules import node_settled as subject
 from tests.unit.plugins.modules.support import run_module
@@ -66,9 +69,13 @@ class FakeNode:
         self.pods, self.api = FakePods(etcd="etcd:2"), Api()
         self.reason = ""
         self.restarts = 0
+        self.started = 0.0
 
     def restart_reason(self) -> str:
         return self.reason
+
+    def recent_start(self) -> float:
+        return self.started
 
     def restart(self) -> None:
         self.restarts += 1
@@ -155,6 +162,30 @@ def test_report_from_before_the_restart_does_not_count(fake_node: FakeNode, monk
     with pytest.raises(CommandError) as caught:
         subject.run({**PARAMS, "restart": True, "timeout": 0.0}, check_mode=False)
     assert caught.value.found == "the kubelet has not reported since its restart\nits log"
+
+
+def test_report_from_before_a_handlers_restart_does_not_count(fake_node: FakeNode) -> None:
+    fake_node.started = time.time()
+    with pytest.raises(CommandError, match="has not reported since its restart"):
+        subject.run({**PARAMS, "timeout": 0.0}, check_mode=False)
+
+
+def test_crashed_kubelet_is_not_stable_while_its_node_is_still_ready(
+    fake_node: FakeNode, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fake_node.pods.files = {}
+    monkeypatch.setattr(node_look, "processes", lambda name: [])
+    with pytest.raises(CommandError, match="the kubelet is not running"):
+        subject.run({**PARAMS, "timeout": 0.0}, check_mode=False)
+
+
+@pytest.mark.parametrize(("age", "is_recent"), [(2.0, True), (RECENT_SECONDS + 1, False), (None, False)])
+def test_only_a_recent_start_needs_a_new_report(
+    monkeypatch: pytest.MonkeyPatch, age: float | None, is_recent: bool
+) -> None:
+    unit = Unit(UNIT, changed_at=None if age is None else time.clock_gettime(time.CLOCK_MONOTONIC) - age)
+    monkeypatch.setattr(kubelet, "read_units", lambda host, names: {UNIT: unit})
+    assert kubelet.KubeletService().recent_start() == pytest.approx(time.time() - 2 if is_recent else 0, abs=1)
 
 
 def test_module_result() -> None:
