@@ -85,7 +85,10 @@ LOCALHOST = ("localhost", "127.0.0.1", "::1")
 
 def role_of(task: Any) -> str:
     """Ansible names a role's task "role : name", or "role : action" if the task has no name."""
-    prefix: str = task.get_name(include_role_fqcn=False).removesuffix(task.name or task.action)
+    try:
+        prefix: str = task.get_name(include_role_fqcn=False).removesuffix(task.name or task.action)
+    except TypeError:  # The name of an include_role task never has the prefix, and takes no such argument.
+        return totals.NO_ROLE
     return prefix.removesuffix(" : ") or totals.NO_ROLE
 
 

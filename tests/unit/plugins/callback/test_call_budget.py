@@ -223,12 +223,13 @@ def test_the_wrappers_log_only_the_destination(tmp_path: Path, argv: list[str], 
     assert Path(environment["SSH_CALLS_LOG"]).read_text() == logged
 
 
-def test_a_delegate_outside_the_limit_is_counted_by_name(tmp_path: Path) -> None:
+def test_a_delegate_outside_the_limit_and_a_skipped_role_are_counted(tmp_path: Path) -> None:
     ssh = tmp_path / "ssh"
     ssh.write_text(FAKE_SSH)
     ssh.chmod(0o755)
     (tmp_path / "hosts").write_text("far1 ansible_host=127.0.0.2\nfar2 ansible_host=127.0.0.3\n")
-    (tmp_path / "play.yml").write_text("- {hosts: all, gather_facts: false, tasks: [{raw: 'true', delegate_to: far2}]}")
+    tasks = [{"raw": "true", "delegate_to": "far2"}, {"include_role": {"name": "skipped"}, "when": False}]
+    (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
     environment = {
         **os.environ,
         **counting_environment(tmp_path / "budget.json"),
@@ -236,6 +237,7 @@ def test_a_delegate_outside_the_limit_is_counted_by_name(tmp_path: Path) -> None
         "PATH": f"{tmp_path}:{os.environ['PATH']}",
     }
     argv = [str(Path(sys.executable).parent / "ansible-playbook"), "-ihosts", "play.yml", "--limit=far1"]
-    subprocess.run(argv, cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    run = subprocess.run(argv, cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    assert b"Callback dispatch" not in run.stderr
     hosts = json.loads((tmp_path / "budget.json").read_text())["hosts"]
     assert {name for name, row in hosts.items() if row["remote_calls"]} == {"far2"}
