@@ -34,7 +34,7 @@ def boot_id(site: Site) -> str:
 
 
 def graceful_shutdown(site: Site) -> str:
-    """Nobody drains the node, so only the kubelet can stop the pod."""
+    """The node is not drained, so only the kubelet can stop the pod."""
     overrides = json.dumps({"apiVersion": "v1", "spec": {"nodeName": NODE}})
     site.kubectl("run", POD, f"--image={release(site.version).test_image}", f"--overrides={overrides}", "--", "pause")
     try:

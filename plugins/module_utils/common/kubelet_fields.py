@@ -240,7 +240,7 @@ def _problems(path: str, value: Any, shape: Any) -> Iterator[FieldProblem]:
 
 
 def field_problems(variable: str, config: Mapping[str, Any], minor: tuple[int, int] | None) -> Iterator[FieldProblem]:
-    """Check each field by itself. minor: the kubelet's major and minor version, if it is known."""
+    """Check each field separately. minor: the kubelet's major and minor version, if it is known."""
     yield from _problems(variable, config, FIELDS)
     for name, (major, since) in SINCE.items():
         if name in config and minor and minor < (major, since):

@@ -21,7 +21,7 @@ from .validators import truth
 
 Config = dict[str, Any]
 RESERVATIONS, SHUTDOWN = "reserve_resources", "graceful_shutdown"
-# What a new cluster gets. Its nodes record these names, so that an entry added here never reaches an older cluster.
+# The defaults of a new cluster. Its nodes record these names, so a new entry never reaches an older cluster.
 NEW_CLUSTER_DEFAULTS = (RESERVATIONS, SHUTDOWN)
 # Each role variable is `kubelet_` and one of these.
 OPTIONS = ("config", "cluster_config", "extra_args", *NEW_CLUSTER_DEFAULTS)
@@ -63,7 +63,7 @@ class KubeletSettings:
 
     @property
     def given(self) -> Config:
-        """What the inventory sets, for the cluster and for this node."""
+        """The inventory's settings for the cluster and for this node."""
         return merge(self.cluster_config, self.config)
 
     def uses(self, name: str, cluster_defaults: Collection[str]) -> bool:

@@ -28,7 +28,7 @@ class Difference:
     found: str
     # The playbook that resolves the difference, or "" if none does.
     playbook: str = ""
-    # What to do if running the playbook is not enough.
+    # The advice if running the playbook is not enough.
     advice: str = ""
     origin: str = PENDING
     # How to keep a manual change, as a phrase that starts with a verb.

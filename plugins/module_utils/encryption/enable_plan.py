@@ -21,7 +21,7 @@ from .config import EncryptionKey
 from .kubeadm_edits import FLAG
 from .stored import UNENCRYPTED
 
-# What an API server does with Secrets. A decrypting one reads both forms, and writes plaintext.
+# The states of an API server. A decrypting one reads both forms, and writes plaintext.
 PLAINTEXT, DECRYPTING, ENCRYPTING = "plaintext", "decrypting", "encrypting"
 # It is not running, or its process does not have the configuration that is in its files.
 UNSETTLED = "unsettled"

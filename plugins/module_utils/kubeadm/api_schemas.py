@@ -88,7 +88,7 @@ POD_SECURITY = {
 
 
 def _expected(value: Any, schema: Any) -> str:
-    """What the value should be, or "" if it is of that kind."""
+    """A description of the expected type, or "" if the value has it."""
     if isinstance(schema, Text):
         return "" if isinstance(value, str) and re.fullmatch(schema.pattern, value) else schema.description
     if isinstance(schema, tuple):

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a CoreDNS Deployment has that kubeadm's own does not. kubeadm replaces the Deployment in an upgrade. Pure."""
+"""Find customizations of the CoreDNS Deployment, which kubeadm replaces in an upgrade. Pure."""
 
 from __future__ import annotations
 

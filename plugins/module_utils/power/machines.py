@@ -77,7 +77,7 @@ class PoweredCluster:
     api_problem: str = ""
     etcd_problem: str = ""
     vip: str = ""
-    # What `read_boot` returns on the controller.
+    # The result of `read_boot` on the controller.
     controller_boot: str = ""
     inventory: tuple[str, ...] = ()
 

@@ -33,7 +33,7 @@ ESSENTIAL = set(REDUNDANT)
 
 
 def ailment(machine: PoweredMachine, cluster: PoweredCluster) -> str:
-    """What is wrong with a machine that responds, or ""."""
+    """The problem of a machine that responds, or ""."""
     services = machine.state.get("services") or {}
     problems = [f"{name} is {unit['active']}" for name, unit in sorted(services.items()) if unit["active"] != "active"]
     if machine.node and not machine.node.get("ready"):
@@ -106,7 +106,7 @@ def _downtime(cluster: PoweredCluster, request: RebootRequest, rebooting: Sequen
     monitors = [machine.name for machine in cluster.having(MONITOR)]
     if len(monitors) == 1 and monitors[0] in rebooting:
         found = "it is the only monitor, so no alert is sent during its reboot"
-        yield warning(monitors[0], "gap", found, "Watch the cluster meanwhile, or add a second monitor")
+        yield warning(monitors[0], "gap", found, "Watch the cluster during the reboot, or add a second monitor")
 
 
 def _etcd(cluster: PoweredCluster, order: RebootOrder) -> Iterator[Finding]:

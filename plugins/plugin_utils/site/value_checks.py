@@ -88,7 +88,7 @@ CHECKS: dict[str, Callable[[Any], str]] = {
 
 
 def value_problem(name: str, option: Option, value: Any) -> str:
-    """What is wrong with a role variable, or "". A value of the wrong type is left to the argument validation."""
+    """The problem with a role variable, or "". A value of the wrong type is left to the argument validation."""
     try:
         return _comment(value) or _python_text(option, value) or (CHECKS[name](value) if name in CHECKS else "")
     except (TypeError, ValueError):
