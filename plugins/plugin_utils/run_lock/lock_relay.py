@@ -37,17 +37,19 @@ HOST_SECONDS = 10.0
 NO_CREDENTIALS_SECONDS = 10.0
 # Login scripts and become methods may print other lines.
 PREFIX = "quorum-kubeadm-relay "
+# A memory file also works on a full disk, but Pythons that were built for an old glibc cannot create one.
 PROGRAM = """
-import base64, json, os, sys
+import base64, json, os, sys, tempfile
 request, result = json.loads({request!r}), None
 try:
     os.stat(request["kubeconfig"])
 except FileNotFoundError:
     pass
 else:
-    code = os.memfd_create("relay")
-    os.write(code, base64.b64decode({code!r}))
-    sys.path.insert(0, "/proc/self/fd/%d" % code)
+    code = open(os.memfd_create("relay"), "wb") if hasattr(os, "memfd_create") else tempfile.TemporaryFile()
+    code.write(base64.b64decode({code!r}))
+    code.flush()
+    sys.path.insert(0, "/proc/self/fd/%d" % code.fileno())
     from {package}.kube.relay import send_request
     result = send_request(request)
 print("\\n" + {prefix!r} + json.dumps(result))

@@ -147,7 +147,7 @@ def test_no_kubeconfig_at_all_is_refused_without_being_quoted(text: str) -> None
 
 def test_unusual_yaml_without_pyyaml_says_what_to_do(no_pyyaml: None) -> None:
     with pytest.raises(InputError, match="install PyYAML on the host"):
-        parse("a: {b: c}", "x", nothing)
+        parse("a: &anchor b\nc: *anchor", "x", nothing)
 
 
 def test_a_kubeconfig_shows_no_secret() -> None:
