@@ -236,7 +236,7 @@ def with_addons(settings: lab_settings.Settings, work: Path, args: argparse.Name
 
 def operated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Change settings, reboot, upgrade and replace nodes."""
-    site = Site(settings, operations.MACHINES, work)
+    site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), operations.MACHINES, work)
     yield from map(asdict, operations.rows(site, args.points or (), reuse=kept(settings, args)))
 
 

@@ -105,7 +105,7 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
     prepare(site)
     names = list(only) or machines(site)
     options = (*QUICKLY, "-e", f"reboot_hosts={','.join(only)}") if only else QUICKLY
-    out = site.work / "probes-reboot"
+    out = site.cluster.work / "probes" / "reboot"
     kubeconfig = site.work / "probes-reboot.conf"
     site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
     with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import json
+import os
+from dataclasses import replace
 from functools import partial
 
 from lab import inventory, nodes, vm
@@ -21,7 +23,8 @@ NODE, POD = "w3", "graceful-shutdown"
 
 
 def join(site: Site) -> str:
-    nodes.up(site.settings, [NODE], vms=[NODE])
+    # An emulated machine needs every core.
+    nodes.up(replace(site.settings, cpus=os.cpu_count() or 1), [NODE], vms=[NODE])
     inventory.write(site.settings, site.inventory)
     if problem := problem_of(play(site, "vm-add", "playbooks/add_nodes.yml", "-e", f"nodes={NODE}")):
         return problem
