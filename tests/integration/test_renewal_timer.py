@@ -104,8 +104,9 @@ class Timer(Plane):
             path.write_text(path.read_text().replace(old, new))
 
     def run(self, *commands: dict[str, Any]) -> list[Any]:
-        """Run with a dedicated address on the host."""
-        return super().run({"argv": ["ip", "address", "add", f"{ADDRESS}/32", "dev", "lo"]}, *commands)[1:]
+        """Run with a dedicated address on the host, and an idle process that stands in for the kubelet."""
+        prepare = f"ip address add {ADDRESS}/32 dev lo && {{ exec -a kubelet sleep infinity &>/dev/null & }}"
+        return super().run({"argv": ["bash", "-c", prepare]}, *commands)[1:]
 
     def timer(self) -> dict[str, Any]:
         return {"argv": [sys.executable, "-c", TIMER, str(self.program), "--config", str(self.config)]}
