@@ -36,14 +36,21 @@ WATCHED = (
     "containerd", "kubelet", "haproxy", "keepalived", "etcd", "kube-apiserver", "kube-controller-manager",
     "kube-scheduler", "kube-proxy", "coredns", "flanneld",
 )  # fmt: skip
-# Samples twice, because a process that forks briefly appears twice, as keepalived does when it runs its check.
+# A process that starts a command appears twice between fork and exec, which can take seconds on a busy machine. Such
+# forks are omitted, except for the workers of HAProxy and keepalived. Two samples also omit `kubelet --version`.
 PROCESSES_SCRIPT = """
 import os, sys, time
+PF_FORKNOEXEC = 0x40
+def stat(pid):
+    fields = open(f"/proc/{pid}/stat").read().rpartition(")")[2].split()
+    return fields[1], int(fields[6]) & PF_FORKNOEXEC, fields[19]
 def look():
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             name = os.path.basename(os.readlink(f"/proc/{pid}/exe"))
-            start = open(f"/proc/{pid}/stat").read().rpartition(")")[2].split()[19]
+            parent, is_fork, start = stat(pid)
+            if is_fork and (name not in ("haproxy", "keepalived") or stat(parent)[1]):
+                continue
         except OSError:
             continue
         if name in sys.argv[1:]:
