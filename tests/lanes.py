@@ -22,7 +22,8 @@ LONG = {
     "system:rehearsals": "long variants of the rehearsals",
     "system:sanity": "the slow tests of ansible-test sanity",
     "molecule:cluster": "the cluster roles, and the manifests of Cilium and Calico",
-    "e2e:pytest": "a power cut and an upgrade",
+    "integration:slow": "repeatedly interrupted recoveries",
+    "e2e:pytest": "a power cut, an upgrade and a node replacement",
 }
 # The version under test, and the version that e2e upgrades from. Campaigns build other versions on demand.
 KUBE_VERSION = "1.37.3"
@@ -178,9 +179,12 @@ def molecule() -> list[Part]:
 
 
 def integration() -> list[Part]:
-    # Each worker spends about half of its time waiting for servers to start and elect a leader.
-    argv = pytest("tests/integration", "-n", "2", "--dist", "loadfile")
-    return [Part("integration", "pytest", argv, needs=("setup:artifacts",), minutes=60, env=WIDE)]
+    def part(name: str, markers: str) -> Part:
+        # Each worker spends about half of its time waiting for servers to start and elect a leader.
+        argv = pytest("tests/integration", "-m", markers, "-n", "2", "--dist", "loadfile")
+        return Part("integration", name, argv, needs=("setup:artifacts",), minutes=60, env=WIDE)
+
+    return [part("pytest", "not slow"), part("slow", "slow")]
 
 
 def e2e(*, quick: bool) -> list[Part]:
@@ -191,7 +195,7 @@ def e2e(*, quick: bool) -> list[Part]:
         return Part("e2e", name, argv, needs=needs, alone=True, lab=lab, minutes=60, by_hand=by_hand, env=WIDE)
 
     return [
-        *([part("quick", TEST_LAB, "site", "replace")] if quick else []),
+        *([part("quick", TEST_LAB, "site")] if quick else []),
         part("pytest", TEST_LAB, "site", "power_cut", "upgrade", "replace"),
         part("policies", TEST_LAB, "site", "validate_first", by_hand="operations under admission policies"),
         part("small", SMALL_LAB, "small", by_hand="three all-in-one machines"),

@@ -214,7 +214,7 @@ def test_the_quick_suite_omits_only_the_long_parts_and_needs_one_kubernetes_buil
     full, quick = ({part.id: part for part in select(list(lanes.CLUSTER), quick=quick)} for quick in (False, True))
     assert full.keys() - quick.keys() == {*lanes.LONG, "setup:artifacts-before", "setup:chart"}
     assert quick.keys() - full.keys() == {"e2e:quick"}
-    assert {"tests/e2e/test_site.py", "tests/e2e/test_replace.py"} <= set(quick["e2e:quick"].argv)
+    assert "tests/e2e/test_site.py" in quick["e2e:quick"].argv
     assert set(lanes.LONG) <= {part.id for part in lanes.all_parts(quick=True) if part.by_hand}
 
 

@@ -69,6 +69,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(lost: tuple[S
     assert "restart kubelet" in survivor.logs["systemctl"]
 
 
+@pytest.mark.slow
 def test_repeatedly_interrupted_run_is_finished(lost: tuple[Survivor, EtcdWriter]) -> None:
     survivor, writer = lost
     looked, *_rest = survivor.run(survivor.playbook())

@@ -81,6 +81,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(alone: Surviv
     assert "restart kubelet" in alone.logs["systemctl"]
 
 
+@pytest.mark.slow
 def test_repeatedly_interrupted_run_is_finished(alone: Survivor) -> None:
     points = (
         "restore_prepare | Restore the",
