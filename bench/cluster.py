@@ -64,15 +64,20 @@ for found in sorted(seen & set(look())):
 
 @dataclass(frozen=True)
 class MeasuredRun:
-    """One run of a program: duration in seconds, exit status and last lines of output."""
+    """One run of a program: duration in seconds, exit status and last lines of output.
+
+    cpu_seconds covers the whole host, so it includes the controller and every machine of the lab.
+    """
 
     wall: float
     status: int
     tail: list[str]
     idle_before: float
+    cpu_seconds: float = 0.0
 
     def result(self) -> dict[str, Any]:
         found: dict[str, Any] = {"wall": self.wall, "idle_before": self.idle_before, "failed": self.status != 0}
+        found["cpu_seconds"] = self.cpu_seconds
         return found | ({"status": self.status, "tail": self.tail} if self.status else {})
 
 
@@ -80,6 +85,11 @@ def cpu_ticks() -> tuple[int, int]:
     """This machine's idle and total CPU time since it booted."""
     times = [int(word) for word in Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0].split()[1:]]
     return times[3] + times[4], sum(times)
+
+
+def busy_seconds() -> float:
+    idle, total = cpu_ticks()
+    return (total - idle) / os.sysconf("SC_CLK_TCK")
 
 
 def idle_share(seconds: float) -> float:
@@ -102,7 +112,7 @@ def timed(argv: Sequence[str | Path], log: Path, env: Mapping[str, str]) -> Meas
     """Run a program, write its output to a file, and measure the time."""
     log.parent.mkdir(parents=True, exist_ok=True)
     idle = wait_quiet()
-    began = time.monotonic()
+    began, busy = time.monotonic(), busy_seconds()
     with log.open("w", encoding="utf-8") as handle:
         try:
             status = subprocess.run(
@@ -111,8 +121,8 @@ def timed(argv: Sequence[str | Path], log: Path, env: Mapping[str, str]) -> Meas
             ).returncode  # fmt: skip
         except subprocess.TimeoutExpired:
             status = 124
-    wall = round(time.monotonic() - began, 1)
-    return MeasuredRun(wall, status, error_lines(log.read_text(encoding="utf-8", errors="replace")), idle)
+    wall, cpu = round(time.monotonic() - began, 1), round(busy_seconds() - busy)
+    return MeasuredRun(wall, status, error_lines(log.read_text(encoding="utf-8", errors="replace")), idle, cpu)
 
 
 def error_lines(text: str) -> list[str]:

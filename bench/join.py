@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-import os
 from typing import Any
 
-from bench.cluster import BenchCluster, cpu_ticks
+from bench.cluster import BenchCluster
 from bench.goals import Goal
 from bench.store import Results
 from bench.tables import Run, failures, figure_row, source_line, table
@@ -22,15 +21,11 @@ SLOWEST = 5
 
 
 def measure(cluster: BenchCluster) -> dict[str, Any]:
-    """Join all workers. The CPU figures cover the whole host, so they include the controller and the control plane."""
     nodes.up(cluster.settings, WORKERS)
     inventory.write(cluster.settings, cluster.work / "inventory")
-    idle_before, total_before = cpu_ticks()
     run, report = cluster.play("add_nodes", "playbooks/add_nodes.yml", "-e", f"nodes={','.join(WORKERS)}")
-    idle, total = cpu_ticks()
-    busy = (total - total_before - (idle - idle_before)) / os.sysconf("SC_CLK_TCK")
     roles = {name: row["wall"] for name, row in report.get("roles", {}).items()}
-    return {"kind": "join", **run.result(), "workers": len(WORKERS), "cpu_seconds": round(busy), "roles": roles}
+    return {"kind": "join", **run.result(), "workers": len(WORKERS), "roles": roles}
 
 
 def campaign(cluster: BenchCluster) -> None:

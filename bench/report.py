@@ -52,14 +52,22 @@ def site_section(data: Run) -> list[str]:
     seconds = of_kind(runs, "second")
     lines = ["## site.yml and the same commands by hand", "", *source_line(data), *side_by_side(site, bare, second)]
     figures = [
-        figure_row(
-            Goal("site.yml / baseline.sh, median of the pairs", 1.3, note="1.2 is the aim"), ratio(matched(site, bare))
-        ),
+        figure_row(Goal("site.yml / baseline.sh, median of the pairs", 0.9), ratio(matched(site, bare))),
         *second_verdicts(seconds, list(site.values())),
     ]
     lines += table(["figure", "measured", "goal", "met"], figures)
+    lines += cpu_use(runs, data["machine"]["cores"])
     lines += ["Done after so many seconds in `baseline.sh`, medians:", "", *phases(of_kind(runs, "baseline"))]
     return [*lines, *failures(data)]
+
+
+def cpu_use(runs: Sequence[Run], cores: int) -> list[str]:
+    """The CPU time of each program, and how long it would take if the cores were never idle."""
+    rows: list[list[object]] = []
+    for name, kind in (("site.yml", "site"), ("baseline.sh", "baseline")):
+        cpu = median([run["cpu_seconds"] for run in of_kind(runs, kind) if "cpu_seconds" in run])
+        rows += [[name, round(cpu), round(cpu / cores)]] if cpu else []
+    return table(["program", "CPU s", "limit of these cores s"], rows) if rows else []
 
 
 def second_verdicts(seconds: Sequence[Run], first: Sequence[float]) -> list[list[object]]:

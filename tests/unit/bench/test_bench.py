@@ -102,9 +102,11 @@ def test_a_goal_is_met_up_to_its_value(value: float | None, met: str) -> None:
 
 
 def test_report_of_good_runs() -> None:
-    runs = [run for pair in range(3) for run in (site(pair, 60.0), baseline(pair, 50.0), second(pair, 8.0))]
+    runs = [run for pair in range(3) for run in (site(pair, 40.0), baseline(pair, 50.0), second(pair, 8.0))]
+    runs[0]["cpu_seconds"] = 70
     text = render({"site": results("site", *runs)})
-    assert "| site.yml / baseline.sh, median of the pairs | 1.2 | ≤ 1.3 (1.2 is the aim) | yes |" in text
+    assert "| site.yml / baseline.sh, median of the pairs | 0.8 | ≤ 0.9 | yes |" in text
+    assert "| site.yml | 70 | 35 |" in text
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
     assert "Not measured yet: small, scale, join, sources, upgrades, faults, failover, vrrp, pods." in text
@@ -165,7 +167,7 @@ def test_report_tells_what_went_wrong() -> None:
     }
     runs = [site(0, 90.0), baseline(0, 50.0), second(0, 30.0, 2, ("cp1: etcd",)), bad]
     text = render({"site": results("site", *runs)})
-    assert "| site.yml / baseline.sh, median of the pairs | 1.8 | ≤ 1.3 (1.2 is the aim) | **no** |" in text
+    assert "| site.yml / baseline.sh, median of the pairs | 1.8 | ≤ 0.9 | **no** |" in text
     assert "| second run, tasks that changed something, most | 2 | ≤ 0 | **no** |" in text
     assert "| second run, processes restarted, most | 1 | ≤ 0 | **no** |" in text
     assert "| second run, wall, median | 30 s | ≤ 12 s (5 % of the first run or 12 s) | **no** |" in text
@@ -242,7 +244,7 @@ def test_judged_takes_the_worst_stream_and_dates_its_gap() -> None:
 def test_each_result_is_on_disk_at_once(tmp_path: Path) -> None:
     kept = store.Results("site", "python3 -m bench site", tmp_path)
     assert store.load("site", tmp_path) is None
-    kept.add(site(0, 60.0))
+    kept.add(site(0, 40.0))
     first = store.load("site", tmp_path)
     kept.add(baseline(0, 50.0))
     again = store.load("site", tmp_path)
