@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 
 from lab import faults, nodes
+from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, Watched, members, state, watched
 from tests.e2e.witness import Witness, witnessed
@@ -28,6 +29,7 @@ def replaced(site: Site, before: dict[str, str]) -> tuple[Run, Watched, Witness]
     """Kill the node and replace it with one command, while probing the API and the workload."""
     # The workload client must run on a surviving node.
     workload = Workload(site, node="cp2")
+    workload.start(release(site.version).test_image)
     with watched(site, workload, "replace", rate=3.0) as seen, witnessed(site, "replace") as witness:
         faults.kill(site.settings, [LOST])
         nodes.recreate(site.settings, [LOST])
