@@ -15,6 +15,7 @@ description:
     On external etcd hosts, it creates the etcd CA and certificates.
   - Does nothing if the action is already done, and resumes an interrupted one. If the node of an interrupted join is
     Ready, its kubelet is first stopped for about a minute, because kubeadm refuses to join a Ready node.
+  - While a control plane joins, its kubelet is restarted once if that ends its wait for a client certificate sooner.
   - After V(init) and V(join), a stacked etcd member gets the guard of M(quorum.kubeadm.etcd_guard).
   - kubeadm reads its configuration from anonymous memory, so the token and the certificate key never appear in a file
     or on a command line, even after an interruption.
@@ -128,7 +129,7 @@ etcd_ca_pem:
 
 import secrets as random
 import time
-from contextlib import nullcontext
+from contextlib import ExitStack
 from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
@@ -148,6 +149,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.etcd_certif
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet import KubeletService
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet_bootstrap import prompt_bootstrap
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import KUBELET_CONF, stopped_kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
@@ -205,9 +207,14 @@ def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
     executed: KubeadmPlan = replace(plan, commands=()) if module.check_mode else plan
     token = params["token"] or (unused_token() if params["action"] == "init" else "")
     secrets = KubeadmSecrets(token, params["certificate_key"] or "")
+    joins = bool(executed.commands) and plan.action == "join"
     # The Node may already exist from the interrupted join.
-    joins_again = bool(executed.commands) and plan.action == "join" and plan.resumes and host.exists(KUBELET_CONF)
-    with stopped_kubelet(KubeletService(), params["config"]) if joins_again else nullcontext():
+    joins_again = joins and plan.resumes and host.exists(KUBELET_CONF)
+    with ExitStack() as stack:
+        if joins_again:
+            stack.enter_context(stopped_kubelet(KubeletService(), params["config"]))
+        if joins:
+            stack.enter_context(prompt_bootstrap(host, KubeletService().restart, params["config"]))
         output = run_plan(host, executed, documents, secrets, params["timeout"])
     if params["action"] == "api_server" and not module.check_mode:
         wait_for_new_etcd(host, params["config"], params["timeout"])
