@@ -252,7 +252,7 @@ def test_each_result_is_on_disk_at_once(tmp_path: Path) -> None:
     assert again is not None
     assert [len(first["runs"]), len(again["runs"])] == [1, 2]
     write(tmp_path, tmp_path / "details.md", tmp_path / "RESULTS.md")
-    assert "1.2" in (tmp_path / "details.md").read_text()
+    assert "| 0.8 |" in (tmp_path / "details.md").read_text()
     assert "| 2 runs completed; all goals met |" in (tmp_path / "RESULTS.md").read_text()
 
 
