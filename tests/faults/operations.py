@@ -37,6 +37,15 @@ MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 MINUTES = 40
 REPLACED = ("cp3", "w2")
 SETTINGS = (operations_apiserver, operations_kubelet, operations_rolling, operations_inputs, operations_drift)
+# By default containerd samples every container each second, which uses a quarter of a core in an idle lab.
+SAMPLE_LESS_OFTEN = """
+mkdir -p /etc/containerd/conf.d
+cat >/etc/containerd/conf.d/lab.toml <<'TOML'
+version = 3
+[plugins."io.containerd.cri.v1.runtime"]
+  stats_collect_period = "30s"
+TOML
+"""
 
 
 def play(site: Site, playbook: str, *arguments: str) -> str:
@@ -49,6 +58,7 @@ def blank(site: Site, version: str) -> str:
     """Recreate the machines, and drop the settings of earlier steps."""
     site.version = version
     site.cluster.recreate()
+    operations_reboot.on_each(site, SAMPLE_LESS_OFTEN)
     for path in site.inventory.glob("settings_*.yml"):
         path.unlink()
     return ""

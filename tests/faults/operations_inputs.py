@@ -23,11 +23,10 @@ from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
-from tests.faults.rotate_key import ASKED, ETCDCTL, LONGEST_GAP, RATE
+from tests.faults.operations_reboot import RATE
+from tests.faults.rotate_key import ASKED, ETCDCTL, LONGEST_GAP
 from tests.faults.steps import Passed, StepAction, problem_of, refused
 
-# The smallest lab for `fresh_steps`.
-FRESH_MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 CERTS_D, UNIT = "/etc/containerd/certs.d", "registry-stand-in"
 MIRRORED, REMOVED, OWN = "mirrored.lab.invalid", "removed.lab.invalid", "own.lab.invalid"
 MIRROR_PORT, PRIVATE_PORT, CLOSED_PORT = 5055, 5056, 5057
@@ -157,7 +156,6 @@ def unreadable_secret(site: Site) -> str:
 
 
 def install_unencrypted(site: Site) -> str:
-    site.cluster.recreate()
     set_variables(site, "encryption", {AT_REST: False})
     return problem_of(play(site, "playbooks/site.yml"))
 
@@ -189,7 +187,7 @@ def replace_control_plane(site: Site) -> str:
 
 
 def fresh_steps(site: Site) -> list[tuple[str, StepAction]]:
-    """These recreate the lab, which needs FRESH_MACHINES."""
+    """These need fresh machines."""
     return [
         ("a cluster without encryption is installed", partial(install_unencrypted, site)),
         ("site refuses the new setting and names enable_encryption", partial(refuse_site, site)),

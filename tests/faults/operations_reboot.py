@@ -27,7 +27,8 @@ REBOOT = "playbooks/reboot.yml"
 QUICKLY = (*GENTLY, "-e", "reboot_stable_seconds=3", "-e", "reboot_batch=50%")
 # The run is killed while the third machine is down.
 HALFWAY = Point("during a reboot", r"TASK \[reboot_return \| Wait until the machine is back", 3, nth=3)
-GAP_SECONDS, RATE = 1.0, 10.0
+# Ten probes a second, each with a TLS handshake, overload a seven-node lab on two cores.
+GAP_SECONDS, RATE = 1.0, 3.0
 BOOTS = "/var/lib/lab-boots"
 COUNT_BOOTS = f"""
 printf '[Service]\\nExecStart=sh -c "echo >>{BOOTS}"\\n[Install]\\nWantedBy=multi-user.target\\n' \\
@@ -120,6 +121,7 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
     problems = [problem_of(run) or leftovers(site, names), *seen["ledger"]["problems"]]
     problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
     note = f"{len(names)} rebooted; gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept"
+    note += f"; {RATE:g} probes a second"
     return "; ".join(filter(None, problems)) or Passed(note)
 
 
