@@ -130,6 +130,34 @@ Routine operations:
       from: [faults, reset]
       take: ["s"]
       row: "`reset` of all hosts"
+Reboots and latency:
+  intro: |-
+    The cluster has 2 load balancers, 3 control planes and 2 workers, which keep both cores of the host busy. During `reboot`, clients
+    send three requests a second, and the gap limit is 1 s. The targets of [`verify`](checks.md#latency-figures) are 500 ms and 5 s.
+  figures:
+    reboot:
+      text: "API availability while all machines reboot, with the run killed halfway and resumed"
+      from: [faults, operations]
+      take: ["result"]
+      row: "70"
+      pattern: 'gap is ([\d.]+) s'
+      show: "Gap {} s"
+    power-cycle:
+      text: "`shutdown`, and the time from power-on until `startup` has verified the cluster"
+      from: [faults, operations]
+      take: ["measured"]
+      row: "72"
+      pattern: 'off after (\d+) s; verified (\d+) s'
+      show: "{} s, {} s"
+      before: true
+    latency:
+      text: "API latency (p99) and startup time of the slowest pod, as `verify` reports them"
+      from: [faults, operations]
+      take: ["measured"]
+      row: "14"
+      pattern: 'p99 (\d+) ms.*pods: (\d+) s'
+      show: "{} ms, {} s"
+      before: true
 Failover:
   intro: |-
     Fault rows show the worst of five runs, from the fault until the cluster has fully recovered. The limits are 4 s for a control

@@ -13,6 +13,7 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from tests.e2e.support import Site
+from tests.faults.operations_reboot import machines
 from tests.faults.steps import StepAction, problem_of, refused
 
 ZONE, SERVER = "corp.example", "192.0.2.53"
@@ -24,6 +25,7 @@ SETTINGS = {
     "kube_control_plane_coredns_forward_zones": {ZONE: [SERVER]},
     "kube_control_plane_kube_proxy_config": PROXY,
 }
+SOURCE = "settings_rolling.yml"
 OLD_COREDNS = "v1.14.2"
 TOLERATION = {"key": "example.org/dns", "operator": "Exists"}
 
@@ -64,8 +66,8 @@ def partial_runs_are_refused(site: Site) -> str:
 
 def write_settings(site: Site) -> None:
     """These are host variables, because the lab's group_vars would override the inventory's kube-proxy settings."""
-    hosts = {name: dict(SETTINGS) for name in site.cluster.names}
-    (site.inventory / "settings_rolling.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts}}))
+    hosts = {name: dict(SETTINGS) for name in machines(site)}
+    (site.inventory / SOURCE).write_text(yaml.safe_dump({"all": {"hosts": hosts}}))
 
 
 def settings_are_applied(site: Site) -> str:
