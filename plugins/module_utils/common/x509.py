@@ -40,9 +40,29 @@ def _wrapped(pem: str) -> frozenset[str]:
     return frozenset("".join(part.split("-----END CERTIFICATE-----")[0].split()) for part in parts)
 
 
+def _issuer_and_subject(encoded: str) -> tuple[bytes, bytes]:
+    """Both are empty for a damaged certificate."""
+    try:
+        der = base64.b64decode(encoded, validate=True)
+        _serial, _algorithm, issuer, _validity, subject = _fields(der, 5)[0]
+    except (ValueError, InputError):
+        return b"", b""
+    return der[issuer.start : issuer.end], der[subject.start : subject.end]
+
+
+def _signers(pem: str) -> frozenset[str]:
+    """A bundle's certificates, except for those that are higher up in the chain of another one."""
+    names = {encoded: _issuer_and_subject(encoded) for encoded in _wrapped(pem)}
+    parents = {issuer for issuer, subject in names.values() if issuer != subject}
+    return frozenset(encoded for encoded, (_issuer, subject) in names.items() if subject not in parents)
+
+
 def same_ca(one: str, other: str) -> bool:
-    """Whether two CA bundles share a certificate. During a CA rotation a bundle has two."""
-    mine, theirs = _wrapped(one), _wrapped(other)
+    """Whether two CA bundles have a CA in common. During a CA rotation a bundle has two.
+
+    The root of an intermediate CA does not count, because a company's clusters all share it.
+    """
+    mine, theirs = _signers(one), _signers(other)
     return bool(mine & theirs) if mine and theirs else one.split() == other.split()
 
 

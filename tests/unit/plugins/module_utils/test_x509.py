@@ -36,14 +36,14 @@ KINDS: dict[str, Callable[[], rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey | e
 }
 
 
-def certificate(kind: str, name: str = "kubernetes") -> x509.Certificate:
+def certificate(kind: str, name: str = "kubernetes", issuer: str = "") -> x509.Certificate:
     key = KINDS[kind]()
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
     start = datetime.datetime(2026, 1, 1, tzinfo=datetime.timezone.utc)
     builder = (
         x509.CertificateBuilder()
         .subject_name(subject)
-        .issuer_name(subject)
+        .issuer_name(x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, issuer or name)]))
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
         .not_valid_before(start)
@@ -208,3 +208,20 @@ def named() -> bytes:
 
 
 NAMED = named()
+
+
+def test_clusters_under_one_company_root_have_different_cas() -> None:
+    root, department = certificate("ecdsa", "root"), certificate("ecdsa", "department", issuer="root")
+    production, staging = (certificate("ecdsa", issuer="department") for _cluster in range(2))
+    chain = pem(production, department, root)
+    assert not pki.same_ca(chain, pem(staging, department, root))
+    assert not pki.same_ca(chain, pem(root))
+    assert pki.same_ca(chain, pem(production))
+    assert pki.same_ca(chain, pem(root, production))
+
+
+def test_a_bundle_of_two_cas_with_one_name_matches_each() -> None:
+    old, new = certificate("ecdsa"), certificate("ecdsa")
+    assert pki.same_ca(pem(old, new), pem(old))
+    assert pki.same_ca(pem(old, new), pem(new))
+    assert not pki.same_ca(pem(old), pem(new))
