@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import os
 import sys
+from dataclasses import replace
 
 from bench import failover, faults, join, pods, report, scale, site, sources, upgrades, vrrp
 from bench.cluster import BenchCluster
@@ -55,6 +56,7 @@ def main() -> int:
     os.environ["LAB_NAME"] = os.environ.get("BENCH_LAB_NAME", "bench")
     os.environ.pop("LAB_SUBNET", None)
     settings = load()
+    limited = replace(settings, cpus=settings.cpus or faults.CPUS)
     todo = {
         "site": lambda: site.pairs(settings, args.pairs),
         "small": lambda: site.small(settings, args.small_pairs),
@@ -62,7 +64,7 @@ def main() -> int:
         "join": lambda: join.campaign(cluster_for(settings, join.TOPOLOGY, "join", args)),
         "sources": lambda: sources.compare(settings, args.source_times),
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
-        "faults": lambda: faults.campaign(cluster_for(settings, site.FULL, "faults", args), args.times, args.scenario),
+        "faults": lambda: faults.campaign(cluster_for(limited, site.FULL, "faults", args), args.times, args.scenario),
         "failover": lambda: failover.campaign(cluster_for(settings, site.FULL, "failover", args), args.times),
         "vrrp": lambda: vrrp.curve(cluster_for(settings, vrrp.TOPOLOGY, "vrrp", args), args.times),
         "pods": lambda: pods.compare(settings, args.pod_pairs),

@@ -28,6 +28,8 @@ from lab.podman import inside
 from lab.settings import CHECKOUT
 from lab.shell import output, parallel, run, say, wait_for
 
+# A limit per machine, so that a booting control plane cannot take every core from the ones that are serving.
+CPUS = 1.0
 WARM_UP = 5.0
 HEALTHY_TIMEOUT = 240.0
 # Counts HAProxy's backends that are up.

@@ -36,7 +36,7 @@ class Scenario:
 
 
 SCENARIOS = (
-    Scenario("control-plane-killed", Goal("a control plane killed", 4, "s", "as for a frozen one"), 15),
+    Scenario("control-plane-killed", Goal("a control plane killed", 2, "s"), 15),
     Scenario("control-plane-frozen", Goal("a control plane frozen", 4, "s"), 20),
     Scenario("api-server-killed", Goal("kube-apiserver killed with -9", 1.5, "s"), 15),
     Scenario("balancer-killed", Goal("the active load balancer killed", 2, "s"), 10),
