@@ -90,6 +90,11 @@ Routine operations:
       from: [faults, worker]
       take: ["s"]
       row: "added"
+    add-workers:
+      text: "Add 20 workers at once to a single control plane, limited by the two cores"
+      from: [bench, join]
+      take: ["s", "workers per minute", "CPU s per worker"]
+      show: "{} s; {} workers a minute, at {} CPU seconds each"
     remove-worker:
       text: "Drain and remove a worker"
       from: [faults, worker]
@@ -138,9 +143,9 @@ Reboots and latency:
     reboot:
       text: "API availability while all machines reboot, with the run killed halfway and resumed"
       from: [faults, operations]
-      take: ["result"]
+      take: ["measured"]
       row: "70"
-      pattern: 'gap is ([\d.]+) s'
+      pattern: 'gap ([\d.]+) s'
       show: "Gap {} s"
     power-cycle:
       text: "`shutdown`, and the time from power-on until `startup` has verified the cluster"
@@ -160,9 +165,15 @@ Reboots and latency:
       before: true
 Failover:
   intro: |-
-    Fault rows show the worst of five runs, from the fault until the cluster has fully recovered. The limits are 4 s for a control
-    plane, 1.5 s for an API server and 2 s for a load balancer.
+    Fault rows show the worst of three runs, from the fault until the cluster has fully recovered, with each machine limited to one core.
+    The limits are 2 s for a machine that loses power and for HAProxy, 4 s for a frozen control plane, and 1.5 s for an API server.
+    **Only the frozen control plane meets its limit.** The long gaps occur during recovery, when a starting control plane competes with
+    the other machines for two cores. The [details](../bench/results/details.md) separate the fault from the recovery.
   figures:
+    worker-lost:
+      text: "A worker loses power, until its pod is ready on another node; median of three runs, with a limit of 120 s"
+      from: [bench, failover]
+      take: ["pod ready after s"]
     plane-killed:
       text: "A control plane loses power and reboots"
       from: [bench, faults]
