@@ -34,6 +34,8 @@ from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
+# An emulated VM needs a core of its own.
+BESIDE_A_VM = ("lb1", "cp2")
 MINUTES = 40
 REPLACED = ("cp3", "w2")
 SETTINGS = (operations_apiserver, operations_kubelet, operations_rolling, operations_inputs, operations_drift)
@@ -81,8 +83,14 @@ def in_effect(site: Site) -> str:
     return "; ".join(filter(None, (module.in_effect(site) for module in SETTINGS)))
 
 
+def install_small(site: Site) -> str:
+    return blank(site, KUBE_VERSION) or play(site, "site")
+
+
 def groups(site: Site) -> dict[int, Steps]:
     fresh = ("fresh machines", partial(blank, site, KUBE_VERSION))
+    small = Site(site.settings, BESIDE_A_VM, site.work)
+    small.minutes = MINUTES
     return {
         1: [("`site` installs the cluster", partial(install, site))],
         10: operations_drift.steps(site),
@@ -98,7 +106,7 @@ def groups(site: Site) -> dict[int, Steps]:
             ("`replace_node` replaces a control plane and a worker", partial(replace_nodes, site)),
             ("every setting is in effect after the replacements", partial(in_effect, site)),
         ],
-        85: operations_vm.steps(site),
+        84: [("`site` installs one control plane", partial(install_small, small)), *operations_vm.steps(small)],
         90: [fresh, *operations_kubelet.fresh_steps(site)],
         95: [fresh, *operations_inputs.fresh_steps(site)],
     }
@@ -114,5 +122,5 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    setup = "2 load balancers, 3 control planes and 2 workers. The times are not a benchmark."
+    setup = "2 load balancers, 3 control planes and 2 workers, except for the VM steps. The times are not a benchmark."
     return numbered_steps.section("Reboots, settings, drift and teams", setup, data)

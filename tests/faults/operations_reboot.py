@@ -93,12 +93,14 @@ def leftovers(site: Site, booted: list[str], *, still_cordoned: tuple[str, ...] 
     return "; ".join(problems)
 
 
-def all_have_booted(site: Site) -> bool:
+def have_booted(site: Site, count: int) -> bool:
+    """Count the boots, because a machine still reports "running" while the kubelet delays its shutdown."""
     try:
+        boots = on_each(site, f"wc -l <{BOOTS}")
         states = on_each(site, "systemctl is-system-running || true")
     except LabError:
         return False
-    return set(states.values()) <= {"running", "degraded"}
+    return sum(map(int, boots.values())) >= count and set(states.values()) <= {"running", "degraded"}
 
 
 def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
@@ -110,12 +112,12 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
     kubeconfig = site.work / "probes-reboot.conf"
     site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
     with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):
-        killed = kill_at(site, REBOOT, replace(HALFWAY, nth=1) if only else HALFWAY, *options)
+        point = replace(HALFWAY, nth=1) if only else HALFWAY
+        killed = kill_at(site, REBOOT, point, *options)
         save_output("operations-reboot-killed", killed)
         if not killed.reached:
             return f"the run ended before it was killed: {killed.text[-300:]}"
-        time.sleep(3)
-        wait_for("the rebooting machine", partial(all_have_booted, site), vm.BOOT_TIMEOUT, pause=3)
+        wait_for("the rebooting machine", partial(have_booted, site, point.nth), 2 * vm.BOOT_TIMEOUT, pause=3)
         run = play(site, "reboot-resumed", REBOOT, *options)
     seen = report(out)
     problems = [problem_of(run) or leftovers(site, names), *seen["ledger"]["problems"]]

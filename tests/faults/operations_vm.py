@@ -15,24 +15,17 @@ from lab.errors import LabError
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Site
-from tests.faults import operations_reboot, operations_rolling
+from tests.faults import operations_reboot
 from tests.faults.operations_reboot import play
 from tests.faults.steps import StepAction, problem_of
 
 NODE, POD = "w3", "graceful-shutdown"
 
 
-def write_inventory(site: Site) -> None:
-    """An earlier step may have set cluster-wide variables for each host, and every host needs them."""
-    inventory.write(site.settings, site.inventory)
-    if (site.inventory / operations_rolling.SOURCE).exists():
-        operations_rolling.write_settings(site)
-
-
 def join(site: Site) -> str:
     # An emulated machine needs every core.
     nodes.up(replace(site.settings, cpus=os.cpu_count() or 1), [NODE], vms=[NODE])
-    write_inventory(site)
+    inventory.write(site.settings, site.inventory)
     if problem := problem_of(play(site, "vm-add", "playbooks/add_nodes.yml", "-e", f"nodes={NODE}")):
         return problem
     locks = site.on(NODE, "systemd-inhibit", "--list", "--no-pager")
@@ -65,7 +58,7 @@ def remove(site: Site) -> str:
     if problem := problem_of(play(site, "vm-remove", "playbooks/remove_node.yml", "-e", f"node={NODE}")):
         return problem
     nodes.remove(site.settings, [NODE])
-    write_inventory(site)
+    inventory.write(site.settings, site.inventory)
     return ""
 
 
