@@ -168,7 +168,7 @@ Failover:
     Fault rows show the worst of three runs, from the fault until the cluster has fully recovered, with each machine limited to one core.
     The limits are 2 s for a machine that loses power and for HAProxy, 4 s for a frozen control plane, and 1.5 s for an API server.
     **Only the frozen control plane meets its limit.** The long gaps occur during recovery, when a starting control plane competes with
-    the other machines for two cores. The [details](../bench/results/details.md) separate the fault from the recovery.
+    the other machines for two cores. `bench/results/details.md` separates the fault from the recovery.
   figures:
     worker-lost:
       text: "A worker loses power, until its pod is ready on another node; median of three runs, with a limit of 120 s"
