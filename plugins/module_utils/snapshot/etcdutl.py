@@ -80,6 +80,10 @@ class SnapshotTools:
         found = VERSION.search(self.host.run([self.etcdutl, "version"], self.seconds).out)
         return found.group(1) if found else ""
 
+    def counts_only_keys(self) -> bool:
+        """etcdutl 3.5 also counts the members and other metadata as keys, and a restore rewrites those."""
+        return not self.version().startswith("3.5.")
+
     def restore(self, path: str, data_dir: str, *flags: str) -> str:
         """Restore into a new directory. Returns the path of the database in it."""
         argv = [self.etcdutl, "snapshot", "restore", path, f"--data-dir={data_dir}", *flags]

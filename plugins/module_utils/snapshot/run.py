@@ -154,7 +154,7 @@ def restore_once(io: SnapshotIo, path: str, status: SnapshotStatus, work: str, v
     folder = os.path.join(work, "restored")
     restored = io.tools.restore(path, folder, *(RESTORE_FLAGS if verify == "drill" else ()))
     again = io.tools.status(restored)
-    if (again.revision, again.total_keys) != (status.revision, status.total_keys):
+    if again.revision != status.revision or (again.total_keys != status.total_keys and io.tools.counts_only_keys()):
         raise RefusedError(
             "The restored data differs from the snapshot",
             where=path,

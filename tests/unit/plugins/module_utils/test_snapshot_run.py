@@ -43,6 +43,7 @@ class SnapshotHost:
             f"{UTL} snapshot status": self.status,
             f"{UTL} snapshot restore": self.restore,
             f"{UTL} hashkv": lambda _argv: ok(json.dumps({"hash": self.hash, "compactRevision": 3})),
+            f"{UTL} version": ok("etcdutl version: 3.6.16"),
             CTL: ok(),
         })  # fmt: skip
 
@@ -125,6 +126,12 @@ def test_an_invalid_snapshot_never_gets_its_final_name(world: SnapshotHost, wron
         world.run()
     assert words in caught.value.found
     assert world.left() == []
+
+
+def test_the_key_count_of_etcdutl_3_5_may_change_in_a_restore(world: SnapshotHost) -> None:
+    world.host.programs.update({UTL: ok(), f"{UTL} version": ok("etcdutl version: 3.5.32")})
+    world.restored_keys = 5
+    assert world.run()["total_keys"] == 7
 
 
 def test_a_failing_program_leaves_no_files_and_its_error_is_reported(world: SnapshotHost) -> None:
