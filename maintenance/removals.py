@@ -47,6 +47,7 @@ PLAIN = re.compile(rf'\.{KINDS}P?\(\s*"([a-z][a-z0-9-]+)"')
 NAMED = re.compile(r'\.\w*VarP?\([^"`;{}]*?,\s*(\w+)\s*,')
 CONSTANT = re.compile(r'(\w+)\s*(?:string\s*)?=\s*"([a-z][a-z0-9-]+)"')
 GATES_FILE = "test/compatibility_lifecycle/reference/{}_feature_list.yaml"
+GATES_FILE_BEFORE_1_33 = "test/featuregates_linter/test_data/{}_feature_list.yaml"
 KUBEADM_GATES = "cmd/kubeadm/app/features/features.go"
 KUBEADM_LOCKED = re.compile(r"^\t(\w+): +\{FeatureSpec:[^}\n]*Default: (true|false)[^}\n]*LockToDefault: true", re.M)
 KUBEADM_APIS = "cmd/kubeadm/app/apis/kubeadm"
@@ -126,8 +127,8 @@ def gates_of(sources: Sources, minor: int) -> tuple[frozenset[str], dict[str, bo
     """All feature gates, and the value of those that are locked in this minor version."""
     rows: list[dict[str, Any]] = []
     for kind in ("versioned", "unversioned"):
-        path = sources.main / GATES_FILE.format(kind)
-        rows += (yaml.safe_load(path.read_text(encoding="utf-8")) or []) if path.is_file() else []
+        for path in (sources.main / name.format(kind) for name in (GATES_FILE, GATES_FILE_BEFORE_1_33)):
+            rows += (yaml.safe_load(path.read_text(encoding="utf-8")) or []) if path.is_file() else []
     locked = {}
     for row in rows:
         now = [spec for spec in row["versionedSpecs"] if _minor(spec["version"]) <= minor]

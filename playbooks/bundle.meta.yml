@@ -38,6 +38,11 @@ argument_specs:
         type: list
         elements: raw
         metavar: NAMES
+      kube_bundle_containerd_version:
+        description: Version of containerd to bundle.
+        type: str
+        default_text: the one pinned for C(kube_version)
+        metavar: VERSION
       kube_bundle_list:
         description: Same as C(--check).
         type: bool

@@ -12,6 +12,11 @@ argument_specs:
     imports: [verify]
     examples: ansible-playbook quorum.kubeadm.upgrade_containerd -i INVENTORY
     options:
+      kube_bundle_containerd_version:
+        description: Version of containerd to install, as an intermediate step.
+        type: str
+        default_text: the one pinned for C(kube_version)
+        metavar: VERSION
       upgrade_until:
         description: Stop after this node.
         type: str

@@ -7,7 +7,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION, RELEASES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import (
+    DEFAULT_VERSION,
+    RELEASES,
+    for_new_clusters,
+)
 from bench.recorded import FAULTS, Section, has_failed, sections
 
 from .source import load, table
@@ -38,6 +42,7 @@ def rows(facts: Iterable[tuple[str, str]]) -> Iterator[tuple[str, ...]]:
     for series, release in RELEASES.items():
         newest = parse_version(release.newest_patch)
         kind = " (preview)" if newest.is_preview else " (default)" if str(newest) == DEFAULT_VERSION else ""
+        kind = kind if series in for_new_clusters() else " (existing clusters)"
         ran = [f"{one}: {', '.join(texts[one])}" for one in texts if parse_version(one).series == series]
         yield series + kind, str(newest), release.etcd, ". ".join(ran) or "Untested"
 

@@ -43,6 +43,7 @@
     cluster: "{{ __cluster.layout }}"
     operation: "{{ roll_operation }}"
     version: "{{ kube_version }}"
+    containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
     nodes: "{{ __upgrade_cluster.cluster.nodes }}"
     restart_nodes: "{{ restart_nodes | default(omit) }}"
     restart_pods: "{{ restart_pods | default(omit) }}"
@@ -113,6 +114,7 @@
     allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
     settings_only: "{{ __roll_scope.settings_only }}"
     runtime_only: "{{ not __roll_scope.runs_kubeadm }}"
+    containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
     restart: "{{ __roll_scope.restart }}"
   register: __upgrade
   run_once: true

@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version, parse_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import containerd_for
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import split_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.containerd import needs_upgrade
 from ansible_collections.quorum.kubeadm.plugins.modules.roll_scope import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -27,11 +29,12 @@ def _nodes_to_restart(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -
         named = options["restart_nodes"]
         return nodes if named is None else [name.strip() for name in named.split(",")]
     if options["operation"] == "containerd":
-        target = component(options["version"], "containerd")
+        target = parse_version(containerd_for(options["version"], options["containerd"]))
         return [
             name
             for name in nodes
-            if (facts := _facts(name, hostvars)) and facts["kubernetes"].get("containerd_version") != target
+            if (facts := _facts(name, hostvars))
+            and needs_upgrade(known_version(facts["kubernetes"].get("containerd_version")), target)
         ]
     return []
 

@@ -11,6 +11,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ansible import constants
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
@@ -66,6 +67,7 @@ SPEC: dict[str, Any] = {
     "allow_unsupported_addons": {"type": "bool", "default": False},
     "settings_only": {"type": "bool", "default": False},
     "runtime_only": {"type": "bool", "default": False},
+    "containerd": {"type": "str", "default": ""},
     "restart": LIST,
     "etcd_hosts": LIST,
     "image_repository": {"type": "str", "default": REGISTRY},
@@ -122,6 +124,10 @@ def inputs_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Upgra
         image_repository=options["image_repository"],
         pools=read_pools([*options["control_planes"], *options["workers"]], task_vars),
         runtime_only=options["runtime_only"],
+        containerd=options["containerd"],
+        restricts_oom_score=tuple(
+            name for name in hosts if boolean(hostvars[name].get("containerd_restrict_oom_score_adj"), strict=False)
+        ),
     )
 
 

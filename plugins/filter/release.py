@@ -40,9 +40,10 @@ def release_downloads(
     base: str = "",
     checksums: Mapping[str, str] | None = None,
     family: str = "",
+    containerd: str = "",
 ) -> list[dict[str, Any]]:
     """The files for hosts with these roles, in the format of release_files."""
-    options = {"packaged": packaged, "base": base, "checksums": checksums, "family": family}
+    options = {"packaged": packaged, "base": base, "checksums": checksums, "family": family, "containerd": containerd}
     rows: list[dict[str, Any]] = _call(download_sources.files_of, kube_version, arch, roles, **options)
     return rows
 

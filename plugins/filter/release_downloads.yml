@@ -41,6 +41,10 @@ DOCUMENTATION:
       description: OS family of the hosts, V(Debian) or V(RedHat). V(RedHat) gets the static build of containerd.
       type: str
       default: ""
+    containerd:
+      description: Version of containerd. If empty, the one that is pinned for the Kubernetes version.
+      type: str
+      default: ""
 
 EXAMPLES: |
   - name: Release | Show the result

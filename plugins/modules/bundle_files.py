@@ -37,6 +37,9 @@ options:
     description: Names of the files to install. Other files are neither installed nor verified.
     type: list
     elements: str
+  containerd:
+    description: Refuse a bundle that has another version of containerd.
+    type: str
 extends_documentation_fragment:
   - quorum.kubeadm.receipt
   - quorum.kubeadm.attributes
@@ -89,6 +92,7 @@ SPEC: dict[str, Any] = {
     "source": {"type": "str", "required": True},
     "kube_version": {"type": "str", "required": True},
     "roles": {"type": "list", "elements": "str", "choices": list(ROLES), "required": True},
+    "containerd": {"type": "str"},
     "only": {"type": "list", "elements": "str"},
     "receipt": receipts.OPTION,
 }

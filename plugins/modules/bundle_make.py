@@ -49,6 +49,10 @@ options:
     description: SHA-256 checksums by upstream URL. They take precedence over the collection's table.
     type: dict
     default: {}
+  containerd:
+    description: Version of containerd. If empty, the one that is pinned for O(kube_version).
+    type: str
+    default: ""
   image_repository:
     description: Registry for the Kubernetes images.
     type: str
@@ -119,6 +123,7 @@ SPEC: dict[str, Any] = {
     "work": {"type": "path", "default": "~/.cache/quorum-kubeadm/bundle-work"},
     "base": {"type": "str", "default": ""},
     "checksums": {"type": "dict", "default": {}},
+    "containerd": {"type": "str", "default": ""},
     "image_repository": {"type": "str", "default": "registry.k8s.io"},
     "cni": {"type": "str", "default": "flannel"},
     "addons": {"type": "raw"},

@@ -119,7 +119,8 @@ options:
   keep_runtimes:
     description:
       - When O(files) replaces C(/etc/containerd/config.toml), move its runtimes other than runc to C(conf.d). The file
-        is left unchanged if the only difference would be importing an empty C(conf.d).
+        is left unchanged if the only difference would be importing an empty C(conf.d), and on a node that runs
+        containerd 1.x.
     type: bool
     default: false
   kubelet_labels:

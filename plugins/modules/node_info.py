@@ -162,6 +162,8 @@ node:
       process), C(running_version), empty if none is running or its binary has been replaced since it started.
     - C(upgrade.certificates), certificates in PEM by path (all below C(/etc/kubernetes/pki), those inside the
       kubeconfigs, the kubelet's own). C(upgrade.disks), like C(disks), for containerd, kubelet and etcd.
+    - C(upgrade.containerd_lost_settings), the names of the settings in another tool's C(config.toml) that the
+      collection's file would drop.
   returned: success
   type: dict
   sample:

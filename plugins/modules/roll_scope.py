@@ -28,6 +28,10 @@ options:
     description: The target Kubernetes version.
     type: str
     required: true
+  containerd:
+    description: For V(containerd), the version to install. If empty, the one that is pinned for O(version).
+    type: str
+    default: ""
   nodes:
     description: The nodes from M(quorum.kubeadm.cluster_info).
     type: list
@@ -89,6 +93,7 @@ SPEC: dict[str, Any] = {
     "cluster": {"type": "dict", "required": True},
     "operation": {"type": "str", "required": True, "choices": ["upgrade", "restart", "containerd"]},
     "version": {"type": "str", "required": True},
+    "containerd": {"type": "str", "default": ""},
     "nodes": {"type": "list", "elements": "dict", "default": []},
     "restart_nodes": {"type": "str"},
     "restart_pods": {"type": "str", "default": ""},

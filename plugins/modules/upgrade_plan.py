@@ -96,6 +96,10 @@ options:
     description: With O(settings_only), the nodes are restarted to upgrade containerd.
     type: bool
     default: false
+  containerd:
+    description: With O(runtime_only), the version to install. If empty, the one that is pinned for O(version).
+    type: str
+    default: ""
   restart:
     description: With O(settings_only), the nodes to restart.
     type: list
@@ -152,6 +156,7 @@ plan:
     - C(has_work) (formerly C(works)), whether there is anything to do. C(addons), the outdated add-ons.
       C(old_images), the images that each node role no longer needs.
     - C(serial), the sizes of the workers' batches. C(operation), one of V(upgrade), V(restart) and V(containerd).
+    - C(containerd_target), the version that V(containerd) installs.
     - C(updates), the objects that kubeadm will update, for a dry run with M(quorum.kubeadm.kube_apply).
   returned: when the cluster could be read
   type: dict

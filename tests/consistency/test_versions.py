@@ -23,6 +23,8 @@ from tests.consistency.repo import ROOT, defaults, load, where
 # The components that site or rolling_restart apply to a running cluster, as they were released.
 SHARED = {"sandbox": "3.10.1", "flannel": "0.28.4", "flannel_cni": "1.9.1-flannel1", "cni_plugins": "1.9.1"}
 RELEASED = {
+    "1.32": {"etcd": "3.5.32", **SHARED},
+    "1.33": {"etcd": "3.5.32", **SHARED},
     "1.34": {"etcd": "3.6.5", **SHARED},
     "1.35": {"etcd": "3.6.14", **SHARED},
     "1.36": {"etcd": "3.6.16", **SHARED},

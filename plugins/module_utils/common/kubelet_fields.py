@@ -195,6 +195,10 @@ FIELDS: dict[str, Any] = {
 }  # fmt: skip
 # The minor version that added a field, if it is newer than the oldest supported one.
 SINCE = {
+    "imagePullCredentialsVerificationPolicy": (1, 33),
+    "mergeDefaultEvictionSettings": (1, 33),
+    "preloadedImagesVerificationAllowlist": (1, 33),
+    "userNamespaces": (1, 33),
     "memoryReservationPolicy": (1, 36),
     "tlsCurvePreferences": (1, 36),
     "defaultPodSysctls": (1, 37),

@@ -20,9 +20,12 @@ from dataclasses import dataclass, field
 
 from .file_specs import FileSpec
 from .host import Host
+from .kubernetes import read_versions
 
 CONFIG, FOLDER = "/etc/containerd/config.toml", "/etc/containerd/conf.d"
 IMPORTED, OWN_FILE = f"{FOLDER}/*.toml", f"{FOLDER}/00-quorum-kubeadm.toml"
+MARK = "# Kept by quorum.kubeadm."
+KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 # The name of the plugin that defines runtimes, in config versions 3, 2 and 1.
 CRI = ("io.containerd.cri.v1.runtime", "io.containerd.grpc.v1.cri", "cri")
 # Always configured by the role.
@@ -54,7 +57,12 @@ def _first(match: re.Match[str]) -> str:
     return next((group for group in match.groups() if group is not None), "")
 
 
-def _tables(text: str) -> Iterator[tuple[list[str], list[str]]]:
+def split_key(text: str) -> list[str]:
+    """The parts of a dotted TOML key, without their quotes."""
+    return [_first(match) for match in KEY.finditer(text)]
+
+
+def tables(text: str) -> Iterator[tuple[list[str], list[str]]]:
     """Yield each TOML table as its key parts and its lines, including the header."""
     keys: list[str] = []
     lines: list[str] = []
@@ -62,7 +70,7 @@ def _tables(text: str) -> Iterator[tuple[list[str], list[str]]]:
         header = HEADER.fullmatch(line)
         if header:
             yield keys, lines
-            keys, lines = [_first(match) for match in KEY.finditer(header[1])], []
+            keys, lines = split_key(header[1]), []
         lines.append(line)
     yield keys, lines
 
@@ -70,7 +78,7 @@ def _tables(text: str) -> Iterator[tuple[list[str], list[str]]]:
 def read_runtimes(text: str) -> ContainerdRuntimes:
     """Find the runtimes in a containerd configuration file."""
     found = ContainerdRuntimes()
-    for keys, lines in _tables(text):
+    for keys, lines in tables(text):
         if not keys:
             top = "\n".join(lines)
             version, imports = VERSION.search(top), IMPORTS.search(top)
@@ -90,12 +98,19 @@ def plan_runtimes(
     host: Host, directories: list[FileSpec], desired: list[FileSpec]
 ) -> tuple[list[FileSpec], list[FileSpec]]:
     """The directories and files to write, including the files that preserve runtimes."""
-    if _has_nothing_to_import(host, desired):
+    if _runs_version_1(host) or _has_nothing_to_import(host, desired):
         unneeded = (CONFIG, FOLDER, OWN_FILE)
         left = [[spec for spec in specs if spec.path not in unneeded] for specs in (directories, desired)]
         return left[0], left[1]
     # Write the preserved runtimes first, so that an interrupted run cannot lose them.
     return directories, kept_files(host, desired) + desired
+
+
+def _runs_version_1(host: Host) -> bool:
+    """containerd 1.x cannot read the collection's configuration, so a node keeps its own until upgrade_containerd."""
+    if (host.read_text(CONFIG) or "").startswith(MARK) or not host.exists(KUBELET_CONF):
+        return False
+    return (read_versions(host)["containerd_version"] or "").startswith("1.")
 
 
 def _has_nothing_to_import(host: Host, desired: Sequence[FileSpec]) -> bool:

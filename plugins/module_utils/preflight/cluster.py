@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.version import Version, image_version, known_version
 from ..releases import version_skew as skew
-from ..releases.versions import RELEASES, supported
+from ..releases.versions import DEFAULT_VERSION, OLDEST_NEW_CLUSTER, RELEASES, for_new_clusters, supported
 from ..site.etcd_plan import EXTERNAL
 from ..site.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..site.node_actions import JOIN_CONTROL_PLANE
@@ -117,6 +117,16 @@ def supported_version(context: PreflightContext) -> Iterator[Finding]:
         yield fatal("", "version", f"kube_version {desired} is not supported", f"Use one of {', '.join(supported())}")
     elif desired:
         yield from skew.preview(desired)
+
+
+def new_cluster_version(context: PreflightContext) -> Iterator[Finding]:
+    """The oldest releases are only starting points for an upgrade. A restored cluster is not new."""
+    desired = context.inputs.version
+    is_new = context.plan.state == NEW and not context.inputs.rules.restores
+    if is_new and desired and desired.series in RELEASES and desired.series not in for_new_clusters():
+        found = f"Kubernetes {desired.series} is supported only for existing clusters, and this run would create one"
+        step = f"Set kube_version to {OLDEST_NEW_CLUSTER} or newer, such as {DEFAULT_VERSION}"
+        yield fatal("", "version", found, step)
 
 
 def _running(context: PreflightContext) -> dict[str, Version]:
@@ -234,6 +244,7 @@ CHECKS: tuple[Check, ...] = (
     control_plane_count,
     api_via,
     supported_version,
+    new_cluster_version,
     site_version,
     unknown_version,
     kubelet_versions,

@@ -15,7 +15,7 @@ from typing import Any
 from ..common.version import parse_version
 from ..errors import InputError
 from .checksums import CHECKSUMS
-from .versions import release_for, release_series
+from .versions import containerd_for, release_for, release_series
 
 ARCHITECTURES = ("amd64", "arm64")
 NODES = ("control_plane", "worker")
@@ -129,6 +129,7 @@ def files_of(
     checksums: Mapping[str, str] | None = None,
     packaged: bool = False,
     family: str = "",
+    containerd: str = "",
 ) -> list[dict[str, Any]]:
     """The files that hosts with these roles download, in the format of the release_files module.
 
@@ -136,6 +137,7 @@ def files_of(
     checksums: SHA-256 sums by upstream URL, which take precedence over the table.
     packaged: skip files that the Kubernetes packages provide.
     family: the hosts' OS family, if they all have the same one.
+    containerd: its version, or "" for the release's own.
 
     If no checksum is known, sha256 is "" and sums_urls lists where to fetch it.
     """
@@ -145,7 +147,9 @@ def files_of(
     packaged = packaged and uses_packages(roles)
     needed = [one for one in PUBLICATIONS if set(one.roles) & set(roles) and not (packaged and one.packaged)]
     static = "static-" if family in STATIC_FAMILIES else ""
-    rows = [_row(one, kube_version, {"arch": arch, "static": static}, base, known) for one in needed]
+    versions = {one.component: version_of(one.component, kube_version) for one in needed}
+    versions["containerd"] = containerd_for(kube_version, containerd)
+    rows = [_row(one, versions[one.component], {"arch": arch, "static": static}, base, known) for one in needed]
     for row in rows:
         row["members"] = {
             member: install
@@ -156,10 +160,9 @@ def files_of(
 
 
 def _row(
-    one: Publication, kube_version: str, build: Mapping[str, str], base: str, known: Mapping[str, str]
+    one: Publication, version: str, build: Mapping[str, str], base: str, known: Mapping[str, str]
 ) -> dict[str, Any]:
-    version = version_of(one.component, kube_version)
-    values = {"version": version, "base": version.split("-")[0], **build}
+    values = {"version": version, "base": version.split("-", maxsplit=1)[0], **build}
     url = one.url.format(**values)
     return {
         "path": f"downloads/{one.component}-{version}/{url.rsplit('/', 1)[1]}",

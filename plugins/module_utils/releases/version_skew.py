@@ -11,12 +11,14 @@ from dataclasses import dataclass
 from ..common.commands import playbook_command
 from ..common.findings import Finding, warning
 from ..common.version import Version, parse_version
-from .versions import RELEASES, release_for
+from .versions import CONTAINERD_STEPS, RELEASES, release_for
 
 KUBELET_MINORS_BEHIND = 3
 # The oldest patch release of each etcd minor version that can be upgraded to the next. 3.5.32 migrates the v2 store,
 # and before 3.5.26 removed members can reappear in 3.6. 3.6.11 accepts the flags of 3.7.
 ETCD_UPGRADE_FROM = {"3.5": "3.5.32", "3.6": "3.6.11"}
+# containerd supports upgrades to the next minor version, and from one long-term release to the next.
+CONTAINERD_LONG_TERM = {"1.7": "2.3"}
 
 
 @dataclass(frozen=True)
@@ -56,6 +58,35 @@ def etcd_with_kubernetes(etcd: Version, kube: Version) -> VersionCheck:
     least = parse_version(release_for(kube).etcd_min)
     if etcd < least:
         return VersionCheck(False, f"etcd {etcd} is too old for Kubernetes {kube}, which needs {least} or newer")
+    return ALLOWED
+
+
+def is_supported(kube: Version) -> bool:
+    return kube.series in RELEASES
+
+
+def containerd_with_kubernetes(containerd: Version, kube: Version) -> VersionCheck:
+    """Whether containerd supports this Kubernetes version."""
+    least = parse_version(release_for(kube).containerd_min)
+    if containerd < least:
+        reason = f"containerd {containerd} is too old for Kubernetes {kube}, which needs {least} or newer"
+        return VersionCheck(False, reason)
+    return ALLOWED
+
+
+def containerd_upgrade(running: Version, target: Version) -> VersionCheck:
+    """Whether one upgrade can take containerd to a newer target. Steps before 2.0 have the form 1.7.x."""
+    steps, current = [], running
+    while target.minors_after(current) > 0:
+        series = CONTAINERD_LONG_TERM.get(current.series, f"{current.major}.{current.minor + 1}")
+        current = parse_version(f"{series}.0")
+        steps.append(CONTAINERD_STEPS.get(series, f"{series}.x"))
+    if current.minors_after(target) > 0 and steps:
+        reason = f"containerd {running} cannot be upgraded to {target}, only to the long-term release {current.series}"
+        return VersionCheck(False, reason, tuple(steps))
+    if len(steps) > 1:
+        reason = f"containerd does not support an upgrade from {running} directly to {target}"
+        return VersionCheck(False, reason, (*steps[:-1], str(target)))
     return ALLOWED
 
 

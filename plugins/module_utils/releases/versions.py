@@ -35,8 +35,8 @@ class ComponentVersions:
 
 _COMMON = {
     "containerd": "2.4.2",
-    # 1.7 does not have the CRI call RuntimeConfig. Kubelets warn without it, and a later one will require it.
-    "containerd_min": "2.0.0",
+    # The oldest version, from 1.7 on, that containerd's RELEASES.md lists for the Kubernetes release.
+    "containerd_min": "2.3.0",
     "runc": "1.5.2",
     # The same for all releases, so that a Kubernetes upgrade does not reconfigure and restart containerd.
     "sandbox": "3.10.1",
@@ -44,6 +44,13 @@ _COMMON = {
     "flannel_cni": "1.9.1-flannel1",
     "cni_plugins": "1.9.1",
 }
+# The containerd release to install for each minor version that an upgrade has to pass through.
+CONTAINERD_STEPS = {"2.1": "2.1.9", "2.2": "2.2.10", "2.3": "2.3.7"}
+CONTAINERD_OPTION = "kube_bundle_containerd_version"
+# Clusters of older releases can be operated, restored and upgraded, but not created.
+OLDEST_NEW_CLUSTER = "1.34"
+# Such clusters usually run containerd 1.7, which can be upgraded to 2.3 but not to 2.4.
+_STARTING_POINT = {**_COMMON, "containerd": CONTAINERD_STEPS["2.3"], "containerd_min": "1.7.24"}
 
 # The default kube_version: the newest release tested in the lab. Newer releases in the table are supported, and
 # pre-releases are for evaluation.
@@ -77,7 +84,7 @@ RELEASES = {
         pause="3.10.2",
         agnhost="2.63.0",
         newest_patch="1.36.8",
-        **_COMMON,
+        **{**_COMMON, "containerd_min": "2.2.0"},
     ),
     "1.35": ComponentVersions(
         etcd="3.6.14",
@@ -86,7 +93,7 @@ RELEASES = {
         pause="3.10.1",
         agnhost="2.59",
         newest_patch="1.35.12",
-        **_COMMON,
+        **{**_COMMON, "containerd_min": "1.7.28"},
     ),
     "1.34": ComponentVersions(
         etcd="3.6.5",
@@ -96,7 +103,27 @@ RELEASES = {
         pause="3.10.1",
         agnhost="2.59",
         newest_patch="1.34.4",
-        **_COMMON,
+        **{**_COMMON, "containerd_min": "1.7.28"},
+    ),
+    # Both have an etcd that can be upgraded to 3.6, which kubeadm's default cannot. etcd_min is that of kubeadm 1.32.2,
+    # so that a cluster can still get nodes while it runs the etcd that it was created with.
+    "1.33": ComponentVersions(
+        etcd="3.5.32",
+        etcd_min="3.5.11",
+        coredns="1.12.0",
+        pause="3.10",
+        agnhost="2.53",
+        newest_patch="1.33.13",
+        **_STARTING_POINT,
+    ),
+    "1.32": ComponentVersions(
+        etcd="3.5.32",
+        etcd_min="3.5.11",
+        coredns="1.11.3",
+        pause="3.10",
+        agnhost="2.53",
+        newest_patch="1.32.13",
+        **_STARTING_POINT,
     ),
 }
 REGISTRY = "registry.k8s.io"
@@ -106,6 +133,12 @@ COMPONENTS = tuple(item.name for item in fields(ComponentVersions))
 def supported() -> list[str]:
     """The Kubernetes minor versions in the table, oldest first."""
     return sorted(RELEASES, key=lambda series: [int(part) for part in series.split(".")])
+
+
+def for_new_clusters() -> list[str]:
+    """The Kubernetes minor versions that a new cluster can have, oldest first."""
+    known = supported()
+    return known[known.index(OLDEST_NEW_CLUSTER) :]
 
 
 def newest_version() -> str:
@@ -144,6 +177,23 @@ def component(kube_version: str, name: str) -> str:
             next_step=f"Use {', '.join(COMPONENTS)}",
         )
     return str(getattr(release, name))
+
+
+def containerd_for(kube_version: str, chosen: str = "") -> str:
+    """The containerd version to install: the release's own, or the intermediate step that the user has chosen."""
+    pinned = release_for(kube_version).containerd
+    if not chosen:
+        return pinned
+    version = parse_version(chosen, CONTAINERD_OPTION)
+    known = sorted({*CONTAINERD_STEPS, *(parse_version(one.containerd).series for one in RELEASES.values())})
+    if version.series not in known:
+        raise InputError(
+            "The collection cannot configure this version of containerd",
+            where=CONTAINERD_OPTION,
+            found=str(version),
+            next_step=f"Use a release of {', '.join(known)}, or remove the variable to install {pinned}",
+        )
+    return str(version)
 
 
 def etcd_image_tag(kube_version: str) -> str:

@@ -17,6 +17,7 @@ from ..host.file_cache import BLOCK, FileCache
 from ..host.file_specs import check_path
 from ..host.host import Host, Labeller
 from ..host.kubernetes import BUNDLE_STATE
+from ..releases.versions import CONTAINERD_OPTION
 from .bundle import Bundle, BundleFile, check_bundle, parse_bundle
 
 TEMPORARY = ".{}.quorum-new"
@@ -173,11 +174,24 @@ def _refuse(source: str, wrong: list[str]) -> None:
         raise InputError(what, where=source, found="; ".join(wrong), next_step="Copy the bundle to the host again")
 
 
+def check_containerd(bundle: Bundle, source: str, planned: str | None) -> None:
+    """The plan has checked the step to one version, so no other may be installed."""
+    offered = bundle.version_of(CONTAINERD)
+    if planned and offered and offered != planned:
+        raise InputError(
+            f"The bundle does not have containerd {planned}. Nothing was installed",
+            where=source,
+            found=f"containerd {offered}",
+            next_step=f"Create a bundle with -e {CONTAINERD_OPTION}={planned}, and set kube_bundle_file to it",
+        )
+
+
 def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: Labeller = None) -> dict[str, Any]:
     """Compare the binaries, verify the bundle, then install what differs."""
     source = check_path(params["source"])
     bundle = parse_bundle(host.read_text(f"{source}/manifest.json"), source)
     check_bundle(bundle, source, params["kube_version"], os.uname().machine)
+    check_containerd(bundle, source, params.get("containerd"))
     cache = FileCache(host, BUNDLE_STATE)
     files = bundle.files_for(params["roles"], params["only"])
     if has_newer_etcd(host, cache, bundle.version_of(ETCD)):

@@ -13,6 +13,7 @@ from ..common.version import Version, known_version, parse_version
 from ..etcd.membership_plan import quorum_summary
 from ..etcd.quorum import Cluster, Member, check_restart
 from ..releases import version_skew as skew
+from ..releases.versions import release_for
 from .order import TODO, NodeToUpgrade, UpgradeTarget, state_of
 
 AGAIN = "then run the same playbook again"
@@ -137,14 +138,23 @@ def _etcd_versions(cluster: ClusterUpgradeFacts, wanted: Version) -> list[Findin
             step = f"Upgrade etcd first, {AGAIN}"
         else:
             verdict = skew.etcd_upgrade(running, parse_version(cluster.target.etcd))
-            path = " -> ".join(verdict.path)
-            if path:
-                step = f"Set kube_control_plane_etcd_image_tag: {path}, one upgrade each"
-            else:
-                step = f"Set kube_control_plane_etcd_image_tag to {running}-0 or newer"
+            step = _etcd_step(cluster, running, verdict.path)
         if not verdict.allowed:
             findings.append(fatal(member.name or member.id, "etcd-version", verdict.reason, step))
     return findings
+
+
+def _etcd_step(cluster: ClusterUpgradeFacts, running: Version, path: tuple[str, ...]) -> str:
+    """An upgrade to the running Kubernetes version installs its etcd, which is often the missing step."""
+    if not path:
+        return f"Set kube_control_plane_etcd_image_tag to {running}-0 or newer"
+    kube = max((one for node in cluster.control_planes if (one := known_version(node.api))), default=None)
+    if kube and skew.is_supported(kube):
+        pinned = parse_version(release_for(kube).etcd)
+        steps = ((running, pinned), (pinned, parse_version(cluster.target.etcd)))
+        if all(skew.etcd_upgrade(*step).allowed for step in steps):
+            return f"Install etcd {pinned} first: {skew.upgrade_command(str(kube), cluster.inventory)}, {AGAIN}"
+    return f"Set kube_control_plane_etcd_image_tag: {' -> '.join(path)}, one upgrade each"
 
 
 def _nodes(cluster: ClusterUpgradeFacts) -> list[Finding]:

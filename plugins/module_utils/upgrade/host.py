@@ -13,6 +13,7 @@ import base64
 import os
 from typing import Any
 
+from ..host.containerd_settings import read_lost_settings
 from ..host.facts import read_disk
 from ..host.host import Host
 from ..host.kubeadm_files import KUBELET_CONFIG, read_static_pods, without_secrets
@@ -85,4 +86,5 @@ def read_upgrade(host: Host, kubelet_pid: int, kubelet_version: str | None) -> d
         "kubelet": read_kubelet(host, kubelet_pid, kubelet_version),
         "certificates": read_certificates(host),
         "disks": read_disks(host),
+        "containerd_lost_settings": read_lost_settings(host),
     }

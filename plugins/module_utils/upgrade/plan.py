@@ -15,14 +15,16 @@ from ..common.findings import FATAL, Finding, fatal
 from ..common.pools import Pools
 from ..common.report_rows import counted
 from ..common.unchecked import mapping
+from ..common.version import known_version, parse_version
 from ..errors import InputError
 from ..etcd.cluster_status import parse_etcd_status
 from ..etcd.quorum import Cluster
 from ..kube.drain_findings import blocked
 from ..kube.webhooks import webhook_findings
-from ..releases.versions import REGISTRY, component, images
+from ..releases.versions import REGISTRY, component, containerd_for, images
 from ..site.facts import parse_kubernetes
 from ..site.running_settings import parse_settings
+from . import containerd
 from .checks import BalancerStatus, ClusterUpgradeFacts, check
 from .kubeadm_checks import (
     check_coredns,
@@ -70,6 +72,10 @@ class UpgradeInputs:
     pools: Pools = field(default_factory=Pools)
     # With `settings_only`: whether the nodes are restarted for a new container runtime.
     runtime_only: bool = False
+    # With `runtime_only`: the version of containerd, or "" for the one that is pinned for `version`.
+    containerd: str = ""
+    # The hosts whose inventory sets containerd_restrict_oom_score_adj.
+    restricts_oom_score: tuple[str, ...] = ()
 
     @property
     def operation(self) -> str:
@@ -93,6 +99,8 @@ class UpgradePlan:
     operation: str = UPGRADE
     # The JSON patch that keeps the resources and the scheduling of CoreDNS.
     coredns_patch: tuple[Mapping[str, Any], ...] = ()
+    # The version that upgrade_containerd installs.
+    containerd: str = ""
 
     @property
     def running(self) -> list[str]:
@@ -119,6 +127,7 @@ class UpgradePlan:
             "updates": list(self.updates),
             "target": self.target.version,
             "etcd_target": self.target.etcd,
+            "containerd_target": self.containerd,
             "running": self.running,
             "old_images": {
                 role: old_images(self.running, self.target.version, role, self.image_repository)
@@ -243,7 +252,7 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
     )
     order = make_order(nodes, target, etcd, inputs.until, inputs.pools)
     findings = [*_check_until(inputs, nodes), *_check_restarts(inputs, nodes), *check(cluster)]
-    findings += _check_pools(inputs, order)
+    findings += [*_check_pools(inputs, order), *_check_containerd(inputs, nodes, order)]
     if order.todo or order.later:
         findings += [*host_findings, *blocked(inputs.drains, (*order.control_planes, *order.workers), inputs.policy)]
         findings += webhook_findings(inputs.cluster.get("blocking_webhooks") or ())
@@ -269,7 +278,32 @@ def plan_upgrade(inputs: UpgradeInputs, host_findings: Sequence[Finding] = ()) -
         pools=inputs.pools,
         operation=inputs.operation,
         coredns_patch=() if inputs.settings_only else tuple(coredns_patch(inputs.cluster, addons)),
+        containerd=containerd_for(inputs.version, inputs.containerd) if inputs.runtime_only else "",
     )
+
+
+def _runtime(inputs: UpgradeInputs, node: NodeToUpgrade) -> containerd.NodeRuntime:
+    facts = inputs.hosts.get(node.name) or {}
+    lost = mapping(facts.get("upgrade")).get("containerd_lost_settings") or ()
+    kept = (containerd.OOM_SETTING,) if node.name in inputs.restricts_oom_score else ()
+    return containerd.NodeRuntime(
+        node.name,
+        known_version(mapping(facts.get("kubernetes")).get("containerd_version")),
+        known_version(node.kubelet),
+        tuple(str(name) for name in lost if name not in kept),
+    )
+
+
+def _check_containerd(inputs: UpgradeInputs, nodes: Sequence[NodeToUpgrade], order: UpgradeOrder) -> list[Finding]:
+    findings: list[Finding] = []
+    for node in (_runtime(inputs, node) for node in nodes if node.name in order.todo):
+        if inputs.runtime_only:
+            target = parse_version(containerd_for(inputs.version, inputs.containerd))
+            findings += containerd.check_step(node, target, component(inputs.version, "containerd"), inputs.inventory)
+            findings += containerd.check_settings(node)
+        elif not inputs.settings_only:
+            findings += containerd.check_minimum(node, parse_version(inputs.version), inputs.inventory)
+    return findings
 
 
 def _as_stored(inputs: UpgradeInputs, order: UpgradeOrder) -> UpgradeInputs:
@@ -333,7 +367,7 @@ def _title(plan: UpgradePlan) -> str:
     if plan.operation == RESTART:
         return f"Rolling restart of Kubernetes {running}"
     if plan.operation == CONTAINERD:
-        return f"Upgrade containerd to {component(target.version, 'containerd')}"
+        return f"Upgrade containerd to {plan.containerd}"
     return f"Upgrade {running} -> {target.version}" + (f", etcd {target.etcd}" if target.etcd else "")
 
 

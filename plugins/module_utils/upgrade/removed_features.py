@@ -166,7 +166,10 @@ def _fix(component: str) -> str:
     if component in SECTIONS:
         section, variable = SECTIONS[component]
         return f"Remove it from {variable}, and from {section}.extraArgs in {CLUSTER}, where kubeadm reads it"
-    return f"Remove it from {ETCD_SECTION}.extraArgs in {CLUSTER}, where kubeadm reads it"
+    return (
+        f"Remove it from kube_control_plane_etcd_args, and from {ETCD_SECTION}.extraArgs in {CLUSTER}, where kubeadm "
+        "reads it"
+    )
 
 
 def pod_uses(node: HostUpgradeFacts) -> list[ComponentFlags]:

@@ -4,7 +4,7 @@
 """What each minor version has removed.
 
 `python3 -m maintenance.release VERSION` compares the sources of a release with those of the version before, and writes
-the difference here: of k8s.io/kubernetes with its staging modules since 1.34, of go.etcd.io/etcd/server since 3.6.
+the difference here: of k8s.io/kubernetes with its staging modules since 1.33, of go.etcd.io/etcd/server since 3.6.
 
 A component does not start with a flag (FLAGS) or a feature gate (GATES) that it does not know. LOCKED: gates that
 cannot be set to another value from this version on (LockToDefault). KUBEADM_GATES and KUBEADM_LOCKED: the same for
@@ -20,7 +20,9 @@ FLAGS: dict[str, dict[str, tuple[str, ...]]] = {
         "1.35": ("pod-infra-container-image",),
         "1.37": ("containerd", "containerd-namespace"),
     },
-    "kube-apiserver": {},
+    "kube-apiserver": {
+        "1.33": ("cloud-config", "cloud-provider"),
+    },
     "kube-controller-manager": {},
     "kube-scheduler": {},
     "etcd": {
@@ -45,6 +47,13 @@ FLAGS: dict[str, dict[str, tuple[str, ...]]] = {
     },
 }  # fmt: skip
 GATES: dict[str, tuple[str, ...]] = {
+    "1.33": (
+        "APIListChunking", "AdmissionWebhookMatchConditions", "AggregatedDiscoveryEndpoint", "AppArmor",
+        "AppArmorFields", "CPUManager", "DisableCloudProviders", "DisableKubeletCloudCredentialProviders",
+        "EfficientWatchResumption", "JobPodFailurePolicy", "KubeProxyDrainingTerminatingNodes",
+        "PDBUnhealthyPodEvictionPolicy", "PersistentVolumeLastPhaseTransitionTime", "RemainingItemCount",
+        "VolumeCapacityPriority", "WatchBookmark",
+    ),
     "1.34": (
         "DevicePluginCDIDevices", "ElasticIndexedJob", "LegacySidecarContainers", "PodDisruptionConditions",
         "StatefulSetStartOrdinal",
@@ -82,6 +91,14 @@ GATES: dict[str, tuple[str, ...]] = {
     ),
 }  # fmt: skip
 LOCKED: dict[str, dict[str, bool]] = {
+    "1.33": {
+        "AnyVolumeDataSource": True, "BtreeWatchCache": True, "CPUManagerPolicyOptions": True,
+        "CRDValidationRatcheting": True, "CSIMigrationPortworx": True, "HonorPVReclaimPolicy": True,
+        "JobBackoffLimitPerIndex": True, "JobSuccessPolicy": True, "MatchLabelKeysInPodAffinity": True,
+        "NFTablesProxyMode": True, "NodeInclusionPolicyInPodTopologySpread": True, "RecursiveReadOnlyMounts": True,
+        "ServiceAccountTokenNodeBinding": True, "ServiceTrafficDistribution": True, "SidecarContainers": True,
+        "TopologyAwareHints": True, "WatchFromStorageWithoutResourceVersion": False,
+    },
     "1.34": {
         "APIServerTracing": True, "AnonymousAuthConfigurableEndpoints": True, "AuthorizeNodeWithSelectors": True,
         "AuthorizeWithSelectors": True, "ConsistentListFromCache": True, "JobPodReplacementPolicy": True,
@@ -126,12 +143,14 @@ LOCKED: dict[str, dict[str, bool]] = {
     },
 }  # fmt: skip
 KUBEADM_GATES: dict[str, tuple[str, ...]] = {
+    "1.33": ("EtcdLearnerMode",),
     "1.35": ("WaitForAllControlPlaneComponents",),
     "1.36": ("ControlPlaneKubeletLocalMode",),
     "1.37": ("NodeLocalCRISocket", "PublicKeysECDSA"),
 }  # fmt: skip
 KUBELET_FIELDS: dict[str, tuple[str, ...]] = {}
 APIS: dict[str, tuple[str, ...]] = {
+    "1.33": ("authentication.k8s.io/v1beta1",),
     "1.35": ("storage.k8s.io/v1alpha1", "storagemigration.k8s.io/v1alpha1"),
     "1.36": ("scheduling.k8s.io/v1alpha1",),
     "1.37": (
@@ -149,14 +168,16 @@ KUBEADM_APIS: dict[str, tuple[str, ...]] = {
     "1.37": ("kubeadm.k8s.io/v1beta3",),
 }  # fmt: skip
 REGISTERED: dict[str, tuple[str, ...]] = {
-    "1.35": ("storage.k8s.io/v1alpha1",),
-    "1.36": ("storage.k8s.io/v1alpha1",),
+    "1.33": ("authentication.k8s.io/v1beta1",),
+    "1.34": ("authentication.k8s.io/v1beta1",),
+    "1.35": ("authentication.k8s.io/v1beta1", "storage.k8s.io/v1alpha1"),
+    "1.36": ("authentication.k8s.io/v1beta1", "storage.k8s.io/v1alpha1"),
     "1.37": (
-        "certificates.k8s.io/v1alpha1", "networking.k8s.io/v1beta1", "storage.k8s.io/v1alpha1",
-        "storage.k8s.io/v1beta1",
+        "authentication.k8s.io/v1beta1", "certificates.k8s.io/v1alpha1", "networking.k8s.io/v1beta1",
+        "storage.k8s.io/v1alpha1", "storage.k8s.io/v1beta1",
     ),
     "1.38": (
-        "certificates.k8s.io/v1alpha1", "networking.k8s.io/v1beta1", "resource.k8s.io/v1beta1",
-        "storage.k8s.io/v1alpha1", "storage.k8s.io/v1beta1",
+        "authentication.k8s.io/v1beta1", "certificates.k8s.io/v1alpha1", "networking.k8s.io/v1beta1",
+        "resource.k8s.io/v1beta1", "storage.k8s.io/v1alpha1", "storage.k8s.io/v1beta1",
     ),
 }  # fmt: skip

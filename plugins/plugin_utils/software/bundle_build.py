@@ -79,8 +79,9 @@ class BundleBuilder:
         self.display = display
         self.version, self.arch = str(params["kube_version"]), str(params["arch"])
         self.work = os.path.join(str(params["work"]), f"{self.version}-{self.arch}")
+        containerd = str(params.get("containerd") or "")
         rows = download_sources.files_of(
-            self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"]
+            self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"], containerd=containerd
         )
         self.wanted: list[ReleaseFile] = parse_release_files(rows)
         repository = str(params["image_repository"])

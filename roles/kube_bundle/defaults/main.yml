@@ -1,5 +1,6 @@
 ---
 kube_bundle_roles: [worker]
+kube_bundle_containerd_version: ""
 kube_bundle_file: ""
 kube_bundle_key: ""
 kube_bundle_share: false

@@ -7,7 +7,7 @@ __kube_bundle_downloads: >-
   {{ kube_version | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list, packaged=true,
                                                      base=kube_source_files,
                                                      checksums=kube_source_checksums | quorum.kubeadm.as_dict,
-                                                     family=kube_bundle_os_family) }}
+                                                     family=kube_bundle_os_family, containerd=kube_bundle_containerd_version) }}
 __kube_bundle_proxy: >-
   {{ (kube_source_proxy | quorum.kubeadm.source_proxy({
         'urls': [kube_source_files, kube_source_repository],

@@ -32,7 +32,7 @@ def plays(tmp_path: Path) -> Rehearsal:
         made.answers["node_info"][name] = json.loads(json.dumps(made.answers["node_info"]["w1"]).replace("w1", name))
         nodes.append({**nodes[-1], "name": name})
     for answer in made.answers["node_info"].values():
-        answer["node"]["kubernetes"]["containerd_version"] = "2.0.0"
+        answer["node"]["kubernetes"]["containerd_version"] = "2.3.7"
     made.answers["bundle_files"] = {"*": {"installed": []}}
     return made
 

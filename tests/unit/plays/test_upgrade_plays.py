@@ -160,11 +160,24 @@ def test_containerd_is_upgraded_only_on_outdated_nodes(plays: Rehearsal) -> None
     plays.variables["kube_version"] = OLD
     plays.answers["bundle_files"] = {"*": {"installed": ["containerd"]}}
     for name, answer in plays.answers["node_info"].items():
-        answer["node"]["kubernetes"]["containerd_version"] = "2.0.0" if name == "w1" else component(OLD, "containerd")
+        answer["node"]["kubernetes"]["containerd_version"] = "2.3.7" if name == "w1" else component(OLD, "containerd")
     assert plays.play("upgrade_containerd") == 0, plays.output
     assert drained(plays) == [(None, None), ("w1", None)]
-    assert [call.host for call in plays.of("bundle_files")] == ["w1"]
+    assert [call.host for call in plays.of("bundle_files")] == ["w1", "w1"], "one check of the bundle, one install"
     assert not plays.of("kubeadm")
+
+
+def test_containerd_1_7_is_upgraded_through_the_long_term_release(plays: Rehearsal) -> None:
+    plays.variables["kube_version"] = OLD
+    plays.answers["bundle_files"] = {"*": {"installed": ["containerd"]}}
+    for name, answer in plays.answers["node_info"].items():
+        answer["node"]["kubernetes"]["containerd_version"] = "1.7.24" if name == "w1" else component(OLD, "containerd")
+    assert plays.play("upgrade_containerd") != 0, plays.output
+    assert "kube_bundle_containerd_version=2.3.7" in plays.output
+    assert not plays.of("bundle_files")
+    assert plays.play("upgrade_containerd", "-e", "kube_bundle_containerd_version=2.3.7") == 0, plays.output
+    assert [call.host for call in plays.of("bundle_files")] == ["w1", "w1"]
+    assert plays.of("bundle_files")[0].arguments["containerd"] == "2.3.7"
 
 
 @pytest.mark.slow

@@ -119,7 +119,7 @@ def old(folder: Path) -> Rehearsal:
 
 def old_runtime(folder: Path) -> Rehearsal:
     plays = old(folder)
-    plays.answers["node_info"]["w1"]["node"]["kubernetes"]["containerd_version"] = "2.0.0"
+    plays.answers["node_info"]["w1"]["node"]["kubernetes"]["containerd_version"] = "2.3.7"
     return plays
 
 

@@ -36,6 +36,7 @@ def scope(operation: str, **more: Any) -> dict[str, Any]:
         "nodes": [{"name": "w1"}, {"name": "stranger"}],
         "restart_nodes": None,
         "restart_pods": "",
+        "containerd": "",
     }
     return roll_scope(options | more, hostvars)
 

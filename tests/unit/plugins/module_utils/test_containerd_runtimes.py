@@ -8,7 +8,9 @@ import pytest
 import tomllib
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import containerd_runtimes as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_specs import FileSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 
 NEW = FileSpec(subject.CONFIG, b'version = 3\nimports = ["/etc/containerd/conf.d/*.toml"]\n', 0o644)
@@ -110,6 +112,18 @@ def written(host: FakeHost, variable: str = "") -> list[str]:
     own = FileSpec(subject.OWN_FILE, f"version = 3\n{table}{variable}".encode(), 0o644)
     directories, files = subject.plan_runtimes(host, [CONF_D], [NEW, own])
     return [spec.path for spec in (*directories, *files)]
+
+
+@pytest.mark.parametrize(("version", "replaced"), [("1.7.24", False), ("2.3.7", True)])
+def test_a_node_keeps_its_configuration_until_its_containerd_can_read_ours(
+    host: FakeHost, version: str, replaced: bool
+) -> None:
+    for path, text in {subject.CONFIG: NVIDIA, subject.KUBELET_CONF: "", "/usr/bin/containerd": ""}.items():
+        host.write(path, text)
+    cache = FileCache(host, BUNDLE_STATE)
+    cache.put("/usr/bin/containerd", version=version)
+    cache.save()
+    assert bool(written(host)) is replaced
 
 
 def test_a_running_cluster_is_not_changed_for_an_import_of_nothing(host: FakeHost) -> None:

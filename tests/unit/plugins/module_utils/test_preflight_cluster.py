@@ -239,7 +239,15 @@ def test_fault_30_version_outside_of_the_table() -> None:
     world = blank()
     world.cluster["kube_version"] = "1.99.0"
     assert world.only_finding("version").next_step == f"Use one of {', '.join(supported())}"
-    assert supported()[:4] == ["1.34", "1.35", "1.36", "1.37"]
+    assert supported()[:4] == ["1.32", "1.33", "1.34", "1.35"]
+
+
+def test_the_oldest_releases_can_be_restored_but_not_created() -> None:
+    world = blank()
+    world.cluster["kube_version"] = "1.33.13"
+    assert "1.33 is supported only for existing clusters" in world.only_finding("version").found
+    world.rules["restores"] = "cp1"
+    assert not world.findings("version")
 
 
 def test_api_via_must_exist() -> None:

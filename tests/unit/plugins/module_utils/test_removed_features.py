@@ -284,4 +284,4 @@ def test_the_table_is_written_in_versions() -> None:
     newest = RELEASES[supported()[-1]]
     assert subject.etcd_of(Version(1, 99, 0)) == parse_version(newest.etcd) >= Version(3, 7, 0)
     assert subject.etcd_of(V137) == Version(3, 7, 3)
-    assert subject.etcd_of(Version(1, 33, 0)) is None
+    assert subject.etcd_of(Version(1, 31, 0)) is None

@@ -116,7 +116,7 @@ def test_fault_30_one_api_server_that_is_newer_is_enough() -> None:
         (
             worker("w1", "1.32.9"),
             "the kubelet (1.32.9) is 4 minor versions older than the API server (1.36.3)",
-            f"Upgrade this node first, one minor version at a time: 1.32.x -> 1.33.x -> 1.34.4 -> {NEWEST_1_35}",
+            f"Upgrade this node first, one minor version at a time: 1.32.13 -> 1.33.13 -> 1.34.4 -> {NEWEST_1_35}",
         ),
         (
             worker("w1", "1.36.4"),

@@ -36,7 +36,7 @@ def test_component(kube: str, name: str, expected: str) -> None:
 def test_etcd_of_every_release_is_new_enough_for_it() -> None:
     for release in versions.RELEASES.values():
         assert parse_version(release.etcd) >= parse_version(release.etcd_min)
-        assert parse_version(release.containerd) >= parse_version(release.containerd_min) >= Version(2, 0, 0)
+        assert parse_version(release.containerd) >= parse_version(release.containerd_min) >= Version(1, 7, 0)
 
 
 def test_newest_patch_belongs_to_its_series() -> None:
@@ -45,7 +45,7 @@ def test_newest_patch_belongs_to_its_series() -> None:
 
 def test_unknown_release_names_the_supported_ones() -> None:
     with pytest.raises(InputError, match=r"1\.34, 1\.35, 1\.36"):
-        versions.release_for("1.33.1")
+        versions.release_for("1.31.1")
 
 
 def test_unknown_component_names_the_known_ones() -> None:

@@ -41,6 +41,17 @@ def test_check_predicts_the_real_run_and_the_second_has_nothing_to_do(tmp_path: 
     assert tree(tmp_path) == after
 
 
+def test_a_bundle_with_another_containerd_than_the_planned_one_is_refused(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    write_bundle(host)
+    path = Path(host.real(f"{SOURCE}/manifest.json"))
+    path.write_text(json.dumps({**json.loads(path.read_text()), "versions": {"containerd": "2.4.2"}}))
+    with pytest.raises(InputError, match=r"kube_bundle_containerd_version=2\.3\.7"):
+        install_bundle(host, {**PARAMS, "containerd": "2.3.7"}, effects=True)
+    assert not host.exists("/usr/bin/kubelet")
+    assert install_bundle(host, {**PARAMS, "containerd": "2.4.2"}, effects=True)["changed"]
+
+
 def test_a_worker_gets_no_etcdctl(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)

@@ -81,7 +81,7 @@ def test_without_questions_all_keys_are_there() -> None:
 
 def test_what_an_upgrade_must_know() -> None:
     found = run_module("node_info", {"upgrade": True}, check=True)["node"]["upgrade"]
-    assert set(found) == {"static_pods", "kubelet", "certificates", "disks"}
+    assert set(found) == {"static_pods", "kubelet", "certificates", "disks", "containerd_lost_settings"}
     assert set(found["kubelet"]) == {"environment", "config", "config_present", "args", "running_version"}
     assert set(found["disks"]) == {"/var/lib/containerd", "/var/lib/kubelet", "/var/lib/etcd"}
     assert all(disk["inodes_total"] >= disk["inodes_free"] for disk in found["disks"].values())

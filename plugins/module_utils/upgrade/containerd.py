@@ -1,0 +1,86 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check containerd's version before a Kubernetes upgrade, and its steps and settings before its own upgrade. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from ..common.commands import playbook_command
+from ..common.findings import Finding, fatal, warning
+from ..common.version import Version, parse_version
+from ..releases import version_skew as skew
+from ..releases.versions import CONTAINERD_OPTION, release_for
+
+CHECK = "containerd"
+CONFIG = "/etc/containerd/config.toml"
+OOM_SETTING = "cri.restrict_oom_score_adj"
+REGISTRY_SETTINGS = ("cri.registry.mirrors", "cri.registry.configs", "cri.registry.auths")
+
+
+@dataclass(frozen=True)
+class NodeRuntime:
+    name: str
+    # None if the version is unknown.
+    containerd: Version | None
+    kubelet: Version | None = None
+    # The names of the settings that the collection's configuration would drop.
+    lost_settings: tuple[str, ...] = ()
+
+
+def needs_upgrade(installed: Version | None, target: Version) -> bool:
+    """A node with a newer minor version keeps it, because an older containerd may not read its data."""
+    return installed is None or (installed != target and installed.minors_after(target) <= 0)
+
+
+def _commands(path: Sequence[str], pinned: str, inventory: Sequence[str]) -> str:
+    """The runs that take containerd along this path. The collection installs no 1.x release."""
+    steps = []
+    for version in path:
+        options = {} if version == pinned else {CONTAINERD_OPTION: version}
+        command = playbook_command("upgrade_containerd", inventory=inventory, **options)
+        steps.append(f"install containerd {version} with the package manager" if version.endswith(".x") else command)
+    return ", then ".join(steps)
+
+
+def check_minimum(node: NodeRuntime, target: Version, inventory: Sequence[str]) -> Iterator[Finding]:
+    """A patch release needs no newer containerd than the kubelet that already runs."""
+    if node.kubelet is None or node.containerd is None or target.minors_after(node.kubelet) <= 0:
+        return
+    verdict = skew.containerd_with_kubernetes(node.containerd, target)
+    if not verdict.allowed:
+        pinned = release_for(node.kubelet if skew.is_supported(node.kubelet) else target).containerd
+        path = skew.containerd_upgrade(node.containerd, parse_version(pinned)).path or (pinned,)
+        yield fatal(node.name, CHECK, verdict.reason, f"Upgrade containerd first: {_commands(path, pinned, inventory)}")
+
+
+def check_step(node: NodeRuntime, target: Version, pinned: str, inventory: Sequence[str]) -> Iterator[Finding]:
+    """Check one run of upgrade_containerd. pinned: the version that it installs without an option."""
+    if node.containerd is None:
+        found = f"its containerd version is unknown, so the step to {target} cannot be checked"
+        yield warning(node.name, CHECK, found, "Compare containerd --version with the steps in docs/upgrade.md")
+        return
+    verdict = skew.containerd_upgrade(node.containerd, target)
+    if not verdict.allowed:
+        step = f"Upgrade {' -> '.join(verdict.path)}: {_commands(verdict.path, pinned, inventory)}"
+        yield fatal(node.name, CHECK, verdict.reason, step)
+
+
+def check_settings(node: NodeRuntime) -> Iterator[Finding]:
+    registry = [name for name in node.lost_settings if name in REGISTRY_SETTINGS]
+    types = [name for name in node.lost_settings if name.endswith(".runtime_type")]
+    others = [name for name in node.lost_settings if name not in (*registry, *types)]
+    for names, advice in (
+        (registry, "Set containerd_registry_mirrors and kube_source_logins instead, and delete them from the file"),
+        (types, "Change the type to io.containerd.runc.v2, or delete the runtime"),
+        (
+            others,
+            "To keep a setting, copy it with its table and the file's version line to "
+            "/etc/containerd/conf.d/NAME.toml. To drop it, delete it from the file",
+        ),
+    ):
+        if names:
+            found = f"the new {CONFIG} would lose {', '.join(names)}"
+            yield fatal(node.name, CHECK, found, f"{advice}. Do not restart containerd; run the same playbook again")

@@ -1,0 +1,163 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps that take a cluster of Kubernetes 1.32 or 1.33, with etcd 3.5 and containerd 1.7, to a current release."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from typing import Any
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_fields import field_problems
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import version_skew as skew
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import containerd, removed_features
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import ClusterUpgradeFacts, check
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import UpgradeTarget
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeInputs, plan_upgrade
+from tests.unit.upgrade_world import PLANES, etcd, plane
+
+UPGRADE_CONTAINERD = "ansible-playbook quorum.kubeadm.upgrade_containerd -i hosts.yml"
+
+
+def test_each_release_can_be_upgraded_to_the_next_with_its_own_components() -> None:
+    for old, new in pairwise(versions.RELEASES[series] for series in versions.supported()):
+        assert skew.etcd_upgrade(parse_version(old.etcd), parse_version(new.etcd)).allowed
+        assert skew.containerd_upgrade(parse_version(old.containerd), parse_version(new.containerd)).allowed
+        assert skew.containerd_with_kubernetes(parse_version(old.containerd), parse_version(new.newest_patch)).allowed
+
+
+@pytest.mark.parametrize(
+    ("kube", "step"),
+    [
+        (
+            "1.33.4",
+            "Install etcd 3.5.32 first: ansible-playbook quorum.kubeadm.upgrade -i hosts.yml -e kube_version=1.33.4, "
+            "then run the same playbook again",
+        ),
+        ("1.34.1", "Set kube_control_plane_etcd_image_tag: 3.5.32 -> 3.6.5, one upgrade each"),
+    ],
+)
+def test_kubeadms_etcd_needs_a_patch_before_the_next_minor_version(kube: str, step: str) -> None:
+    nodes = tuple(plane(name, kube, "3.5.21") for name in PLANES)
+    members = etcd(PLANES, leader="cp1", version="3.5.21")
+    found = check(ClusterUpgradeFacts(nodes, UpgradeTarget.of("1.34.4", False), members, inventory=("hosts.yml",)))
+    assert {(one.check, one.next_step) for one in found} == {("etcd-version", step)}
+
+
+@pytest.mark.parametrize(
+    ("stored", "works", "fails", "words"),
+    [
+        ({"etcd": {"local": {"extraArgs": {"enable-v2": "true"}}}}, "1.33.13", "1.34.4", "--enable-v2"),
+        ({"apiServer": {"extraArgs": {"cloud-provider": "external"}}}, "1.32.13", "1.33.13", "--cloud-provider"),
+        ({"featureGates": {"EtcdLearnerMode": True}}, "1.32.13", "1.33.13", "EtcdLearnerMode"),
+    ],
+)
+def test_a_removed_setting_stops_only_the_upgrade_that_removes_it(
+    stored: dict[str, Any], works: str, fails: str, words: str
+) -> None:
+    assert removed_features.find_in_configuration(stored, parse_version(works)) == []
+    (found,) = removed_features.find_in_configuration(stored, parse_version(fails))
+    assert found.level == FATAL
+    assert words in found.found
+
+
+@pytest.mark.parametrize("series", versions.supported()[1:6])
+def test_an_api_that_is_no_longer_served_may_stay_in_the_runtime_config(series: str) -> None:
+    stored = {"apiServer": {"extraArgs": {"runtime-config": "authentication.k8s.io/v1beta1=true"}}}
+    assert [one.level for one in removed_features.find_in_configuration(stored, parse_version(f"{series}.0"))] == [
+        WARNING
+    ]
+
+
+def test_a_kubelet_field_of_a_later_release_is_reported() -> None:
+    config = {"mergeDefaultEvictionSettings": True}
+    assert [problem.ignored for problem in field_problems("config", config, (1, 32))] == [True]
+    assert list(field_problems("config", config, (1, 33))) == []
+
+
+@pytest.mark.parametrize(
+    ("running", "target", "path"),
+    [
+        ("1.7.24", "2.3.7", ()),
+        ("2.3.7", "2.4.2", ()),
+        ("2.4.0", "2.4.2", ()),
+        ("1.7.24", "2.4.2", ("2.3.7", "2.4.2")),
+        ("1.7.24", "2.2.10", ("2.3.7",)),
+        ("1.6.20", "2.3.7", ("1.7.x", "2.3.7")),
+        ("2.0.5", "2.4.2", ("2.1.9", "2.2.10", "2.3.7", "2.4.2")),
+    ],
+)
+def test_containerd_goes_to_the_next_minor_or_long_term_release(
+    running: str, target: str, path: tuple[str, ...]
+) -> None:
+    verdict = skew.containerd_upgrade(parse_version(running), parse_version(target))
+    assert (verdict.allowed, verdict.path) == (not path, path)
+
+
+@pytest.mark.parametrize(("installed", "expected"), [("1.7.24", True), ("2.3.7", False), ("2.4.2", False)])
+def test_a_newer_minor_version_of_containerd_is_kept(installed: str, expected: bool) -> None:
+    assert containerd.needs_upgrade(parse_version(installed), parse_version("2.3.7")) is expected
+
+
+def findings(running: str, target: str, installed: str | None, *lost: str, **options: Any) -> list[Finding]:
+    """The containerd findings of the plan for one worker."""
+    node = {"kubernetes": {"containerd_version": installed}, "upgrade": {"containerd_lost_settings": list(lost)}}
+    cluster = {"nodes": [{"name": "w1", "kubelet_version": running, "ready": True}]}
+    inputs = UpgradeInputs(target, (), ("w1",), {"w1": node}, {}, cluster, {}, {}, inventory=("hosts.yml",), **options)
+    return [one for one in plan_upgrade(inputs).findings if one.check == containerd.CHECK]
+
+
+def runtime_findings(kube: str, installed: str | None, *lost: str, **options: Any) -> list[Finding]:
+    return findings(kube, kube, installed, *lost, settings_only=True, runtime_only=True, restart=("w1",), **options)
+
+
+def test_an_upgrade_needs_the_containerd_of_the_target() -> None:
+    (found,) = findings("1.33.4", "1.34.4", "1.7.24")
+    assert found.found == "containerd 1.7.24 is too old for Kubernetes 1.34.4, which needs 1.7.28 or newer"
+    assert (found.level, found.next_step) == (FATAL, f"Upgrade containerd first: {UPGRADE_CONTAINERD}")
+    (found,) = findings("1.35.4", "1.36.3", "1.7.28")
+    assert found.next_step.endswith(f"-e kube_bundle_containerd_version=2.3.7, then {UPGRADE_CONTAINERD}")
+
+
+def test_a_patch_release_and_a_restart_accept_any_containerd() -> None:
+    assert findings("1.34.1", "1.34.4", "1.7.24", "root") == []
+    assert findings("1.34.4", "1.34.4", "1.7.24", settings_only=True, restart=("w1",)) == []
+    assert findings("1.33.4", "1.34.4", "1.7.28") == []
+
+
+def test_upgrade_containerd_skips_no_step() -> None:
+    assert runtime_findings("1.33.4", "1.7.24") == []
+    assert runtime_findings("1.34.4", "1.7.24", containerd="2.3.7") == []
+    (found,) = runtime_findings("1.34.4", "1.7.24")
+    assert (found.level, found.next_step) == (
+        FATAL,
+        f"Upgrade 2.3.7 -> 2.4.2: {UPGRADE_CONTAINERD} -e kube_bundle_containerd_version=2.3.7, then "
+        f"{UPGRADE_CONTAINERD}",
+    )
+    assert [one.level for one in runtime_findings("1.34.4", None)] == [WARNING]
+
+
+def test_upgrade_containerd_names_the_settings_that_it_would_lose() -> None:
+    lost = ("cri.registry.mirrors", "root", containerd.OOM_SETTING)
+    found = runtime_findings("1.33.4", "1.7.24", *lost, restricts_oom_score=("w1",))
+    assert [(one.level, one.found.rpartition("would lose ")[2]) for one in found] == [(FATAL, one) for one in lost[:2]]
+    assert "containerd_registry_mirrors" in found[0].next_step
+    assert "conf.d" in found[1].next_step
+
+
+def test_the_chosen_containerd_is_downloaded() -> None:
+    rows = download_sources.files_of("1.34.4", "amd64", ("worker",), containerd="2.3.7")
+    (row,) = (row for row in rows if row["component"] == "containerd")
+    assert (row["version"], row["urls"][0].rpartition("/")[2]) == ("2.3.7", "containerd-2.3.7-linux-amd64.tar.gz")
+
+
+@pytest.mark.parametrize("chosen", ["1.7.28", "2.0.5", "9.0.0", "latest"])
+def test_a_containerd_that_the_collection_cannot_configure_is_refused(chosen: str) -> None:
+    with pytest.raises(InputError, match="kube_bundle_containerd_version"):
+        versions.containerd_for("1.34.4", chosen)
