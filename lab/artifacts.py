@@ -9,10 +9,10 @@ import os
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from lab import published
-from lab.bundle import make_bundle
+from lab import conda, published
 from lab.components import components
 from lab.errors import LabError
+from lab.prebuilt import bundle_of
 from lab.releases import RELEASES, Release, release
 from lab.settings import Settings
 from lab.shell import say
@@ -23,13 +23,13 @@ OTHER_MINUTES = 0.5
 
 
 def build_all(settings: Settings, versions: Sequence[str] = (), *, prefer_published: bool = False) -> list[Path]:
-    """Build or reuse the bundles of these versions. The default is all versions.
+    """Build or reuse the bundles of these versions. The default is all versions that need no micromamba.
 
     prefer_published: download whatever is not built yet from upstream, if upstream is reachable.
     """
-    wanted = [release(version) for version in versions or RELEASES]
+    wanted = [release(version) for version in versions or [one for one in RELEASES if one not in conda.KUBERNETES]]
     take = from_upstream if prefer_published else _never
-    return [take(settings.cache, one) or make_bundle(settings.cache, one) for one in wanted]
+    return [take(settings.cache, one) or bundle_of(settings.cache, one) for one in wanted]
 
 
 def _never(_cache: Path, _release: Release) -> None:
@@ -43,7 +43,8 @@ def from_upstream(
     bundle: Callable[[Path, str], Path] = published.bundle,
 ) -> Path | None:
     """Return the upstream bundle, or None if everything is already built or upstream is unreachable."""
-    missing = [name for name, part in components(wanted).items() if not part.is_built(cache)]
+    prebuilt = ("kubernetes",) if wanted.kubernetes in conda.KUBERNETES else ()
+    missing = [name for name, part in components(wanted).items() if name not in prebuilt and not part.is_built(cache)]
     if not missing:
         return None
     version = wanted.kubernetes

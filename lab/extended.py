@@ -11,9 +11,10 @@ import shutil
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from lab.bundle import MANIFEST, NODES, make_bundle
+from lab.bundle import MANIFEST, NODES
 from lab.cache import cached, content_key, file_sha256, point
 from lab.images import Image, Layer, write_archive
+from lab.prebuilt import bundle_of
 from lab.releases import Release
 from lab.settings import LAB_DIR
 
@@ -38,7 +39,7 @@ def bundle_name(release: Release, name: str) -> str:
 
 def make_extended_bundle(cache: Path, release: Release, name: str, archives: Sequence[Path]) -> Path:
     """Build or reuse the release's bundle with these archives. `<cache>/bundles/<version>-<name>` points to it."""
-    return extend(cache, make_bundle(cache, release), bundle_name(release, name), archives)
+    return extend(cache, bundle_of(cache, release), bundle_name(release, name), archives)
 
 
 def extend(

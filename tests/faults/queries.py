@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import partial
 
+from lab import conda
 from lab.releases import RELEASES
 from tests.e2e.support import Site
 from tests.faults.alerts import AlertCampaign, AlertRow
@@ -18,8 +19,8 @@ MACHINES = ("lb1", "lb2", "cp1", "w1")
 CPUS = 0.0
 # A single control plane has no peer to copy backups to, and the metric exists only for copies.
 DESTINATION = {"name": "nas", "type": "directory", "path": "/srv/nas", "mounted": False}
-# Preview releases are excluded.
-VERSIONS = tuple(version for version in RELEASES if "-" not in version)
+# Preview releases are excluded, and so are the prebuilt ones, which are only starting points for upgrades.
+VERSIONS = tuple(version for version in RELEASES if "-" not in version and version not in conda.KUBERNETES)
 
 
 def rows(site: Site, only: Collection[int] = ()) -> Iterator[AlertRow]:
