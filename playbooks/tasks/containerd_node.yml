@@ -12,12 +12,11 @@
     name: quorum.kubeadm.containerd
     rolespec_validate: false
 
-# Containers keep running during this restart.
+# Containers keep running during this restart. It is unconditional, because an interrupted run may have installed the binaries.
 - name: containerd_node | Restart containerd
   ansible.builtin.systemd_service:
     name: containerd.service
     state: restarted
-  when: __upgrade_runtime.installed | length > 0
 
 - name: containerd_node | Record the container runtime
   quorum.kubeadm.upgrade_record:

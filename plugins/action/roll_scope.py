@@ -30,11 +30,14 @@ def _nodes_to_restart(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -
         return nodes if named is None else [name.strip() for name in named.split(",")]
     if options["operation"] == "containerd":
         target = parse_version(containerd_for(options["version"], options["containerd"]))
+        runtimes = {node["name"]: node.get("runtime") or "" for node in options["nodes"]}
         return [
             name
             for name in nodes
             if (facts := _facts(name, hostvars))
-            and needs_upgrade(known_version(facts["kubernetes"].get("containerd_version")), target)
+            and needs_upgrade(
+                known_version(facts["kubernetes"].get("containerd_version")), target, runtimes.get(name, "")
+            )
         ]
     return []
 

@@ -75,6 +75,7 @@ cluster:
         role: {description: V(control_plane) or V(worker)., type: str}
         ready: {description: Whether the Ready condition is True., type: bool}
         kubelet_version: {description: "The version without a leading v, such as V(1.36.3).", type: str}
+        runtime: {description: "The running container runtime, such as V(containerd://2.4.2).", type: str}
         addresses: {description: "Mappings with C(type), like V(InternalIP), and C(address).", type: list}
         zone: {description: The topology.kubernetes.io/zone label. Empty if it is not set., type: str}
         labels: {description: All labels., type: dict}

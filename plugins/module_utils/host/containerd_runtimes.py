@@ -98,7 +98,7 @@ def plan_runtimes(
     host: Host, directories: list[FileSpec], desired: list[FileSpec]
 ) -> tuple[list[FileSpec], list[FileSpec]]:
     """The directories and files to write, including the files that preserve runtimes."""
-    if _runs_version_1(host) or _has_nothing_to_import(host, desired):
+    if runs_version_1(host) or _has_nothing_to_import(host, desired):
         unneeded = (CONFIG, FOLDER, OWN_FILE)
         left = [[spec for spec in specs if spec.path not in unneeded] for specs in (directories, desired)]
         return left[0], left[1]
@@ -106,7 +106,7 @@ def plan_runtimes(
     return directories, kept_files(host, desired) + desired
 
 
-def _runs_version_1(host: Host) -> bool:
+def runs_version_1(host: Host) -> bool:
     """containerd 1.x cannot read the collection's configuration, so a node keeps its own until upgrade_containerd."""
     if (host.read_text(CONFIG) or "").startswith(MARK) or not host.exists(KUBELET_CONF):
         return False

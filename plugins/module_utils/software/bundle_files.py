@@ -13,6 +13,7 @@ from typing import Any
 
 from ..common.version import parse_version
 from ..errors import InputError, RefusedError
+from ..host.containerd_runtimes import runs_version_1
 from ..host.file_cache import BLOCK, FileCache
 from ..host.file_specs import check_path
 from ..host.host import Host, Labeller
@@ -58,7 +59,9 @@ def has_newer_etcd(host: Host, cache: FileCache, offered: str | None) -> bool:
 def runs_other_containerd(host: Host, cache: FileCache, offered: str | None) -> bool:
     """Whether this is a joined node with a different containerd. Only upgrade_containerd replaces that."""
     installed = cache.get(CONTAINERD, "version")
-    return bool(installed and offered and installed != offered and host.exists(KUBELET_CONF))
+    if not installed:
+        return runs_version_1(host)
+    return bool(offered and installed != offered and host.exists(KUBELET_CONF))
 
 
 def plan_install(host: Host, cache: FileCache, files: list[BundleFile]) -> InstallPlan:

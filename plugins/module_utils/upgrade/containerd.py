@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
@@ -16,6 +17,7 @@ from ..releases.versions import CONTAINERD_OPTION, release_for
 
 CHECK = "containerd"
 CONFIG = "/etc/containerd/config.toml"
+RUNTIME = re.compile(r"containerd://v?(\d{1,4}\.\d{1,4}\.\d{1,4})")
 OOM_SETTING = "cri.restrict_oom_score_adj"
 REGISTRY_SETTINGS = ("cri.registry.mirrors", "cri.registry.configs", "cri.registry.auths")
 
@@ -30,9 +32,15 @@ class NodeRuntime:
     lost_settings: tuple[str, ...] = ()
 
 
-def needs_upgrade(installed: Version | None, target: Version) -> bool:
-    """A node with a newer minor version keeps it, because an older containerd may not read its data."""
-    return installed is None or (installed != target and installed.minors_after(target) <= 0)
+def needs_upgrade(installed: Version | None, target: Version, runtime: str = "") -> bool:
+    """A node with a newer minor version keeps it, because an older containerd may not read its data.
+
+    runtime: what the Node reports. It is older than the binary if a run was interrupted before the restart.
+    """
+    if installed is None or installed != target:
+        return installed is None or installed.minors_after(target) <= 0
+    reported = RUNTIME.match(runtime)
+    return reported is not None and parse_version(reported[1]) < target
 
 
 def _commands(path: Sequence[str], pinned: str, inventory: Sequence[str]) -> str:

@@ -22,6 +22,7 @@ def test_a_node_that_has_only_a_name_has_every_key() -> None:
         "role": "worker",
         "ready": False,
         "kubelet_version": "",
+        "runtime": "",
         "addresses": [],
         "zone": "",
         "labels": {},

@@ -105,6 +105,13 @@ def test_a_newer_minor_version_of_containerd_is_kept(installed: str, expected: b
     assert containerd.needs_upgrade(parse_version(installed), parse_version("2.3.7")) is expected
 
 
+@pytest.mark.parametrize(
+    ("runtime", "expected"), [("containerd://1.7.24~ds1", True), ("containerd://2.3.7", False), ("", False)]
+)
+def test_a_node_whose_new_containerd_has_not_started_is_not_done(runtime: str, expected: bool) -> None:
+    assert containerd.needs_upgrade(parse_version("2.3.7"), parse_version("2.3.7"), runtime) is expected
+
+
 def findings(running: str, target: str, installed: str | None, *lost: str, **options: Any) -> list[Finding]:
     """The containerd findings of the plan for one worker."""
     node = {"kubernetes": {"containerd_version": installed}, "upgrade": {"containerd_lost_settings": list(lost)}}

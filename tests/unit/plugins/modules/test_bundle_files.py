@@ -11,8 +11,11 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE, VERSION_CACHE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import (
+    install_bundle,
+    runs_other_containerd,
+)
 from tests.unit.plugins.module_utils.bundle_fixture import SOURCE, sha, write_bundle
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree
 from tests.unit.plugins.modules.support import run_module
@@ -50,6 +53,16 @@ def test_a_bundle_with_another_containerd_than_the_planned_one_is_refused(tmp_pa
         install_bundle(host, {**PARAMS, "containerd": "2.3.7"}, effects=True)
     assert not host.exists("/usr/bin/kubelet")
     assert install_bundle(host, {**PARAMS, "containerd": "2.4.2"}, effects=True)["changed"]
+
+
+def test_a_node_keeps_a_containerd_1_that_a_package_has_installed(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    for path in ("/etc/kubernetes/kubelet.conf", "/usr/bin/containerd"):
+        host.write(path, "")
+    versions = FileCache(host, VERSION_CACHE)
+    versions.put("/usr/bin/containerd", version="1.7.28")
+    versions.save()
+    assert runs_other_containerd(host, FileCache(host, BUNDLE_STATE), "2.4.2")
 
 
 def test_a_worker_gets_no_etcdctl(tmp_path: Path) -> None:
