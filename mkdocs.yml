@@ -63,6 +63,7 @@ nav:
       - security.md
   - Operate:
       - nodes.md
+      - endpoint.md
       - upgrade.md
       - maintenance.md
       - pools.md

@@ -12,6 +12,7 @@ action_groups:
     - cluster_verify
     - core_addons
     - encryption_rewrite
+    - endpoint_cluster
     - kube_apply
     - kube_drain
     - kube_node

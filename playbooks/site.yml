@@ -193,6 +193,7 @@
     # The CA that the plan has found, or the one that this run has created.
     kube_lb_ca: &ca_pem "{{ __site.ca_pem or hostvars[__site.seed].__kube_control_plane_ca.ca_pem }}"
     kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
+    kube_lb_second_endpoint: "{{ __site.second_endpoint }}"
     kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
     kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
     kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"

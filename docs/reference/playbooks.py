@@ -23,6 +23,7 @@ TOPICS = {
         "upgrade_cni",
         "upgrade_etcd",
         "migrate_cni",
+        "change_endpoint",
     ),
     "Reboot and power off": ("reboot", "shutdown", "startup"),
     "Certificates and keys": (

@@ -79,6 +79,7 @@
             kube_lb_os_family: *os_family
             kube_lb_ca: "{{ __plan.ca_pem }}"
             kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
+            kube_lb_second_endpoint: "{{ __plan.second_endpoint }}"
             kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
             kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
             kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"

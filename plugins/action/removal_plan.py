@@ -13,6 +13,10 @@ from ansible import constants
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
+    latest_change,
+    second_endpoint,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import (
     RemovalInputs,
     RemovalPlan,
@@ -20,6 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.schedule import RemovalSchedule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.steps import plan_text
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope, split_names
@@ -93,6 +98,8 @@ class ActionModule(OldNamesAction):
         self._show(plan)
         findings = [finding.as_dict() for finding in plan.findings]
         result.update(changed=False, findings=findings, plan=plan.as_dict())
+        change = latest_change((node.get("kubernetes") or {}).get("endpoint_change") for node in inputs.hosts.values())
+        result["second_endpoint"] = second_endpoint(change, inputs.vip, endpoint_of(options["vip_url"])[1])
         if plan.is_fatal:
             result.update(failed=True, msg=report.failure_text(plan.findings))
         else:

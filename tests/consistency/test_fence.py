@@ -17,6 +17,7 @@ LOOKS = {
     "component_files_info",
     "addon_verify", "web_request",
     "diff_report", "drift_info", "drift_plan",
+    "endpoint_info", "endpoint_plan",
     "machine_info", "machine_wait", "power_plan",
     "thanos_bucket", "thanos_info", "thanos_plan",
     "api_host", "backup_plan", "monitoring_plan", "site_outcome", "site_schedule", "stage_check", "verify_plan",

@@ -77,7 +77,7 @@ def omitted_defaults() -> dict[str, list[Any]]:
 
 
 def defaults_in_code(playbook: str, name: str) -> list[Any]:
-    literals = re.findall(rf"(?<![\w.]){name} \| default\((\d+|true|false|'\w+')\)", source(playbook))
+    literals = re.findall(rf"(?<![\w.]){name} \| default\((\d+|true|false|'[\w%]+')\)", source(playbook))
     role = [ROLE_VARIABLES[name]["default"]] if "default" in ROLE_VARIABLES.get(name, {}) else []
     return [*map(yaml.safe_load, literals), *omitted_defaults().get(name, ()), *role]
 

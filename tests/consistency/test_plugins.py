@@ -65,6 +65,7 @@ EDGE = {
     "software/release_files",
     "upgrade/host",
     "verify/web_request",
+    "endpoint/host",
 }
 CORE = sorted(
     path

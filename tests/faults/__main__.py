@@ -32,6 +32,7 @@ from tests.faults import (
     colocated,
     conformance,
     drills,
+    endpoint,
     etcd_truth,
     external_etcd,
     lifecycle,
@@ -240,6 +241,12 @@ def operated(settings: lab_settings.Settings, work: Path, args: argparse.Namespa
     yield from map(asdict, operations.rows(site, args.points or (), reuse=kept(settings, args)))
 
 
+def endpoint_changed(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Move a cluster to another VIP, port and name."""
+    site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), endpoint.MACHINES, work)
+    yield from map(asdict, endpoint.rows(site, args.points or ()))
+
+
 def validated_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Validate the add-ons that the lab cannot run against an API server."""
     yield from map(asdict, untested_addons.rows(settings.cache, work, args.points or args.point or ()))
@@ -293,6 +300,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "addons": with_addons,
     "untested-addons": validated_addons,
     "operations": operated,
+    "endpoint": endpoint_changed,
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()
     ),

@@ -16,6 +16,7 @@ from bench.tables import source_line, table, upgrade_of
 from lab.debian import SUITES
 from tests.faults import (
     addons,
+    endpoint,
     operations,
     report_alerts,
     report_conformance,
@@ -33,7 +34,7 @@ SUMMARY = Path(__file__).resolve().parent / "RESULTS.md"
 TARGET = FAULTS
 RESULTS = RESULTS_DIR / "faults"
 # These campaigns are long and usually run in parts. Their raw results are committed, so any clone can add a part.
-LONG = ("addons", "alerts", "conformance", "drills", "networks", "operations", "queries", "untested-addons")
+LONG = ("addons", "alerts", "conformance", "drills", "endpoint", "networks", "operations", "queries", "untested-addons")
 COMMITTED = TARGET.parent
 
 
@@ -449,6 +450,7 @@ SECTIONS: dict[str, Section] = {
     "addons": addons.section,
     "untested-addons": untested_addons.section,
     "operations": operations.section,
+    "endpoint": endpoint.section,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,
     "vm": vm.section,

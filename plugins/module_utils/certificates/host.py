@@ -11,7 +11,7 @@ import os
 import shutil
 import tempfile
 import time
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
@@ -180,7 +180,7 @@ class RenewalHost:
         )
         return code, redact(printed)
 
-    def make_api_certificate(self) -> tuple[int, str]:
+    def make_api_certificate(self, edit_names: Callable[[Iterable[str]], Iterable[str]] = list) -> tuple[int, str]:
         """Generate the API server certificate in a scratch directory, because kubeadm never overwrites one.
 
         The existing SANs are kept even if the inventory no longer lists them, because clients may still use them.
@@ -190,7 +190,7 @@ class RenewalHost:
         try:
             for name in ("ca.crt", "ca.key"):
                 os.symlink(f"{PKI}/{name}", f"{folder}/{name}")
-            names = pki.names_of(self._host.read(f"{PKI}/apiserver.crt"))
+            names = edit_names(pki.names_of(self._host.read(f"{PKI}/apiserver.crt")))
             documents = format_documents(with_more_names(self._settings.documents, names, folder))
             command = [self._settings.kubeadm, "init", "phase", "certs", "apiserver"]
             code, printed = self._host.kubeadm(command, documents, KUBEADM_SECONDS)

@@ -12,6 +12,7 @@ from typing import Any
 
 from ..common.x509 import certificates, common_name
 from ..errors import InputError
+from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
 from .etcd_start import read_etcd_start
 from .file_cache import FileCache
 from .host import Host
@@ -127,6 +128,15 @@ def read_marker(host: Host) -> dict[str, Any] | None:
         return {"action": "unknown", "started": None}
 
 
+def read_endpoint_change(host: Host) -> dict[str, Any] | None:
+    """The record of an unfinished change_endpoint, if any. parse_change refuses a damaged one."""
+    text = host.read_text(ENDPOINT_RECORD)
+    try:
+        return None if text is None else dict(json.loads(text))
+    except (ValueError, TypeError):
+        return {"text": text}
+
+
 def is_kept(name: str) -> bool:
     """Whether an entry in etcd's data directory is something other than member data."""
     return name == "lost+found" or name.startswith(KEPT_DATA)
@@ -182,6 +192,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
         "marker": marker,
+        "endpoint_change": read_endpoint_change(host),
         "etcd_data": directory_state(host, "/var/lib/etcd"),
         "etcd_initial": initial,
         "etcd_start": read_etcd_start(host, marker["action"] if marker else "", initial),

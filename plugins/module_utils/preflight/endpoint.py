@@ -8,10 +8,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.unchecked import mapping
 from ..common.urls import host_port
-from ..site.facts import endpoint_of
+from ..site.facts import endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB, SiteInputs
+from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import NEW
 from .context import Check, PreflightContext
 
@@ -33,10 +36,11 @@ def single_machine(context: PreflightContext) -> Iterator[Finding]:
         step = "Set both to the same port: without a load balancer, clients connect directly to the API server"
         yield fatal(name, "endpoint", found, step)
     elif name and context.plan.joins(name):
-        found = f"the cluster endpoint is this host's address {inputs.vip}, so no other control plane can join later"
+        found = f"the cluster endpoint is this host's address {inputs.vip}, so no other control plane can join yet"
         step = (
             "No action needed if one control plane is enough. Otherwise also add the host to kube_lb, set kube_vip "
-            "to an unused address, and use a different kube_api_port, for example 8443"
+            "to an unused address, and use a different kube_api_port, for example 8443. change_endpoint can do "
+            "this later"
         )
         yield warning(name, "endpoint", found, step)
 
@@ -81,4 +85,21 @@ def resolution(context: PreflightContext) -> Iterator[Finding]:
             yield (fatal if context.is_new(host.name) else warning)(host.name, "endpoint", found, step)
 
 
-CHECKS: tuple[Check, ...] = (single_machine, named_vip, name_of_a_new_cluster, resolution)
+def previous_endpoint(context: PreflightContext) -> Iterator[Finding]:
+    """A joining control plane gets its certificate's names from kubeadm-config, which a rolling playbook rewrites."""
+    change, inventory = endpoint_change(context.nodes.values()), context.inputs.inventory
+    if not change or context.inputs.rules.changes_endpoint:
+        return
+    retire = playbook_command("change_endpoint", inventory=inventory, endpoint_retire=True)
+    found = f"the previous API endpoint {change.previous.server} has not been retired"
+    yield warning("", "endpoint", found, f"When no client needs it: {retire}")
+    second = context.plan.second_endpoint.get("vip")
+    stored = [node.settings.running.cluster for _host, node in context.joined_control_planes() if node.settings]
+    names = [mapping(cluster.get("apiServer")).get("certSANs") or () for cluster in stored if cluster]
+    if second and names and second not in names[0] and JOIN_CONTROL_PLANE in context.plan.hosts.values():
+        found = f"a new control plane would get no certificate for {second}, which the load balancers still serve"
+        change_again = playbook_command("change_endpoint", inventory=inventory)
+        yield fatal("", "endpoint", found, f"Take it out of the inventory, and first run {change_again}")
+
+
+CHECKS: tuple[Check, ...] = (single_machine, named_vip, name_of_a_new_cluster, resolution, previous_endpoint)

@@ -44,6 +44,8 @@ class _Cluster:
     ports: dict[str, int]
     # The add-ons' rows of the port table.
     addons: tuple[pt.Port, ...]
+    # Differs from kube_api_port until change_endpoint has retired the previous port.
+    second_api_port: int
 
 
 @dataclass(frozen=True)
@@ -82,7 +84,8 @@ def _cluster(context: PreflightContext, addons: Sequence[pt.Port]) -> _Cluster:
     second = tuple(host.second_ip for host in hosts if host.second_ip and host.is_kubernetes)
     addresses[SECOND_NODES] = second if len(pods) > 1 else ()
     networks = _networks(context, (*addresses[pt.MACHINES], *second))
-    return _Cluster(addresses, networks, context.inputs.cni, pods, ports, tuple(addons))
+    second_port = context.plan.second_endpoint.get("port") or context.inputs.api_port
+    return _Cluster(addresses, networks, context.inputs.cni, pods, ports, tuple(addons), second_port)
 
 
 def _tunnels_over(second_ip: str, settings: FirewallSettings, cluster: _Cluster) -> bool:
@@ -161,6 +164,8 @@ def _firewall(host: HostInputs, node: NodeInfo, cluster: _Cluster) -> _Firewall:
     addons = tuple(_addon_needs(host, cluster))
     public = tuple(need for need in addons if need.sources[0] in rl.EVERYWHERE.values())
     needs = (*pt.needs(host.node_ip, around), *pt.needs(host.second_ip, tunnels), *_proxy_needs(host, cluster), *addons)
+    previous = pt.needs(host.node_ip, replace(around, ports={**ports, "kube_api_port": cluster.second_api_port}))
+    needs += tuple(need for need in previous if need not in needs)
     owned = owned_openings(node.firewall)
 
     def network_of(address: str) -> str:

@@ -10,6 +10,7 @@ from itertools import combinations
 from typing import Any
 
 from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap, parse_address, parse_network
+from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.urls import host_port
 from ..load_balancer.vip import interface_for, vrid
@@ -219,9 +220,9 @@ def _same_family(source: str, vip: Address | None) -> bool:
 
 
 def api_address(context: PreflightContext) -> Iterator[Finding]:
-    """The addresses of a running cluster cannot be changed in the inventory."""
+    """Only change_endpoint moves the kubelets to another address."""
     inputs = context.inputs
-    for host, node in context.kubernetes_hosts():
+    for host, node in () if inputs.rules.changes_endpoint else context.kubernetes_hosts():
         server = node.kubernetes.kubelet_server
         if not context.is_joined(host.name) or not server or inputs.vip is None:
             continue
@@ -234,7 +235,8 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
             others = [(name, number) for name, number in sorted(allowed) if is_address(name) and name not in LOOPBACKS]
             configured = " or ".join(host_port(name, number) for name, number in others)
             found = f"its kubelet uses the API server at {host_port(address, port)}, but the inventory has {configured}"
-            step = "Revert kube_vip, kube_api_port and kube_node_ip: they cannot be changed in a running cluster"
+            change = playbook_command("change_endpoint", inventory=inputs.inventory)
+            step = f"Revert kube_vip, kube_api_port and kube_node_ip. Or move the cluster to the new endpoint: {change}"
             yield fatal(host.name, "address-changed", found, step)
 
 

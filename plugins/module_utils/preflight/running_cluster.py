@@ -87,8 +87,9 @@ def settings(context: PreflightContext) -> Iterator[Finding]:
         for host, node in context.joined_control_planes()
         if node.settings is not None
     } or ({"": context.inputs.stored} if context.inputs.stored else {})
+    playbook = live_inputs.ENDPOINT if context.inputs.rules.changes_endpoint else live_inputs.SITE
     for name, found in known.items():
-        yield from live_inputs.find_differences(name, found, live_inputs.SITE, context.inputs.inventory)
+        yield from live_inputs.find_differences(name, found, playbook, context.inputs.inventory)
 
 
 def _address(endpoint: str) -> str:

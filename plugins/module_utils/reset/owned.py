@@ -76,6 +76,8 @@ UNMARKED = (
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
     "/var/lib/quorum-kubeadm/drill.json",
+    "/var/lib/quorum-kubeadm/endpoint.json",
+    "/var/lib/quorum-kubeadm/endpoint-restart",
     "/var/lib/quorum-kubeadm/power.json",
     "/etc/haproxy/kube-ca.crt",
     "/etc/etcd/initial.env",

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
@@ -16,6 +16,7 @@ from ..common.addresses import Network, is_address
 from ..etcd.cluster_status import EtcdStatus, is_stopped, parse_etcd_status
 from ..firewall.rules import Chain, parse_chains
 from ..host.software_origin import UNKNOWN, SoftwareOrigin, parse_origin
+from ..load_balancer.endpoint_change import EndpointChange, latest_change
 from .running_settings import ControlPlaneSettings, parse_settings
 
 # HTTP statuses of /readyz without credentials. A server that forbids anonymous access returns 401 or 403.
@@ -113,6 +114,8 @@ class KubernetesFacts:
     etcd_initial: str = ""
     etcd_servers: tuple[str, ...] = ()
     probes: tuple[ApiProbe, ...] = ()
+    # The record of an unfinished change_endpoint.
+    endpoint_change: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def api_image(self) -> str:
@@ -171,6 +174,11 @@ class NodeInfo:
 
     def interface_with(self, address: str) -> InterfaceAddress | None:
         return next((entry for entry in self.addresses if entry.address == address), None)
+
+
+def endpoint_change(nodes: Iterable[NodeInfo]) -> EndpointChange | None:
+    """The change of the API endpoint that these hosts have recorded, if any."""
+    return latest_change(node.kubernetes.endpoint_change for node in nodes)
 
 
 def _present(values: Mapping[str, Any]) -> dict[str, str]:
@@ -260,6 +268,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         etcd_initial=read.text(raw.get("etcd_initial")),
         etcd_servers=tuple(map(read.text, read.items(raw.get("etcd_servers")))),
         probes=_probes(read.mapping(raw.get("api"))),
+        endpoint_change=read.mapping(raw.get("endpoint_change")),
     )
 
 

@@ -109,13 +109,27 @@ def endpoint(settings: ControlPlaneSettings) -> Iterator[str]:
         yield f"kube_vip is {vip}, but the running cluster has another address behind {running}"
 
 
-def endpoint_name(settings: ControlPlaneSettings) -> Iterator[str]:
-    """A DNS name and the VIP are interchangeable if the API's certificate is valid for both."""
+def _name_difference(settings: ControlPlaneSettings, *, works: bool) -> Iterator[str]:
+    """works: whether to report a name that the running cluster already serves, or one that it does not."""
     desired, running, has_name = _endpoints(settings)
     (name, port), (_name, running_port) = split_endpoint(desired), split_endpoint(running)
-    is_fine = port == running_port and _is_served(name, settings)
-    if desired and has_name and not is_fine and name != settings.desired.vip:
+    is_served = port == running_port and (_is_served(name, settings) or name == settings.desired.vip)
+    if desired and has_name and is_served == works:
         yield from _differs("kube_control_plane_endpoint", desired, running)
+
+
+def endpoint_name(settings: ControlPlaneSettings) -> Iterator[str]:
+    return _name_difference(settings, works=False)
+
+
+def unused_endpoint_name(settings: ControlPlaneSettings) -> Iterator[str]:
+    """The API's certificate is valid for both, so nothing breaks. But the nodes keep using the old one."""
+    return _name_difference(settings, works=True)
+
+
+def unfinished_endpoint(settings: ControlPlaneSettings) -> Iterator[str]:
+    if settings.running.switching_endpoint:
+        yield "a change of the API endpoint was interrupted"
 
 
 def own_address(settings: ControlPlaneSettings) -> Iterator[str]:

@@ -38,6 +38,8 @@ class PreflightRules:
     restore_ca: str = ""
     # A machine that will be removed and reset before it joins again. The checks assume that this has happened.
     replaced: str = ""
+    # True for change_endpoint, which applies a new endpoint instead of refusing it.
+    changes_endpoint: bool = False
 
 
 RULES: dict[str, read.Reader] = {
@@ -58,4 +60,5 @@ RULES: dict[str, read.Reader] = {
     "restores": read.optional(read.text(read.DNS, "a host of kube_control_plane")),
     "restore_ca": str,
     "replaced": str,
+    "changes_endpoint": read.truth,
 }

@@ -20,7 +20,7 @@ from .component_findings import component_findings
 from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
 
 SITE, ROLLING_RESTART, UPGRADE, RENEW = "site", "rolling_restart", "upgrade", "renew_certificates"
-MIGRATE, ENCRYPT = "migrate_cni", "enable_encryption"
+MIGRATE, ENCRYPT, ENDPOINT = "migrate_cni", "enable_encryption", "change_endpoint"
 ROLLING = (ROLLING_RESTART, UPGRADE)
 CHECK = "running-cluster"
 DIFFERENCES_SHOWN = 4
@@ -56,13 +56,10 @@ INPUTS = (
         instead="A different name means a different cluster",
         fixed=True,
     ),
-    LiveInput(("kube_vip", "kube_api_port"), differences.endpoint, instead="Every node uses this address", fixed=True),
-    LiveInput(
-        ("kube_control_plane_endpoint",),
-        differences.endpoint_name,
-        instead="The API's certificate is not valid for another name",
-        fixed=True,
-    ),
+    LiveInput(("kube_vip", "kube_api_port"), differences.endpoint, (ENDPOINT,), stops_others=True),
+    LiveInput(("kube_vip", "kube_api_port"), differences.unfinished_endpoint, (ENDPOINT,), stops_others=True),
+    LiveInput(("kube_control_plane_endpoint",), differences.endpoint_name, (ENDPOINT,), stops_others=True),
+    LiveInput(("kube_control_plane_endpoint",), differences.unused_endpoint_name, (ENDPOINT,)),
     LiveInput(
         ("kube_node_ip", "kube_api_bind_port"),
         differences.own_address,
@@ -92,7 +89,7 @@ INPUTS = (
     LiveInput(("kube_cni",), differences.migration, (MIGRATE,), stops_others=True),
     LiveInput(("kube_cni_cilium_pod_cidr",), differences.pod_pool, instead=_NO_MOVE, fixed=True),
     LiveInput(("kube_proxy",), differences.kube_proxy_runs, instead="Services would stop working", fixed=True),
-    LiveInput(("kube_control_plane_cert_sans",), differences.certificate_names, (RENEW,)),
+    LiveInput(("kube_control_plane_cert_sans",), differences.certificate_names, (RENEW, ENDPOINT)),
     LiveInput(
         ("kube_control_plane_api_server_args", "kube_control_plane_audit", "kube_control_plane_toleration_seconds"),
         differences.flags(API),

@@ -13,13 +13,14 @@ from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.urls import host_port
 from ..common.x509 import same_ca
+from ..load_balancer.endpoint_change import second_endpoint
 from ..load_balancer.vip import vrid
 from . import evidence as ev
 from .checks import check_facts, check_restore
 from .etcd_actions import GONE, LEAVE
 from .etcd_plan import EXTERNAL, SiteEtcdPlan, plan_external_etcd, plan_stacked_etcd, topology_of
 from .evidence import Evidence
-from .facts import NodeInfo
+from .facts import NodeInfo, endpoint_change
 from .inputs import CONTROL_PLANE, ETCD, LB, WORKER, HostInputs, SiteInputs
 from .node_actions import (
     INIT,
@@ -62,6 +63,8 @@ class SitePlan:
     # Control planes whose join was interrupted after etcd had started there.
     resumes: tuple[str, ...] = ()
     etcd: SiteEtcdPlan = field(default_factory=SiteEtcdPlan)
+    # The other endpoint that the load balancers serve while change_endpoint is unfinished.
+    second_endpoint: Mapping[str, Any] = field(default_factory=dict)
     findings: tuple[Finding, ...] = ()
 
     def joins(self, host: str) -> bool:
@@ -77,6 +80,7 @@ class SitePlan:
             "live": list(self.live),
             "vip_live": self.vip_responds,
             "vrid": self.vrid,
+            "second_endpoint": dict(self.second_endpoint),
             "node_ips": dict(self.node_ips),
             "extra": list(self.extra),
             "prepared": list(self.prepared),
@@ -198,7 +202,7 @@ def _existing_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidenc
         if host.in_play:
             hosts[host.name], new = _existing_cluster_action(host, nodes, evidence)
             findings += new
-    if evidence.vip_asked and not evidence.vip_responds:
+    if evidence.vip_asked and not evidence.vip_responds and not inputs.rules.changes_endpoint:
         findings.append(_vip_fault(inputs, evidence, joins=bool(set(JOINING) & set(hosts.values()))))
     return SitePlan(EXISTING, seed, hosts, evidence.ca_pem, findings=tuple(findings))
 
@@ -287,6 +291,7 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
         live=tuple(sorted(evidence.live)),
         vip_responds=evidence.vip_responds,
         vrid=vrid(str(inputs.vip)) if inputs.vip else None,
+        second_endpoint=second_endpoint(endpoint_change(nodes.values()), inputs.vip_host, inputs.api_port),
         node_ips={host.name: host.node_ip for host in inputs.hosts.values() if host.node_ip},
         extra=_extra_nodes(inputs, nodes),
         prepared=tuple(prepared),

@@ -118,6 +118,7 @@ class SiteSchedule:
             "seed": plan["seed"],
             "seed_address": layout["control_plane_addresses"].get(plan["seed"], ""),
             "ca_pem": plan["ca_pem"] or "",
+            "second_endpoint": plan.get("second_endpoint") or {},
             "firewall_openings": (plan.get("openings") or {}).get(name, []),
             "bundle_urls": [
                 f"http://{host_port(plan['node_ips'][host], self._request.share_port)}" for host in self._in(SHARE)

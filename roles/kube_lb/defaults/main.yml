@@ -5,6 +5,7 @@ kube_lb_interface: "{{ kube_vip_interface }}"
 kube_lb_advert_seconds: 0.3
 kube_lb_keepalived_subsecond_checks: "{{ lookup('quorum.kubeadm.renamed', 'kube_lb_keepalived_fractions', default=false) }}"
 kube_lb_vrid: 0
+kube_lb_second_endpoint: {}
 kube_lb_priority: 100
 kube_lb_max_connections: 8000
 kube_lb_health_port: 8405

@@ -40,6 +40,12 @@ argument_specs:
         description: VRRP router ID, 1 to 255. It must be unique on the network segment. V(0) derives it from the VIP.
         type: int
         default: 0
+      kube_lb_second_endpoint:
+        description:
+          - Set by the playbooks. The previous endpoint, with C(vip), C(port), C(vrid) and the C(interfaces) by host, which is
+            also served until C(change_endpoint) retires it.
+        type: dict
+        default: {}
       kube_lb_priority:
         description: VRRP priority. Use the same value on all load balancers, because the VIP moves only when its holder fails.
         type: int

@@ -123,6 +123,10 @@ argument_specs:
         description: Certificate (PEM) of the CA of the cluster that is restored. The playbook C(restore_cluster) sets it.
         type: str
         default: ""
+      kube_preflight_changes_endpoint:
+        description: Accept an API endpoint that differs from the running cluster's. The playbook C(change_endpoint) sets it.
+        type: bool
+        default: false
       kube_preflight_replaced:
         description:
           - A machine that will be removed and reset before it joins again. It is checked as if this had already

@@ -39,6 +39,7 @@ REAL = (
     "drill_plan",
     "drill_report",
     "encryption_plan",
+    "endpoint_plan",
     "etcd_space_plan",
     "migration_check",
     "playbook_options",

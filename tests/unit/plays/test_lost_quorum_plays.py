@@ -31,6 +31,7 @@ MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
     "shutdown": (("-e", "shutdown_confirm=kubernetes"), False),
     "scale_etcd": (("-e", "etcd_remove=etcd3"), True),
     "enable_encryption": ((), False),
+    "change_endpoint": ((), False),
     "rotate_encryption_key": ((), False),
     "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes"), False),
 }
@@ -65,7 +66,8 @@ def lost(folder: Path, *, external: bool) -> Rehearsal:
     seen = {"members": rows, "voters": 3, "healthy_voters": 0, "tolerance": 1, "findings": []}
     plays.answers["etcd_info"] = {"*": {"etcd": seen}}
     plays.answers["machine_info"] = {name: {"machine": machine_state(name)} for name in world.hosts}
-    plays.answers |= {name: {"*": {"failed": True, "msg": NOBODY}} for name in ("cluster_info", "pod_network_info")}
+    readers = ("cluster_info", "endpoint_cluster", "pod_network_info")
+    plays.answers |= {name: {"*": {"failed": True, "msg": NOBODY}} for name in readers}
     return plays
 
 

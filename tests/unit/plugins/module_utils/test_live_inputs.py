@@ -23,6 +23,7 @@ from tests.unit.running_cluster import INPUTS, settings
 ROLLING = "Apply it: ansible-playbook quorum.kubeadm.rolling_restart -i hosts.yml"
 BACK = "Set it back"
 AUDIT = INPUTS["audit"]
+MOVE_ENDPOINT = "quorum.kubeadm.change_endpoint"
 
 
 def find(given: ControlPlaneSettings, playbook: str = subject.SITE) -> list[Finding]:
@@ -73,15 +74,15 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         {"vip": "10.0.0.101"},
         FATAL,
         "(kube_vip and kube_api_port) is 10.0.0.101:6443, but the running cluster has 10.0.0.100:6443",
-        BACK,
+        MOVE_ENDPOINT,
     ),
-    "kube_api_port": ({"api_port": 8443}, FATAL, "is 10.0.0.100:8443", BACK),
+    "kube_api_port": ({"api_port": 8443}, FATAL, "is 10.0.0.100:8443", MOVE_ENDPOINT),
     "kube_api_bind_port": ({"bind_port": 7443}, FATAL, "kube_api_bind_port is 7443", BACK),
     "kube_control_plane_endpoint": (
         {"endpoint": "k8s.example.com:6443"},
         FATAL,
         "kube_control_plane_endpoint is k8s.example.com:6443, but the running cluster has 10.0.0.100:6443",
-        BACK,
+        MOVE_ENDPOINT,
     ),
     "kube_node_ip": ({"address": "10.0.0.29"}, FATAL, "kube_node_ip is 10.0.0.29", BACK),
     "etcd": (
@@ -275,19 +276,28 @@ def named(running: dict[str, Any]) -> None:
     running["certificate_names"].append(NAME)
 
 
-def test_a_name_in_the_certificate_stands_for_the_address() -> None:
+def test_a_name_in_the_certificate_is_only_a_warning() -> None:
+    """Nothing breaks, but the kubelets and cluster-info keep the address until change_endpoint runs."""
     sans = [*INPUTS["cert_sans"], NAME]
-    assert find(settings(named, endpoint=f"{NAME}:6443", cert_sans=sans)) == []
+    (finding,) = find(settings(named, endpoint=f"{NAME}:6443", cert_sans=sans))
+    assert (finding.level, MOVE_ENDPOINT in finding.next_step) == (WARNING, True)
     assert "is k8s.example.com:8443" in find(settings(named, endpoint=f"{NAME}:8443", cert_sans=sans))[0].found
 
 
 def test_behind_a_name_the_address_counts_as_well() -> None:
     """Otherwise the load balancers would move to the new address, and the name would point to nothing."""
     given = settings(named, endpoint=f"{NAME}:6443")
-    assert find(replace(given, desired=replace(given.desired, vip="10.0.0.100"))) == []
-    (finding,) = find(replace(given, desired=replace(given.desired, vip="10.0.0.101")))
-    assert (finding.level, BACK in finding.next_step) == (FATAL, True)
+    assert find(replace(given, desired=replace(given.desired, vip="10.0.0.100")))[0].level == WARNING
+    finding = find(replace(given, desired=replace(given.desired, vip="10.0.0.101")))[0]
+    assert (finding.level, MOVE_ENDPOINT in finding.next_step) == (FATAL, True)
     assert "kube_vip is 10.0.0.101, but the running cluster has another address" in finding.found
+
+
+def test_an_interrupted_endpoint_change_stops_every_other_playbook() -> None:
+    given = settings()
+    given = replace(given, running=replace(given.running, switching_endpoint=True))
+    assert [one.level for one in find(given, subject.UPGRADE)] == [FATAL]
+    assert find(given, subject.ENDPOINT) == []
 
 
 # Each pair is the running configuration and an equivalent as the user would write it.

@@ -26,7 +26,7 @@ def test_one_machine_is_its_own_endpoint() -> None:
     world = one_machine()
     assert fatal(world) == []
     warning = world.only_finding("endpoint", "warning")
-    assert "no other control plane can join later" in warning.found
+    assert "no other control plane can join yet" in warning.found
     assert "also add the host to kube_lb, set kube_vip to an unused address" in warning.next_step
     world.node_of("cp1")
     world.answers(ADDRESSES["cp1"])

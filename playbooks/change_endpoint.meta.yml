@@ -1,0 +1,38 @@
+---
+short_description: Move a running cluster to another VIP, port or DNS name
+description: >-
+  Moves a running cluster to the endpoint in the inventory: from a control plane's own address to a VIP, to another VIP or
+  port, or to a DNS name. The old endpoint keeps working until a second run retires it.
+argument_specs:
+  change_endpoint:
+    short_description: Options of the change_endpoint playbook
+    changes: >-
+      The API server certificates, the load balancers, the kubeconfigs, kubeadm-config and cluster-info. The kubelets,
+      kube-proxy and the pod network restart. No node is drained.
+    check_mode: Print all findings and the plan.
+    notes: >-
+      First set kube_vip, kube_api_port or kube_control_plane_endpoint to the new value in the inventory. To resume, run the
+      same command again. To roll back, restore the old values and run it again.
+    imports: [site, verify]
+    examples: |-
+      ansible-playbook quorum.kubeadm.change_endpoint -i INVENTORY
+      ansible-playbook quorum.kubeadm.change_endpoint -i INVENTORY -e endpoint_retire=true
+    options:
+      endpoint_retire:
+        description: Stop serving the old endpoint, unless something still uses it.
+        type: bool
+        default: false
+      endpoint_force:
+        description: Retire the old endpoint even if clients or objects still use it.
+        type: bool
+        default: false
+      endpoint_watch_seconds:
+        description: How long to watch for clients of the old endpoint before it is retired.
+        type: int
+        default: 15
+        metavar: SECONDS
+      endpoint_batch:
+        description: Number or percentage of kubelets that restart at a time, after the first one.
+        type: str
+        default: "20%"
+        metavar: N

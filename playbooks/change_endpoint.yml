@@ -1,0 +1,285 @@
+---
+# Moves a running cluster to the endpoint in the inventory: from a control plane's own address to a VIP, to another VIP or port,
+# or to a DNS name. The old endpoint keeps working until a second run retires it.
+# Changes: The API server certificates, the load balancers, the kubeconfigs, kubeadm-config and cluster-info. The kubelets,
+# kube-proxy and the pod network restart. No node is drained.
+#   --check                            Print all findings and the plan
+#   -e endpoint_retire=true            Stop serving the old endpoint, unless something still uses it (false)
+#   -e endpoint_force=true             Retire the old endpoint even if clients or objects still use it (false)
+#   -e endpoint_watch_seconds=SECONDS  How long to watch for clients of the old endpoint before it is retired (15)
+#   -e endpoint_batch=N                Number or percentage of kubelets that restart at a time, after the first one (20%)
+# It also accepts the options of site and verify. First set kube_vip, kube_api_port or kube_control_plane_endpoint to the new
+# value in the inventory. To resume, run the same command again. To roll back, restore the old values and run it again.
+# `make docs` generates this comment from change_endpoint.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: change_endpoint
+
+- name: Plan | Find the endpoint in every place
+  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  gather_facts: false
+  tasks:
+    - name: Plan | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Plan | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Plan | Read the hosts
+      quorum.kubeadm.endpoint_info:
+        <<: &target
+          endpoint: "{{ kube_control_plane_endpoint }}"
+          vip: "{{ kube_vip }}"
+          port: "{{ kube_api_port }}"
+        address: "{{ __cluster.control_plane_addresses[inventory_hostname] | default(omit) }}"
+        bind_port: "{{ kube_api_bind_port }}"
+        watch_seconds: "{{ endpoint_watch_seconds | default(15) if endpoint_retire | default(false) | bool else 0 }}"
+      register: __endpoint_host
+      ignore_unreachable: true
+      failed_when: false # the plan reports this with everything else
+
+    - name: Plan | Read the cluster
+      quorum.kubeadm.endpoint_cluster:
+        <<: &api
+          kubeconfig: "{{ __kube_api_kubeconfig }}"
+          # The endpoint itself may not work yet, or may be about to go away.
+          endpoints: "{{ __cluster.control_plane_urls.values() | list }}"
+          provider: "{{ kube_cni }}"
+        state: queried
+      register: __endpoint_cluster
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: Plan | Find the addresses to retire
+      quorum.kubeadm.endpoint_plan:
+        <<: &request
+          <<: *target
+          roles: "{{ __cluster.host_roles }}"
+          places: "{{ __endpoint_cluster.places }}"
+          certificate_names: "{{ kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
+          provider: "{{ kube_cni }}"
+          uses_proxy: "{{ kube_source_proxy is truthy }}"
+          retire: "{{ endpoint_retire | default(false) }}"
+          force: "{{ endpoint_force | default(false) }}"
+        preview: true
+      register: __endpoint_preview
+      run_once: true
+
+    - name: Plan | Find the objects that still use them
+      quorum.kubeadm.endpoint_cluster:
+        <<: *api
+        state: searched
+        addresses: "{{ __endpoint_preview.plan.searched }}"
+      register: __endpoint_search
+      delegate_to: "{{ kube_api_via }}"
+      when: __endpoint_preview.plan.searched | default([]) is truthy
+      run_once: true
+
+    - name: Plan | Plan the run
+      quorum.kubeadm.endpoint_plan:
+        <<: *request
+        references: "{{ __endpoint_search.references | default([]) }}"
+      register: __endpoint
+      run_once: true
+
+    - name: Plan | Check that the cluster accepts the new configuration
+      quorum.kubeadm.endpoint_cluster:
+        <<: &stored
+          <<: *api
+          state: stored
+          target: "{{ __endpoint.plan.target }}"
+          names: "{{ __endpoint.plan.stored_names }}"
+          dropped_names: "{{ __endpoint.plan.dropped_names }}"
+      check_mode: true
+      changed_when: false # a dry run
+      delegate_to: "{{ kube_api_via }}"
+      when: __endpoint.members is truthy
+      run_once: true
+
+    - name: Plan | Group the hosts by the plan
+      ansible.builtin.add_host:
+        name: "{{ __member.name }}"
+        groups: "{{ __member.group }}"
+      loop: "{{ __endpoint.members }}"
+      loop_control:
+        loop_var: __member
+        label: "{{ __member.name }}: {{ __member.group }}"
+      changed_when: false # changes only the in-memory inventory
+      run_once: true
+
+- name: Check the new endpoint as site would
+  ansible.builtin.import_playbook: site_prepare.yml
+  vars:
+    __imported: true
+    site_prepared: "{{ 'kube_endpoint_checked' not in groups }}"
+    site_new: &prepared "{{ hostvars[groups['kube_control_plane'][0]].__endpoint.plan.prepared }}"
+    site_checks_only: true
+    site_addons: false
+    kube_preflight_changes_endpoint: true
+
+- name: Record | Record the change on every machine
+  hosts: "{{ groups['kube_endpoint_all'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Record | Record the change
+      quorum.kubeadm.endpoint_step:
+        step: record
+        change: "{{ __endpoint.plan.first_record }}"
+
+# This plan finds the record, so the firewalls and the load balancers get both endpoints.
+- name: Open the firewalls and prepare new load balancers
+  ansible.builtin.import_playbook: site_prepare.yml
+  vars:
+    __imported: true
+    site_prepared: "{{ 'kube_endpoint_all' not in groups }}"
+    site_new: *prepared
+    site_addons: false
+    kube_preflight_changes_endpoint: true
+
+- name: Certificates | Update the names in the API server certificates
+  hosts: "{{ groups['kube_endpoint_certificate'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Certificates | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Certificates | Reissue the certificate
+      quorum.kubeadm.endpoint_step:
+        step: certificate
+        names: "{{ __endpoint.plan.names }}"
+        dropped_names: "{{ __endpoint.plan.dropped_names }}"
+        config: "{{ __kube_control_plane_init_documents }}"
+
+- name: Load balancers | Configure the endpoints
+  hosts: "{{ groups['kube_endpoint_balancer'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Load balancers | Configure HAProxy and keepalived
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_lb
+        rolespec_validate: false
+      vars:
+        kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
+        kube_lb_ca: "{{ __site.ca_pem }}"
+        kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
+        kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
+        kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
+        kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
+        kube_lb_second_endpoint: "{{ __site.second_endpoint }}"
+
+- name: Endpoint | Check that every node reaches the new endpoint
+  hosts: "{{ groups['kube_endpoint_node'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Endpoint | Connect to it
+      quorum.kubeadm.endpoint_step:
+        step: reach
+        servers: "{{ __endpoint.plan.servers }}"
+
+- name: Cluster | Update the stored configuration and the admin kubeconfigs
+  hosts: "{{ groups['kube_endpoint_api'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cluster | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Cluster | Update kubeadm-config and cluster-info
+      quorum.kubeadm.endpoint_cluster: *stored
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: Cluster | Update admin.conf
+      quorum.kubeadm.endpoint_step:
+        step: admins
+        server: "{{ __endpoint.plan.target.server }}"
+
+    - name: Cluster | Update the kubeconfig on the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ kube_kubeconfig }}"
+      run_once: true
+      no_log: true
+
+- name: Kubelets | Restart the kubelets with the new endpoint
+  hosts: "{{ groups['kube_endpoint_kubelet'] | default([]) }}"
+  gather_facts: false
+  serial:
+    - 1
+    - "{{ endpoint_batch | default('20%') }}"
+  any_errors_fatal: true
+  tasks:
+    - name: Kubelets | Restart the kubelet
+      quorum.kubeadm.endpoint_step:
+        step: kubelet
+        server: "{{ __endpoint.plan.target.server }}"
+
+- name: Pod network | Restart kube-proxy and the pod network with the new endpoint
+  hosts: "{{ groups['kube_endpoint_switched'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Pod network | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Pod network | Roll out the new endpoint
+      quorum.kubeadm.endpoint_cluster:
+        <<: *api
+        state: switched
+        target: "{{ __endpoint.plan.target }}"
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+- name: Record | Record the result on every machine
+  hosts: "{{ groups['kube_endpoint_all'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Record | Record the result
+      quorum.kubeadm.endpoint_step:
+        step: record
+        change: "{{ __endpoint.plan.last_record }}"
+
+- name: Update the timers and the monitors
+  ansible.builtin.import_playbook: site.yml
+  when: groups['kube_endpoint_all'] is defined
+  vars:
+    __imported: true
+    site_prepared: true
+    site_addons: false
+    # It would use facts from before the change, so verify runs below instead.
+    verify_scope: []
+    verify_hosts: []
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: groups['kube_endpoint_all'] is defined
+  vars:
+    __imported: true
+
+- name: End | Show the result
+  hosts: "{{ groups['kube_endpoint_all'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: End | Show the result
+      ansible.builtin.debug:
+        msg: "{{ __endpoint.plan.summary }}"
+      run_once: true

@@ -1,0 +1,88 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan a change of the API endpoint from the results that the hosts have registered."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible import constants
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address, parse_address
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import with_port
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
+    CONTROL_PLANE,
+    LOAD_BALANCER,
+    WORKER,
+    EndpointFacts,
+    EndpointMachine,
+    EndpointRequest,
+    StoredEndpoints,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import PREFIX, plan_endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import Endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import vrid
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.modules.endpoint_plan import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ENDPOINT_STATE
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
+
+WIDTH = (100, 180)
+
+
+def read_machine(name: str, roles: list[str], hostvars: Mapping[str, Any]) -> EndpointMachine:
+    result = plain(result_of(untemplated(hostvars, name), [ENDPOINT_STATE]))
+    if "endpoint" not in result:
+        return EndpointMachine(name, tuple(roles), problem=problem_of(result)[1])
+    return EndpointMachine(name, tuple(roles), address_of(name, hostvars[name]), **result["endpoint"])
+
+
+def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endpoint:
+    """An invalid VIP or router ID passes here, because site's preflight reports it."""
+    balancer = next((name for name, roles in options["roles"].items() if LOAD_BALANCER in roles), None)
+    vip, router = options["vip"], 0
+    if is_address(vip):
+        vip = str(parse_address(vip))
+        given = str(hostvars[balancer].get("kube_lb_vrid", 0)) if balancer else ""
+        router = (int(given) or vrid(vip)) if given.isdigit() else 0
+    return Endpoint(vip, options["port"], with_port(options["endpoint"], options["port"]), router)
+
+
+class ActionModule(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        hostvars = task_vars["hostvars"]
+        machines = [
+            read_machine(name, roles, hostvars)
+            for name, roles in options["roles"].items()
+            if {CONTROL_PLANE, WORKER, LOAD_BALANCER}.intersection(roles)
+        ]
+        request = EndpointRequest(
+            read_target(options, hostvars),
+            **{name: options[name] for name in ("retire", "force", "certificate_names", "provider", "uses_proxy")},
+            inventory=tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or []),
+        )
+        facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"])
+        plan = plan_endpoint(facts, request)
+        if options["preview"]:
+            return {"plan": dict(plan.values)}
+        if plan.findings:
+            width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
+            color = constants.COLOR_ERROR if plan.is_refused else constants.COLOR_WARN
+            self._display.display(report.findings_text(plan.findings, len(machines), width), color=color)
+        findings = [finding.as_dict() for finding in plan.findings]
+        if plan.is_refused:
+            return {"failed": True, "msg": report.failure_text(plan.findings), "findings": findings}
+        self._display.display("\n".join(plan.lines))
+        # In check mode, only site's preflight follows.
+        groups = {name: hosts for name, hosts in plan.groups.items() if name == "checked" or not self._task.check_mode}
+        members = group_members({f"{PREFIX}{name}": hosts for name, hosts in groups.items()})
+        return {"findings": findings, "plan": dict(plan.values), "members": members}

@@ -1,0 +1,141 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The reasons not to switch to a new endpoint, or not to retire the previous one. Pure.
+
+site's preflight checks the new VIP itself: its subnet, its port, and whether another machine uses it or its router ID.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ..common.addresses import is_address
+from ..common.commands import playbook_command
+from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.text_tables import host_list
+from ..common.urls import host_port, split_endpoint
+from ..load_balancer.endpoint_change import EndpointChange
+from .facts import COMPONENT_CONFS, CONTROL_PLANE, LOAD_BALANCER, OTHER_CA, EndpointFacts, EndpointRequest
+
+CHECK = "endpoint"
+REFERENCES_SHOWN = 12
+
+
+def check_machines(facts: EndpointFacts, request: EndpointRequest) -> Iterator[Finding]:
+    """A node that misses the change would be cut off when the previous endpoint is retired."""
+    remove = playbook_command("remove_node", inventory=request.inventory, node="NAME")
+    for machine in facts.machines:
+        if machine.problem:
+            step = f"Make it reachable, or remove it first: {remove}"
+            yield fatal(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
+        elif machine.is_node and machine.name not in facts.cluster.nodes:
+            step = "Take it out of the inventory, and add it after the endpoint has changed"
+            yield fatal(machine.name, CHECK, "it is not a node of the cluster", step)
+    for name in sorted(set(facts.cluster.nodes) - {machine.name for machine in facts.nodes}):
+        yield fatal(name, CHECK, "this node is not in the inventory", f"Add it there, or remove it: {remove}")
+
+
+def _unless_resuming(facts: EndpointFacts) -> str:
+    """An unfinished change may be the cause, and must not block its own rollback."""
+    return WARNING if facts.recorded else FATAL
+
+
+def check_health(facts: EndpointFacts) -> Iterator[Finding]:
+    for name, ready in facts.cluster.nodes.items():
+        if not ready:
+            found = "the node is not Ready, which stalls rollouts"
+            yield Finding(name, CHECK, _unless_resuming(facts), found, "Repair or remove it")
+    for machine in facts.with_role(CONTROL_PLANE):
+        if not machine.certificate_names:
+            yield fatal(machine.name, CHECK, "its API server does not respond", "Repair or remove it")
+        if not machine.has_ca_key:
+            found = "it has no /etc/kubernetes/pki/ca.key to sign a new certificate"
+            yield fatal(machine.name, CHECK, found, "Copy the file from another control plane")
+
+
+def check_kubeconfigs(facts: EndpointFacts, request: EndpointRequest, restarted: Sequence[str]) -> Iterator[Finding]:
+    for machine in facts.nodes:
+        for name, server in machine.kubeconfigs.items():
+            if not server:
+                found = f"/etc/kubernetes/{name} does not have exactly one server"
+                yield fatal(machine.name, CHECK, found, "Remove the clusters that kubeadm did not write")
+            elif name in COMPONENT_CONFS and not machine.uses_own_api(name):
+                step = "Set its server to this control plane's own API server, and restart that static pod"
+                yield fatal(machine.name, CHECK, f"/etc/kubernetes/{name} connects to {server}", step)
+        if machine.name in restarted and machine.kubelet_outdated:
+            found = f"restarting its kubelet would apply other changes without a drain: {machine.kubelet_outdated}"
+            restart = playbook_command("rolling_restart", inventory=request.inventory)
+            step = f"Apply them first, with the old endpoint in the inventory: {restart}"
+            yield Finding(machine.name, "kubelet", _unless_resuming(facts), found, step)
+
+
+def check_target(change: EndpointChange) -> Iterator[Finding]:
+    target, previous = change.target, change.previous
+    if is_address(target.vip) and is_address(previous.vip) and (":" in target.vip) != (":" in previous.vip):
+        found = f"kube_vip {target.vip} is in another IP family than {previous.vip}"
+        yield fatal("", CHECK, found, "Choose an address in the cluster's primary IP family")
+    if target.vrid and target.vrid == previous.vrid and target.vip != previous.vip:
+        found = f"the old and the new VIP would both have the VRRP router ID {target.vrid}"
+        yield fatal("", CHECK, found, "Set kube_lb_vrid to an unused ID")
+    if (port := split_endpoint(target.server)[1]) != str(target.port):
+        found = f"kube_control_plane_endpoint uses port {port}, but kube_api_port is {target.port}"
+        yield fatal("", CHECK, found, "Omit the port from the endpoint, or set both to the same port")
+
+
+def check_routes(facts: EndpointFacts) -> Iterator[Finding]:
+    """The new endpoint need not respond yet, but it must not lead to another cluster."""
+    for machine in facts.nodes:
+        for name, addresses in machine.resolved.items():
+            if not addresses:
+                yield fatal(machine.name, CHECK, f"it cannot resolve {name}", f"Add {name} to DNS, or to /etc/hosts")
+        for server, problem in machine.probes.items():
+            if problem == OTHER_CA:
+                yield fatal(machine.name, CHECK, f"{server}: {problem}", "Choose another endpoint, or correct its DNS")
+
+
+def _overridable(request: EndpointRequest, check: str, found: str, step: str) -> Finding:
+    if request.force:
+        return warning("", check, found, step)
+    return fatal("", check, found, f"{step}. To retire it anyway, add -e endpoint_force=true")
+
+
+def check_references(facts: EndpointFacts, request: EndpointRequest, change: EndpointChange) -> Iterator[Finding]:
+    """A stale DNS record cannot be overridden, because the nodes would be cut off."""
+    old, new = change.previous.vip, change.target.vip
+    for machine in facts.nodes:
+        for name, addresses in machine.resolved.items():
+            if old in addresses and old != new:
+                step = f"Point {name} to {new}, and wait until its TTL has passed"
+                yield fatal(machine.name, CHECK, f"it still resolves {name} to {old}", step)
+    for reference in facts.references[:REFERENCES_SHOWN]:
+        yield _overridable(request, "reference", f"{reference} has the old endpoint", "Update it")
+    if more := facts.references[REFERENCES_SHOWN:]:
+        yield _overridable(request, "reference", f"{len(more)} more objects have it", "Update them")
+
+
+def _is_closed(change: EndpointChange, address: str, port: int) -> bool:
+    """Whether the load balancers stop serving this address and port."""
+    target, previous = change.target, change.previous
+    is_dropped = previous.port != target.port or address == previous.vip != target.vip
+    return bool(previous.vrid) and port == previous.port and is_dropped
+
+
+def check_clients(facts: EndpointFacts, request: EndpointRequest, change: EndpointChange) -> Iterator[Finding]:
+    previous, new = change.previous, change.target.server
+    names, old = {machine.address: machine.name for machine in facts.machines}, host_port(previous.vip, previous.port)
+    seen = [
+        (names.get(one["client"], one["client"]), one["active"])
+        for machine in facts.with_role(LOAD_BALANCER)
+        for one in machine.clients
+        if _is_closed(change, one["address"], one["port"])
+    ]
+    if active := {client for client, is_active in seen if is_active}:
+        found = f"these clients are connected to {old}: {host_list(active)}"
+        yield _overridable(request, "client", found, f"Point them to {new}, or restart them")
+    if recent := {client for client, _is_active in seen} - active:
+        found = f"these clients used {old} in the last minute: {host_list(recent)}"
+        yield warning("", "client", found, f"Make sure that they now use {new}")
+    if not previous.vrid:
+        found = f"the clients of {old} are unknown, because kube_lb does not serve it"
+        yield warning("", "client", found, "Check its load balancer's connections before you remove it")
