@@ -77,6 +77,8 @@ def _parsed_by(parse: Callable[[Any], object]) -> Callable[[Any], str]:
     return check
 
 
+# These have the type str only because their default is a template.
+BOOLEANS = ("kube_proxy",)
 CHECKS: dict[str, Callable[[Any], str]] = {
     "containerd_registry_mirrors": _parsed_by(parse_registries),
     "etcd_extra_env": _environment,
@@ -89,6 +91,8 @@ CHECKS: dict[str, Callable[[Any], str]] = {
 
 def value_problem(name: str, option: Option, value: Any) -> str:
     """The problem with a role variable, or "". A value of the wrong type is left to the argument validation."""
+    if name in BOOLEANS and isinstance(value, bool):
+        return ""
     try:
         return _comment(value) or _python_text(option, value) or (CHECKS[name](value) if name in CHECKS else "")
     except (TypeError, ValueError):

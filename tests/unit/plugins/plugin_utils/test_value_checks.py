@@ -139,3 +139,8 @@ def test_gossip_tls_must_be_possible_on_both_monitors(second: dict[str, Any], wo
     context = StageContext({"lb1": monitor("24.04", tls=True), "lb2": second}, {"kube_monitor": ["lb1", "lb2"]})
     findings = check_stages({"monitoring": ["lb1", "lb2"]}, context)
     assert [words in one.found for one in findings] == [True][: bool(words)]
+
+
+@pytest.mark.parametrize("text", ["kube_proxy: true", "kube_proxy: false"])
+def test_kube_proxy_is_a_boolean(tmp_path: Path, text: str) -> None:
+    assert role_arguments.read(from_yaml(tmp_path, text))[1] == {}
