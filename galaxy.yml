@@ -62,5 +62,6 @@ build_ignore:
   - lab/vm-files
   - tests/[!f]*
   - tests/faults/*.py
+  - tests/faults/*.sh
   - tests/faults/*.yml
   - tests/faults/results

@@ -44,6 +44,7 @@ nav:
       - Overview: index.md
       - requirements.md
       - install.md
+      - adopt.md
       - applications.md
       - topologies.md
       - faq.md

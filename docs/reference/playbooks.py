@@ -14,7 +14,7 @@ from .source import ROOT, load, page, plain, table
 FOLDER = ROOT / "playbooks"
 NO_INVENTORY = {"bundle"}
 TOPICS = {
-    "Build and inspect": ("site", "verify", "diff", "certificates", "monitoring", "drill"),
+    "Build and inspect": ("site", "adopt", "verify", "diff", "certificates", "monitoring", "drill"),
     "Add and remove machines": ("add_nodes", "replace_node", "remove_node", "scale_etcd", "reset"),
     "Upgrade and reconfigure": (
         "upgrade",

@@ -72,7 +72,8 @@ def set_by_plays() -> frozenset[str]:
     """Return every variable that our playbooks pass to a role or to another playbook."""
     names: set[str] = set()
     for path in (ROOT / "playbooks").rglob("*.yml"):
-        if not path.name.endswith(".meta.yml"):
+        # adopt overrides three backup variables for its own backup, but they remain the operator's.
+        if not path.name.endswith(".meta.yml") and path.name != "adopt.yml":
             document = load(path)
             names |= set(document if isinstance(document, Mapping) else assigned(document))
     return frozenset(names)

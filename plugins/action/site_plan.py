@@ -224,6 +224,7 @@ class ActionModule(ActionBase):
                 "members": mapping,
                 "rules": {"type": "dict", "default": {}},
                 "report_only": {"type": "bool", "default": False},
+                "adopting": {"type": "bool", "default": False},
             }
         )
         variables = task_vars or {}
@@ -242,6 +243,7 @@ class ActionModule(ActionBase):
                 "cluster": cluster,
                 "hosts": hosts,
                 "rules": options["rules"],
+                "adopting": options["adopting"],
                 "cluster_configuration": stored.get("cluster"),
                 "groups": plain(variables["groups"]),
                 "inventory": [str(source) for source in variables.get("ansible_inventory_sources") or []],
@@ -252,7 +254,8 @@ class ActionModule(ActionBase):
             nodes,
         )
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
-        if not options["report_only"]:
+        # adopt has printed its own plan, which includes what site would warn about.
+        if not options["report_only"] and not options["adopting"]:
             self._show(preflight, summary(known["pod_network"]))
         if self._connection.transport == "ssh" and not self._connection.get_option("pipelining"):
             self._display.warning(NO_PIPELINING)

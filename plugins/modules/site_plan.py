@@ -36,6 +36,10 @@ options:
     description: Return the findings and the plan without printing them, and do not fail if a finding is fatal.
     type: bool
     default: false
+  adopting:
+    description: Check hosts that another tool has set up like any others, and print nothing unless a finding is fatal.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -218,6 +222,7 @@ def main() -> None:
             "members": {"type": "dict", "required": True},
             "rules": {"type": "dict", "default": {}},
             "report_only": {"type": "bool", "default": False},
+            "adopting": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

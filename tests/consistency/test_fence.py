@@ -15,6 +15,7 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 LOOKS = {
     "playbook_options", "run_credentials",
     "component_files_info",
+    "adopt_info", "adopt_plan",
     "addon_verify", "web_request",
     "diff_report", "drift_info", "drift_plan",
     "endpoint_info", "endpoint_plan",
@@ -58,8 +59,8 @@ def test_the_table_has_every_module_that_shares_the_action_once() -> None:
 
 @pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)
 def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
-    if path.stem == "startup":
-        # It can take the lock only once the machines are up. Until then, it changes nothing.
+    if path.stem in ("adopt", "startup"):
+        # They can take the lock only once the endpoint is known or the machines are up. Until then, nothing changes.
         names = [next((key for key in task if "." in key), "") for task in tasks(path)]
         steps = [task.get("ansible.builtin.import_tasks") for task in tasks(path)]
         before = {name.rpartition(".")[2] for name in names[: steps.index(TAKES)] if name.startswith("quorum.")}

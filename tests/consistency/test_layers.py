@@ -21,6 +21,7 @@ LEVELS = (
     ("certificates", "encryption", "reset", "site", "snapshot", "verify"),
     ("backup", "core_addons", "preflight", "removal", "upgrade"),
     ("drift", "drills", "endpoint", "monitoring", "power", "restore"),
+    ("adoption",),
 )
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}
 

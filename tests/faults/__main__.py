@@ -27,6 +27,8 @@ from lab.shell import say
 from tests.e2e.support import Site
 from tests.faults import (
     addons,
+    adoption,
+    adoption_cluster,
     alerts,
     anywhere,
     colocated,
@@ -247,6 +249,11 @@ def endpoint_changed(settings: lab_settings.Settings, work: Path, args: argparse
     yield from map(asdict, endpoint.rows(site, args.points or ()))
 
 
+def adopted(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Adopt a cluster that kubeadm has built."""
+    yield from map(asdict, adoption.rows(Site(settings, adoption_cluster.MACHINES, work), args.points or ()))
+
+
 def validated_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Validate the add-ons that the lab cannot run against an API server."""
     yield from map(asdict, untested_addons.rows(settings.cache, work, args.points or args.point or ()))
@@ -301,6 +308,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "untested-addons": validated_addons,
     "operations": operated,
     "endpoint": endpoint_changed,
+    "adoption": adopted,
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()
     ),

@@ -16,6 +16,7 @@ from bench.tables import source_line, table, upgrade_of
 from lab.debian import SUITES
 from tests.faults import (
     addons,
+    adoption,
     endpoint,
     operations,
     report_alerts,
@@ -451,6 +452,7 @@ SECTIONS: dict[str, Section] = {
     "untested-addons": untested_addons.section,
     "operations": operations.section,
     "endpoint": endpoint.section,
+    "adoption": adoption.section,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,
     "vm": vm.section,

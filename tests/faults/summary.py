@@ -61,6 +61,7 @@ SUBJECTS = {
     "addons": "The add-on catalog: proofs, pruning, removal, restores and availability",
     "untested-addons": "The add-ons that the lab cannot run, applied to an API server without nodes",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
+    "adoption": "Adoption of a cluster that was built by hand",
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "networks": "flannel and Cilium with IPv4, IPv6 and dual-stack; migration",
     "conformance": "The Kubernetes conformance suite",

@@ -13,6 +13,9 @@ from .systemd import RUNNING
 
 ETC = "/etc/kubernetes"
 KUBELET_UNIT, ETCD_UNIT = "/etc/systemd/system/kubelet.service", "/etc/systemd/system/etcd.service"
+# The record of the adopt playbook, and the file that exists until an adoption or its rollback has finished.
+ADOPTION = "/var/lib/quorum-kubeadm/adopted"
+UNFINISHED_ADOPTION = f"{ADOPTION}/unfinished"
 
 
 @dataclass(frozen=True)
@@ -72,6 +75,8 @@ class SoftwareOrigin:
     cni_files: tuple[str, ...] = ()
     # containerd and Kubernetes packages that are on hold.
     held_packages: tuple[str, ...] = ()
+    # Whether an adoption or its rollback has started here, and has not finished.
+    is_being_adopted: bool = False
 
     @property
     def tool(self) -> OtherTool:
@@ -98,6 +103,7 @@ def parse_origin(raw: Any, units: Any) -> SoftwareOrigin:
         served={str(service): tuple(names) for service, names in (raw.get("served") or {}).items()},
         cni_files=tuple(raw.get("cni_files") or ()),
         held_packages=tuple(raw.get("held_packages") or ()),
+        is_being_adopted=raw.get("adopting") is True,
     )
 
 

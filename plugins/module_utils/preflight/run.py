@@ -89,7 +89,10 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     nodes: dict[str, NodeInfo] = {
         name: parse_node_info(name, raw) for name, raw in raw_nodes.items() if name in inputs.hosts
     }
-    foreign = find_foreign(nodes, {group: inputs.names(group) for group in GROUPS})
+    # adopt checks the hosts as if they were already this collection's.
+    foreign = find_foreign(
+        {} if raw_inputs.get("adopting") else nodes, {group: inputs.names(group) for group in GROUPS}
+    )
     others = [*foreign.findings("site"), *foreign_api(raw_inputs.get("cluster_configuration"))]
     # The remaining checks assume that this collection set the host up, and would suggest upgrading or resetting it.
     nodes = {name: node for name, node in nodes.items() if name not in foreign.hosts}

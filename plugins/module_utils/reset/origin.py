@@ -10,7 +10,7 @@ from typing import Any
 
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
-from ..host.software_origin import RUNTIME_PACKAGES, TOOLS
+from ..host.software_origin import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
 from . import owned
 
 HELD_PACKAGES = [*RUNTIME_PACKAGES, "kubeadm", "kubelet", "kubectl"]
@@ -59,4 +59,5 @@ def read_origin(host: Host) -> dict[str, Any]:
         "served": read_served(host),
         "cni_files": host.names(owned.CNI_DIR),
         "held_packages": read_held(host),
+        **({"adopting": True} if host.exists(UNFINISHED_ADOPTION) else {}),
     }

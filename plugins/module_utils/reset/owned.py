@@ -119,6 +119,7 @@ TREES = (
     "/sys/fs/bpf/cilium",
     "/var/lib/quorum-kubeadm/receipts",
     "/var/lib/quorum-kubeadm/manifests",
+    "/var/lib/quorum-kubeadm/adopted",
     # Keys that an interrupted renewal has replaced, and the copies of a backup that a restore has made.
     "/var/lib/quorum-kubeadm/certificates",
     "/var/lib/quorum-kubeadm/restore",

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
+from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
 from ..host.software_origin import (
     ETCD_UNIT,
@@ -27,6 +28,7 @@ CHECK = "other-tool"
 # Every release of this collection sets this API server flag.
 OWN_FLAG = "shutdown-watch-termination-grace-period"
 PAGE = "docs/other-clusters.md"
+UNFINISHED = "its adoption or the rollback was interrupted"
 # The damage that each operation would do.
 HARM = {
     "site": "site would replace the settings of kubelet and containerd, and install a second pod network",
@@ -65,6 +67,9 @@ class ForeignHosts:
 
 
 def _finding(host: ForeignHost, operation: str, *, is_cluster: bool) -> Finding:
+    if host.evidence == UNFINISHED:
+        step = f"Run {playbook_command('adopt')} again. To roll back, add -e adopt_rollback=true"
+        return fatal(host.name, CHECK, UNFINISHED, step)
     # Hosts with the same text share a row of the report.
     found = f"Kubernetes there was set up with {host.tool.name}, not with quorum.kubeadm ({host.evidence}); "
     step = _cluster_step(host.tool) if is_cluster else _host_step(host)
@@ -75,6 +80,7 @@ def _cluster_step(tool: OtherTool) -> str:
     stay = f"Keep managing this cluster with {tool.name}"
     if tool.has_kubeadm_layout:
         stay += ". verify, certificates, renew_certificates and backup_etcd also work on it"
+        return f"{stay}: see {PAGE}. To take it over, start with {playbook_command('adopt')} --check"
     return f"{stay}. To move to quorum.kubeadm, build a new cluster with a different kube_vip: see {PAGE}"
 
 
@@ -105,6 +111,8 @@ def find_foreign(nodes: Mapping[str, NodeInfo], groups: Mapping[str, Collection[
 
 def _foreign_node(node: NodeInfo) -> ForeignHost | None:
     origin, facts = node.origin, node.kubernetes
+    if origin.is_being_adopted:
+        return ForeignHost(node.name, origin.tool, UNFINISHED)
     # Only this collection writes the marker, for example during a join that was then interrupted.
     if not origin.is_known or facts.marker or KUBELET_UNIT in origin.marked_files:
         return None

@@ -202,8 +202,8 @@ def pod_network(settings: ControlPlaneSettings) -> Iterator[str]:
     (provider, wanted), (running, transport) = settings.desired.pod_network, settings.running.pod_network
     if provider == running:
         yield from _differs(TRANSPORTS.get(provider, ""), wanted, transport)
-    elif (running == "flannel" or provider in TRANSPORTS) and not _can_migrate(settings):
-        # A custom manifest may install any provider.
+    elif provider != "none" and (running == "flannel" or provider in TRANSPORTS) and not _can_migrate(settings):
+        # A custom manifest may install any provider, and an adopted cluster keeps its own.
         yield from _differs("kube_cni", provider, running)
 
 

@@ -30,6 +30,7 @@ READS = {
 }
 # These modules change their host, and are refused once the run has lost the cluster lock.
 CHANGES = {
+    "adopt_node",
     "certificate_renewal",
     "encryption_config",
     "encryption_enable",

@@ -28,6 +28,8 @@ HOST_CHANGES = (
     KUBELET_CONFIG,
 )
 
+ADOPTION_SURVEY = "__adopt_survey"
+
 DRIFT = "__drift"
 DIFF_AUDIT_POLICY = "__diff_audit_policy"
 # The tasks that diff runs in check mode, by the area under which it reports their steps. It skips the roles on a host

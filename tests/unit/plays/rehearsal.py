@@ -29,6 +29,7 @@ ROOT = Path(__file__).parents[3]
 SECONDS = 1800
 # These decide or print; the others would touch something.
 REAL = (
+    "adopt_plan",
     "api_host",
     "backup_plan",
     "cluster_layout",

@@ -44,6 +44,8 @@ OTHERS |= {"monitoring"}
 OTHERS |= {"backup_etcd", "certificates", "diff", "renew_certificates", "restore_cluster", "restore_etcd", "startup"}
 # These use only the API, and their first request gets no response.
 OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
+# This refuses a cluster whose API is down before it changes a host (test_adopt_plan).
+OTHERS |= {"adopt"}
 NOBODY = "no API server answers: etcd has no leader"
 
 

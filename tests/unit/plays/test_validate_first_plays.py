@@ -63,6 +63,26 @@ def changes(plays: Rehearsal) -> list[str]:
     ]
 
 
+def hand_built(folder: Path) -> Rehearsal:
+    """The inventory already describes this cluster, so the run reaches the checks of site."""
+    plays = serving(folder)
+    for name in ("lb1", "lb2"):
+        del plays.world.hosts[name]
+    versions = dict.fromkeys(("kubernetes", "kubelet", "kubeadm", "etcd"), plays.world.cluster["kube_version"])
+    nodes = {
+        name: {"ready": True, "address": host["ansible_host"], "is_tainted": True}
+        for name, host in plays.world.hosts.items()
+    }
+    plays.variables["kube_control_plane_schedulable"] = False
+    plays.answers["adopt_info"] = {}
+    for name, host in plays.world.hosts.items():
+        is_plane = "control_plane" in host["groups"]
+        cluster = {"nodes": nodes, "endpoint": "api:6443", "pod_networks": []} if is_plane else {}
+        survey = {"state": "foreign", "node": name, "is_control_plane": is_plane, "versions": versions}
+        plays.answers["adopt_info"][name] = {"survey": {**survey, "cluster": cluster}}
+    return plays
+
+
 def with_new(plays: Rehearsal, group: str, **addresses: str) -> Rehearsal:
     for name, address in addresses.items():
         plays.world.add(name, group, address)
@@ -208,6 +228,7 @@ class Case:
 
 
 CASES = (
+    Case("adopt", "containerd_runtimes", hand_built, variables=RUNTIMES),
     Case("site", "w2: it runs Rocky Linux 9.4, but monitoring has packages only", rocky_worker, monitors=("lb1",)),
     Case("add_nodes", "denied request", new_worker, "nodes=w3", answers={"kube_apply": {"*": DENIED}}),
     Case("add_nodes", "cp4: it cannot join etcd", growing_stacked, "nodes=cp4,cp5"),

@@ -35,6 +35,12 @@ def found(folder: Path, files: dict[str, str], name: str = "cp1", **units: dict[
     return subject.find_foreign({name: node}, GROUPS).findings("site")
 
 
+def test_an_interrupted_adoption_must_be_finished_first(tmp_path: Path) -> None:
+    files = {**NODE, **PREPARED, "/var/lib/quorum-kubeadm/adopted/unfinished": ""}
+    (finding,) = found(tmp_path, files, "w1", kubelet=RUNNING)
+    assert "quorum.kubeadm.adopt -i INVENTORY again" in finding.next_step
+
+
 @pytest.mark.parametrize("tool", other.TOOLS)
 def test_a_control_plane_of_another_tool(tmp_path: Path, tool: str) -> None:
     (finding,) = found(tmp_path, {**CONTROL_PLANE, **other.TOOLS[tool]}, kubelet=RUNNING)

@@ -336,6 +336,10 @@ def test_another_pod_network_than_the_running_one_is_refused(running: str, desir
     assert [(one.level, one.found) for one in findings] == ([(FATAL, found)] if found else [])
 
 
+def test_an_adopted_cluster_keeps_its_flannel() -> None:
+    assert find(settings(pod_network=["none", ""])) == []
+
+
 def test_from_flannel_to_cilium_there_is_a_way_that_only_one_playbook_goes() -> None:
     given = settings(pod_network=["cilium", "vxlan"])
     (finding,) = find(given)

@@ -1,0 +1,20 @@
+---
+short_description: Take over a cluster that was built with kubeadm
+description: >-
+  Derives the inventory from a running kubeadm cluster, takes a verified backup, and takes over the nodes one at a time.
+  containerd and the kubelet restart, but no container does. A setting that the inventory cannot express is refused.
+argument_specs:
+  adopt:
+    short_description: Options of the adopt playbook
+    changes: >-
+      adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
+      kubelet-config.
+    check_mode: Print the findings, the inventory, the differences, and the path to a highly available cluster.
+    notes: If the run is interrupted, run the same command again to resume.
+    imports: [verify]
+    examples: ansible-playbook quorum.kubeadm.adopt -i INVENTORY --check
+    options:
+      adopt_rollback:
+        description: Restore the files and ConfigMaps from before the adoption. Possible until the endpoint or a version changes.
+        type: bool
+        default: false

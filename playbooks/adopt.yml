@@ -1,0 +1,259 @@
+---
+# Derives the inventory from a running kubeadm cluster, takes a verified backup, and takes over the nodes one at a time.
+# containerd and the kubelet restart, but no container does. A setting that the inventory cannot express is refused.
+# Changes: adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
+# kubelet-config.
+#   --check                 Print the findings, the inventory, the differences, and the path to a highly available cluster
+#   -e adopt_rollback=true  Restore the files and ConfigMaps from before the adoption (false)
+# It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
+# `make docs` generates this comment from adopt.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: adopt
+
+# The run lock needs the cluster's endpoint, which this play finds. It changes no host.
+- name: Plan | Read the cluster and write its inventory
+  hosts: >-
+    {{ (['kube_control_plane', 'kube_node'] if 'kube_control_plane' in groups else ['all'])
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Plan | Read the node
+      quorum.kubeadm.adopt_info:
+      register: __adopt_survey
+      no_log: true
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - the plan names the hosts that could not be read
+
+    - name: Plan | Plan the run and write the inventory
+      quorum.kubeadm.adopt_plan:
+        hosts: "{{ ansible_play_hosts_all }}"
+        rollback: "{{ adopt_rollback | default(omit) }}"
+      run_once: true
+
+    - name: Plan | Read the inventory again
+      ansible.builtin.meta: refresh_inventory
+
+    - name: Plan | Check that the inventory describes the cluster
+      quorum.kubeadm.adopt_plan:
+        hosts: "{{ ansible_play_hosts_all }}"
+        rollback: "{{ adopt_rollback | default(omit) }}"
+        reloaded: true
+      register: __adopt
+      run_once: true
+
+    - name: Plan | Group the nodes
+      ansible.builtin.add_host:
+        name: "{{ __member.name }}"
+        groups: "{{ __member.groups }}"
+      loop: "{{ __adopt.members }}"
+      loop_control:
+        loop_var: __member
+        label: "{{ __member.name }}"
+      changed_when: false # changes only the in-memory inventory
+      run_once: true
+
+- name: Plan | Derive the layout from the new inventory
+  ansible.builtin.import_playbook: layout.yml
+
+# A control plane comes first, because the tasks that run once read its variables.
+- name: Plan | Run the checks of site
+  hosts: "{{ ['kube_control_plane', 'kube_node'] if 'kube_adopt_locked' in groups else [] }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_preflight_api_urls: "{{ __cluster.known_urls }}"
+    kube_preflight_groups: "{{ __cluster.members }}"
+    kube_preflight_kubelet_config: "{{ kube_control_plane_kubelet_config | default({}) | quorum.kubeadm.as_dict }}"
+    kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
+    kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
+  module_defaults:
+    quorum.kubeadm.site_plan:
+      adopting: true
+  tasks:
+    - name: Plan | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Plan | Check the hosts
+      when: "'kube_adopt_checked' in group_names"
+      block:
+        - name: Plan | Load the control plane settings
+          ansible.builtin.import_role:
+            name: quorum.kubeadm.kube_control_plane
+            tasks_from: inputs
+            rolespec_validate: false
+
+        - name: Plan | Read the host's facts
+          ansible.builtin.import_role:
+            name: quorum.kubeadm.kube_preflight
+            rolespec_validate: false
+
+        - name: Plan | Check the inventory and the hosts
+          ansible.builtin.import_role:
+            name: quorum.kubeadm.kube_preflight
+            tasks_from: plan
+            rolespec_validate: false
+          run_once: true
+
+- name: Prepare | Save the files of every node, and copy the software
+  hosts: "{{ groups['kube_adopt_nodes'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars: &software
+    kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
+    kube_bundle_os_family: &os_family "{{ __kube_preflight_node.node.os.family }}"
+    kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+  tasks:
+    - name: Prepare | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Prepare | Save the files, and hold the packages that would overwrite binaries
+      quorum.kubeadm.adopt_node:
+        state: started
+        packages: "{{ ['containerd', 'containerd.io', 'runc'] + (['kubeadm', 'kubectl', 'kubelet'] if kube_source == 'bundle' else []) }}"
+
+    - name: Prepare | Copy the software
+      ansible.builtin.import_tasks: tasks/fetch_software.yml
+
+- name: Backup | Back up etcd and the PKI
+  hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    <<: *software
+    # The timer and the copies on other machines are left to site, so that a rollback has less to undo.
+    etcd_backup_os_family: *os_family
+    etcd_backup_installed_packages: "{{ __kube_preflight_node.node.installed_packages }}"
+    etcd_backup_enabled: false
+    etcd_backup_peers: false
+    etcd_backup_destinations: []
+  tasks:
+    - name: Backup | Load the cluster's inputs
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Backup | Install etcd's tools
+      quorum.kubeadm.bundle_files:
+        source: "{{ kube_bundle_dir }}"
+        kube_version: "{{ kube_version }}"
+        roles: "{{ kube_bundle_roles }}"
+        only: [etcdctl, etcdutl]
+
+    - name: Backup | Install the backup script
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd_backup
+        rolespec_validate: false
+
+    - name: Backup | Take the backup and verify it
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd_backup
+        tasks_from: now
+        rolespec_validate: false
+
+    - name: Backup | Show the backup
+      ansible.builtin.debug:
+        msg: "{{ __etcd_backup_now.status.taken }}"
+
+- name: Nodes | Take over one node at a time
+  hosts: "{{ groups['kube_adopt_pending'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  vars:
+    <<: *software
+    kube_host_os_family: *os_family
+    kube_host_installed_packages: "{{ __kube_preflight_node.node.installed_packages }}"
+    kube_host_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
+    kubelet_os_family: *os_family
+  tasks:
+    - name: Nodes | Take over the node
+      ansible.builtin.include_tasks: tasks/adopt_node.yml
+
+- name: Cluster | Store the configuration
+  hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cluster | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
+
+    # These are the running settings, so no pod restarts. What the inventory adds is left to site.
+    - name: Cluster | Record the settings of kube-proxy
+      quorum.kubeadm.core_addons:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        kube_proxy: "{{ __adopt_survey.survey.cluster_variables.kube_control_plane_kube_proxy_config | default({}) }}"
+      delegate_to: "{{ kube_api_via }}"
+      when: not __adopt_survey.survey.cluster.is_stored
+
+    - name: Cluster | Store the configuration of the cluster and the kubelets
+      quorum.kubeadm.kubeadm:
+        action: upload_all
+        config: "{{ __kube_control_plane_init_documents }}"
+
+    - name: Cluster | Copy the kubeconfig to the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ kube_kubeconfig }}"
+        ca_pem: "{{ __kube_preflight_plan.plan.ca_pem }}"
+        endpoints: "{{ __cluster.api_urls if kube_api_via == 'localhost' else [] }}"
+      no_log: true
+
+- name: Cluster | Finish the adoption
+  hosts: "{{ groups['kube_adopt_nodes'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cluster | Release the node to the other playbooks
+      quorum.kubeadm.adopt_node:
+        state: finished
+
+- name: Rollback | Restore kubeadm's configuration
+  hosts: "{{ groups['kube_adopt_rollback'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Rollback | Keep the other playbooks away from the node
+      quorum.kubeadm.adopt_node:
+        state: reverting
+
+    - name: Rollback | Restore the ConfigMaps
+      quorum.kubeadm.adopt_node:
+        state: stored
+      when: "'kube_adopt_rollback_seed' in group_names"
+
+- name: Rollback | Restore one node at a time
+  hosts: "{{ groups['kube_adopt_rollback'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Rollback | Restore the files, and restart containerd and the kubelet
+      quorum.kubeadm.adopt_node:
+        state: restored
+
+    - name: Rollback | Wait until the node is stable
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kubelet
+        tasks_from: settle
+        rolespec_validate: false
+
+    - name: Rollback | Delete the saved files
+      quorum.kubeadm.adopt_node:
+        state: absent
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: "'kube_adopt_nodes' in groups"
+  vars:
+    __imported: true

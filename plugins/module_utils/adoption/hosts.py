@@ -1,0 +1,153 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reduce what was read on a host to its Survey. Pure."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ..common.commands import playbook_command
+from ..common.urls import host_port, split_endpoint, with_port
+from ..common.version import known_version
+from ..host.etcd_manifest import flag
+from ..host.kubernetes import parse_version
+from ..host.software_origin import TOOLS
+from ..releases.versions import RELEASES, ComponentVersions
+from ..site.foreign import OWN_FLAG
+from ..site.running_settings import API, ETCD, extra_args
+from .node_files import image_tag
+from .services import survey_containerd, survey_kubelet
+from .static_pods import survey_static_pods
+from .stored import LOCAL, document_of, survey_stored
+from .survey import MANAGED, MIGRATE, NOT_A_NODE, Survey
+
+KUBE_VIP = "kube-vip"
+
+
+def _check_static_pods(survey: Survey, paths: list[str]) -> None:
+    for path in paths:
+        if posixpath.splitext(posixpath.basename(path))[0] == KUBE_VIP and path.endswith((".yaml", ".yml")):
+            survey.differs(f"{path} stays as it is, and new control planes do not get it", "copy it by hand")
+        else:
+            found = f"the kubelet runs {path} as a static pod, which no variable describes"
+            survey.refuse(found, "Move a backup copy out of the directory. Run anything else as a DaemonSet or service")
+
+
+def _survey_etcd(survey: Survey, manifest: str, release: ComponentVersions) -> None:
+    running, wanted = known_version(survey.versions["etcd"].partition("-")[0]), known_version(release.etcd)
+    if running is None or wanted is None or running.series != wanted.series:
+        found = f"etcd is {survey.versions['etcd']}, but this Kubernetes version gets etcd {release.etcd}"
+        survey.refuse(found, f"Change etcd to that minor version first. Or: {MIGRATE}")
+    elif running > wanted:
+        survey.cluster_variables["kube_control_plane_etcd_image_tag"] = image_tag(manifest)
+        survey.differs(f"etcd {running} is newer than {wanted}, so the inventory pins it", "remove the pin to upgrade")
+    elif running < wanted:
+        survey.differs(f"etcd is {running} instead of {wanted}", "rolling_restart")
+
+
+def _survey_serving_certificates(variables: dict[str, Any]) -> None:
+    """With this variable, the playbooks approve the serving certificates of new nodes."""
+    is_verified = "kubelet-certificate-authority" in variables.get("kube_control_plane_api_server_args", {})
+    if is_verified and variables.get("kube_control_plane_kubelet_config", {}).get("serverTLSBootstrap"):
+        variables["kube_kubelet_serving_certificates"] = True
+
+
+def _endpoint(survey: Survey, data: Mapping[str, Any]) -> str:
+    """The stored endpoint, or this control plane's address if there is none."""
+    stored = str(document_of(data.get("ClusterConfiguration")).get("controlPlaneEndpoint") or "")
+    port = survey.cluster["bind_port"]
+    return with_port(stored, port) if stored else host_port(survey.cluster["advertise_address"], port)
+
+
+def _describe_cluster(survey: Survey, plane: Mapping[str, Any], stored: Mapping[str, Any]) -> None:
+    api, etcd = (plane["running"].get(name, "") for name in (API, ETCD))
+    survey.versions |= {"kubernetes": parse_version(image_tag(api)) or "", "etcd": image_tag(etcd).removesuffix("-0")}
+    now = document_of(plane["stored_now"].get("ClusterConfiguration"))
+    survey.cluster = {
+        "nodes": plane["nodes"],
+        "pod_networks": plane["pod_networks"],
+        "advertise_address": flag(api, "advertise-address"),
+        "bind_port": int(flag(api, "secure-port") or 6443),
+        "is_stored": OWN_FLAG in extra_args(now, API),
+    }
+    survey.cluster["endpoint"] = _endpoint(survey, stored["kubeadm-config"])
+
+
+def _survey_control_plane(survey: Survey, files: Mapping[str, Any], release: ComponentVersions) -> None:
+    plane, stored = files["control_plane"], files["found"]["stored"]
+    cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
+    if not cluster or not stored["kubelet-config"]:
+        step = (
+            "Store them again from the cluster's configuration file: kubeadm init phase upload-config all --config FILE"
+        )
+        survey.refuse("the ConfigMap kubeadm-config or kubelet-config is missing", step)
+        return
+    if ETCD not in plane["running"] or "external" in (cluster.get("etcd") or {}):
+        survey.refuse("etcd does not run as kubeadm's static pod on the control planes", MIGRATE)
+        return
+    for path in plane["missing_keys"]:
+        survey.refuse(f"{path} is missing, but joins and renewals need it", "Copy the key to every control plane")
+    survey_stored(survey, stored, plane)
+    _survey_etcd(survey, plane["running"][ETCD], release)
+    if plane["plain"]:
+        survey_static_pods(survey, plane, cluster)
+        _survey_serving_certificates(survey.cluster_variables)
+    else:
+        step = "Find the reason with: /usr/bin/kubeadm init phase control-plane all --dry-run"
+        survey.refuse("kubeadm cannot generate manifests to compare the running ones with", step)
+
+
+def _irreversible(survey: Survey, files: Mapping[str, Any]) -> Iterator[str]:
+    found, plane = files["found"], files.get("control_plane")
+    for name, version in found["versions"].items():
+        if files["versions"][name] != version:
+            yield f"{name} was {version} and is now {files['versions'][name]}"
+    if found["server"] != files["server"]:
+        yield f"the kubelet's API server was {found['server']} and is now {files['server']}"
+    if files["missing_copies"]:
+        yield f"the saved copy of {files['missing_copies'][0]} is missing"
+    if plane and _endpoint(survey, plane["stored_now"]) != survey.cluster["endpoint"]:
+        yield f"the endpoint was {survey.cluster['endpoint']} and is now {_endpoint(survey, plane['stored_now'])}"
+    if plane and flag(plane["running"][API], "encryption-provider-config"):
+        yield "encryption at rest was enabled"
+
+
+def _survey_node(survey: Survey, files: Mapping[str, Any]) -> None:
+    found = files["found"]
+    if survey.is_control_plane:
+        _describe_cluster(survey, files["control_plane"], found["stored"])
+    survey.irreversible = list(_irreversible(survey, files))
+    if survey.state == MANAGED:
+        return
+    survey_kubelet(survey, found)
+    _check_static_pods(survey, files["static_pods"])
+    if not survey.is_control_plane and split_endpoint(found["server"].removeprefix("https://"))[0] in LOCAL:
+        text = (
+            f"the kubelet reaches the API through a proxy on the node ({found['server']}), which new nodes would lack"
+        )
+        survey.refuse(text, "Set the cluster's endpoint in /etc/kubernetes/kubelet.conf, and restart the kubelet")
+    version = known_version(survey.versions.get("kubernetes") or survey.versions["kubelet"])
+    # The plan reports a version that is not supported.
+    release = RELEASES.get(version.series) if version else None
+    if release:
+        survey_containerd(survey, found, release)
+    if release and survey.is_control_plane:
+        _survey_control_plane(survey, files, release)
+
+
+def survey_host(files: Mapping[str, Any]) -> Survey:
+    """files: the result of node_files.read_node_files."""
+    survey = Survey(files["state"], files.get("node", ""), files.get("is_control_plane", False), files["tool"])
+    survey.versions = dict(files.get("versions", {}))
+    if any(tool.has_own_kubelet and tool.name == survey.tool for tool in TOOLS):
+        survey.refuse(f"it runs {survey.tool}, which does not use kubeadm", MIGRATE)
+    elif files.get("problem"):
+        survey.is_partial = True
+        step = f"Repair the API first. If certificates have expired: {playbook_command('renew_certificates')}"
+        survey.refuse(f"it cannot read the cluster's configuration: {files['problem']}", step)
+    elif survey.state != NOT_A_NODE:
+        _survey_node(survey, files)
+    return survey

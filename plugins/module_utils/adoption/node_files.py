@@ -1,0 +1,214 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read what adopt needs to know about a node and its cluster.
+
+The texts may contain secrets. The adopt_info action reduces them on the controller to a Survey, which has none.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ..common.unchecked import mapping, rows
+from ..common.x509 import names_of
+from ..drift.node_files import CONFIG_MAPS, Generate, read_unmanaged
+from ..errors import KubeadmError
+from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
+from ..host.containerd_settings import CRI, RUNTIMES, read_lost_settings, read_settings
+from ..host.etcd_manifest import flag
+from ..host.facts import read_hardware
+from ..host.host import Host
+from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
+from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS
+from ..host.kubernetes import manifest_image, node_name, parse_version, read_versions, yaml_scalar
+from ..host.software_origin import KUBEADM, TOOLS
+from ..host.systemd import DesiredUnit, read_units, stale_units
+from ..kube.client import KubeApi, node_path, open_api
+from ..kube.kubeconfig import load_yaml
+from ..kube.node import read_node
+from ..kubeadm.config import API_VERSION
+from ..kubeadm.static_pods import API, ETCD
+from ..reset.owned import KUBELET_CONF, PKI
+from . import record
+from .survey import NOT_A_NODE
+
+Document = dict[str, Any]
+ADMIN_CONF = "/etc/kubernetes/admin.conf"
+API_SECONDS = 30
+# The files that each service reads when it starts.
+SERVICES = {"kubelet": (KUBELET_CONFIG, KUBEADM_FLAGS, *EXTRA_FLAGS), "containerd": (CONTAINERD_CONFIG,)}
+# The ConfigMaps that adopt replaces.
+REPLACED = ("kubeadm-config", "kubelet-config")
+CA_KEYS = (f"{PKI}/ca.key", f"{PKI}/front-proxy-ca.key", f"{PKI}/etcd/ca.key")
+POD_NETWORKS = ("antrea", "calico", "canal", "cilium", "flannel", "kube-ovn", "kube-router", "weave")
+
+
+def _texts(host: Host, paths: list[str]) -> dict[str, str]:
+    texts = {path: host.read_text(path) for path in paths}
+    return {path: text for path, text in texts.items() if text is not None}
+
+
+def _read_service(host: Host, name: str) -> Document:
+    """The service's unit files, the command line of its process, and a file that changed after it started."""
+    unit = f"{name}.service"
+    state = read_units(host, [unit])
+    shown = host.run(["systemctl", "show", "--value", "-p", "FragmentPath", "-p", "DropInPaths", unit]).out
+    command = host.read_text(f"/proc/{state[unit].main_pid}/cmdline") if state[unit].main_pid else ""
+    return {
+        "command": [word for word in (command or "").split("\0") if word],
+        "unit_files": _texts(host, shown.split()),
+        "stale": stale_units(host, [DesiredUnit(unit, reads=SERVICES[name])], state, set()).get(unit, ""),
+    }
+
+
+def _read_containerd(host: Host) -> Document:
+    """The configuration may contain registry passwords, so only a few of its values leave the host."""
+    settings = read_settings(host.run(["/usr/bin/containerd", "config", "dump"]).out)
+    sandbox = settings.get((CRI, "pinned_images", "sandbox")) or settings.get((CRI, "sandbox_image"), "")
+    return {
+        **_read_service(host, "containerd"),
+        "systemd_cgroup": settings.get((*RUNTIMES, "runc", "options", "SystemdCgroup")) == "true",
+        "restricts_oom": settings.get((CRI, "restrict_oom_score_adj")) == "true",
+        "sandbox": sandbox.strip('"'),
+        "lost_settings": read_lost_settings(host),
+        "docker_containers": len(host.run(["/usr/bin/ctr", "-n", "moby", "containers", "list", "-q"]).out.split()),
+    }
+
+
+def _read_stored(api: KubeApi, *, is_control_plane: bool) -> Document:
+    """The data of kubeadm's ConfigMaps. A kubelet may not read kube-proxy's."""
+    names = [*REPLACED, *(["kube-proxy"] if is_control_plane else [])]
+    return {name: dict(mapping(mapping(api.find(f"{CONFIG_MAPS}/{name}")).get("data"))) for name in names}
+
+
+def read_found(host: Host, api: KubeApi) -> Document:
+    """Everything that adopt changes. The record keeps it, so that a resumed run derives the same inventory."""
+    return {
+        "versions": _versions(host),
+        "kubelet": {**_read_service(host, "kubelet"), "files": _texts(host, list(SERVICES["kubelet"]))},
+        "containerd": _read_containerd(host),
+        "stored": _read_stored(api, is_control_plane=is_control_plane(host)),
+        "hostname": os.uname().nodename,
+        "has_swap": bool(read_hardware(host)["swap"]),
+        "server": _server(host),
+    }
+
+
+def _versions(host: Host) -> dict[str, str]:
+    return {name.removesuffix("_version"): version or "" for name, version in read_versions(host).items()}
+
+
+def _server(host: Host) -> str:
+    return yaml_scalar(host.read_text(KUBELET_CONF) or "", "server") or ""
+
+
+def is_control_plane(host: Host) -> bool:
+    return host.exists(f"{MANIFESTS}/{API}.yaml")
+
+
+def connect(host: Host) -> KubeApi:
+    kubeconfig = ADMIN_CONF if is_control_plane(host) else KUBELET_CONF
+    return open_api({"kubeconfig": kubeconfig, "endpoints": [], "timeout": API_SECONDS}, dry_run=False)
+
+
+def image_tag(manifest: str) -> str:
+    return (manifest_image(manifest) or "").partition("@")[0].rpartition(":")[2]
+
+
+def plain_documents(node: str, stored: Mapping[str, Any], manifests: Mapping[str, str]) -> list[Document]:
+    """kubeadm's configuration for this control plane, without custom flags, volumes and environment variables."""
+    kept = ("clusterName", "controlPlaneEndpoint", "imageRepository", "networking")
+    endpoint = {
+        "advertiseAddress": flag(manifests[API], "advertise-address"),
+        "bindPort": int(flag(manifests[API], "secure-port") or 6443),
+    }
+    return [
+        {
+            "apiVersion": API_VERSION,
+            "kind": "InitConfiguration",
+            "localAPIEndpoint": endpoint,
+            "nodeRegistration": {"name": node},
+        },
+        {
+            "apiVersion": API_VERSION,
+            "kind": "ClusterConfiguration",
+            "kubernetesVersion": f"v{parse_version(image_tag(manifests[API]))}",
+            "etcd": {"local": {"imageTag": image_tag(manifests.get(ETCD, ""))}},
+            **{name: stored[name] for name in kept if stored.get(name)},
+        },
+    ]
+
+
+def _node(node: Mapping[str, Any]) -> Document:
+    addresses = rows(mapping(node.get("status")).get("addresses"))
+    taints = rows(mapping(node.get("spec")).get("taints"))
+    return {
+        "ready": read_node(node).ready,
+        "address": ",".join(str(one["address"]) for one in addresses if one.get("type") == "InternalIP"),
+        "is_tainted": any(one.get("key") == "node-role.kubernetes.io/control-plane" for one in taints),
+    }
+
+
+def _pod_networks(api: KubeApi) -> list[str]:
+    found = []
+    for one in api.list("/apis/apps/v1/daemonsets"):
+        name, containers = one["metadata"]["name"], one["spec"]["template"]["spec"]["containers"]
+        if any(word in name for word in POD_NETWORKS):
+            found.append(f"{one['metadata']['namespace']}/{name} ({containers[0]['image']})")
+    return found
+
+
+def _read_control_plane(host: Host, node: str, stored: Mapping[str, Any], api: KubeApi, generate: Generate) -> Document:
+    texts = _texts(host, [f"{MANIFESTS}/{name}.yaml" for name in COMPONENTS])
+    running = {os.path.basename(path).removesuffix(".yaml"): text for path, text in texts.items()}
+    try:
+        configuration = mapping(load_yaml(stored["kubeadm-config"].get("ClusterConfiguration", "")))
+        plain = generate(plain_documents(node, configuration, running))
+    except (KubeadmError, ValueError):
+        # The survey names the reason, such as an old kubeadm or a missing ConfigMap.
+        plain = {}
+    return {
+        "running": running,
+        "plain": plain,
+        "stored_now": _read_stored(api, is_control_plane=False)["kubeadm-config"],
+        "missing_keys": [path for path in CA_KEYS if not host.exists(path)],
+        "certificate_names": sorted(names_of(host.read_text(f"{PKI}/apiserver.crt") or "")),
+        "nodes": {one["metadata"]["name"]: _node(one) for one in api.list(node_path())},
+        "pod_networks": _pod_networks(api),
+    }
+
+
+def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Generate) -> Document:
+    tool = next((tool for tool in TOOLS if any(map(host.exists, tool.traces))), KUBEADM)
+    files: Document = {"state": record.read_state(host), "tool": tool.name}
+    if files["state"] == NOT_A_NODE or tool.has_own_kubelet:
+        return files
+    files |= {
+        "node": node_name(host, host.read_text(KUBELET_CONF) or "") or "",
+        "is_control_plane": is_control_plane(host),
+        "versions": _versions(host),
+        "server": _server(host),
+        "static_pods": [path for path in read_unmanaged(host) if path.startswith(MANIFESTS)],
+        "missing_copies": record.missing_copies(host),
+    }
+    try:
+        api = connect()
+        found = files["found"] = record.read_record(host).get("found") or read_found(host, api)
+        if files["is_control_plane"]:
+            files["control_plane"] = _read_control_plane(host, files["node"], found["stored"], api, generate)
+    except KubeadmError as exc:
+        files["problem"] = f"{exc.what}: {exc.found}"
+    return files
+
+
+def changed_stored(host: Host, api: KubeApi) -> list[str]:
+    """The ConfigMaps that differ from before the adoption."""
+    before, now = record.read_record(host)["found"]["stored"], _read_stored(api, is_control_plane=False)
+    return [name for name in REPLACED if before[name] != now[name]]
+
+
+def restore_stored(host: Host, api: KubeApi, name: str) -> None:
+    api.patch(f"{CONFIG_MAPS}/{name}", {"data": record.read_record(host)["found"]["stored"][name]})

@@ -1,0 +1,247 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide whether a cluster can be adopted or rolled back, with which inventory, and in which order. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ..common.addresses import first
+from ..common.commands import playbook_command
+from ..common.findings import Finding, fatal
+from ..common.input_types import as_dict, as_list
+from ..common.version import known_version
+from ..releases.versions import RELEASES, supported
+from ..site.scope import BALANCERS, PLANES, WORKERS
+from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Survey
+
+CHECK = "adoption"
+ADOPT, ROLLBACK, NOTHING = "adopt", "rollback", "nothing"
+Variables = Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class AdoptionRequest:
+    # The hosts that were read, and why the others were not.
+    surveys: Mapping[str, Survey]
+    unread: Mapping[str, str] = field(default_factory=dict)
+    groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    # By host, the inventory's values of the variables that adopt derives.
+    given: Mapping[str, Variables] = field(default_factory=dict)
+    rollback: bool = False
+
+    @property
+    def nodes(self) -> dict[str, Survey]:
+        """Workers first: as long as no control plane has changed, the cluster is clearly still the operator's."""
+        nodes = [(name, one) for name, one in self.surveys.items() if one.state != NOT_A_NODE]
+        return dict(sorted(nodes, key=lambda entry: entry[1].is_control_plane))
+
+    @property
+    def control_planes(self) -> list[str]:
+        return [name for name, one in self.nodes.items() if one.is_control_plane]
+
+    @property
+    def seed(self) -> Survey:
+        """The first control plane that could read the cluster, or an empty survey."""
+        return next((one for one in self.nodes.values() if one.cluster), Survey())
+
+
+@dataclass(frozen=True)
+class AdoptionPlan:
+    action: str
+    refusals: Sequence[Finding] = ()
+    # The nodes whose files are still to be replaced or restored, in order.
+    pending: Sequence[str] = ()
+    # The variables and groups that the inventory does not have yet.
+    missing: Sequence[str] = ()
+
+
+def host_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
+    survey = request.surveys[name]
+    node = request.seed.cluster.get("nodes", {}).get(survey.node, {})
+    variables = {"kube_node_ip": node["address"]} if node.get("address") else {}
+    if survey.is_control_plane and node:
+        variables["kube_control_plane_schedulable"] = not node["is_tainted"]
+    return {**variables, **survey.host_variables}
+
+
+def derived_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
+    return {**request.seed.cluster_variables, **host_variables(request, name)}
+
+
+def covers(given: Any, derived: Any) -> bool:
+    """Whether the inventory's value keeps everything that the cluster has. It may add entries."""
+    try:
+        if isinstance(derived, Mapping):
+            entries = as_dict(given)
+            return all(name in entries and covers(entries[name], value) for name, value in derived.items())
+        if isinstance(derived, list):
+            return all(any(covers(one, value) for one in as_list(given)) for value in derived)
+    except (TypeError, ValueError):
+        return False
+    return _text(given) == _text(derived)
+
+
+def _text(value: Any) -> str:
+    return str(value).lower() if str(value) in ("True", "False") else str(value)
+
+
+def _check_hosts(request: AdoptionRequest) -> Iterator[Finding]:
+    listed = {*request.groups.get(PLANES, ()), *request.groups.get(WORKERS, ())}
+    for name, problem in request.unread.items():
+        yield fatal(name, CHECK, f"it could not be read: {problem}", "Make sure that Ansible can log in as root")
+    for name, survey in request.surveys.items():
+        if survey.state == NOT_A_NODE and name in listed and not request.rollback:
+            yield fatal(name, CHECK, "it is not a node", "Remove it from the inventory, and add it after the adoption")
+        if survey.node not in ("", name):
+            yield fatal(name, CHECK, f"it is the node {survey.node}", f"Call it {survey.node}, and set ansible_host")
+    if not request.control_planes and not request.unread:
+        yield fatal("", CHECK, "no host is a kubeadm control plane", "List every node of the cluster in the inventory")
+
+
+def _check_members(request: AdoptionRequest) -> Iterator[Finding]:
+    members, known = request.seed.cluster["nodes"], {one.node for one in request.nodes.values()}
+    for name in sorted(set(members) - known - set(request.unread)):
+        found = f"the node {name} ({members[name]['address']}) is not in the inventory"
+        yield fatal("", CHECK, found, f"Add it. If the machine no longer exists: kubectl delete node {name}")
+    for name, survey in request.nodes.items():
+        if survey.node not in members:
+            yield fatal(name, CHECK, "it is not a node of this cluster", "Remove it from the inventory")
+        elif survey.state == FOREIGN and not members[survey.node]["ready"] and not request.rollback:
+            yield fatal(name, CHECK, "the node is not Ready", f"Find the reason: kubectl describe node {survey.node}")
+
+
+def _check_groups(request: AdoptionRequest) -> Iterator[Finding]:
+    for name, survey in request.nodes.items():
+        right, wrong = (PLANES, WORKERS) if survey.is_control_plane else (WORKERS, PLANES)
+        if name in request.groups.get(wrong, ()):
+            yield fatal(name, CHECK, f"it is in the group {wrong}", f"List it only in {right}")
+    if request.groups.get(BALANCERS):
+        found = f"{BALANCERS} is not empty, but adopt leaves the endpoint and its load balancers as they are"
+        yield fatal("", CHECK, found, "Empty the group until the adoption has finished")
+
+
+def _check_versions(request: AdoptionRequest) -> Iterator[Finding]:
+    running = request.seed.versions["kubernetes"]
+    version = known_version(running)
+    if version is None or version.series not in RELEASES:
+        found = f"Kubernetes {running} is not supported: this release of the collection has {', '.join(supported())}"
+        yield fatal(
+            "", CHECK, found, "Upgrade an older cluster with kubeadm first. For a newer one, update the collection"
+        )
+    for name, survey in request.nodes.items():
+        tools = ("kubernetes", "kubelet", "kubeadm")
+        others = [
+            f"{tool} {survey.versions[tool]}" for tool in tools if survey.versions.get(tool) not in (running, "", None)
+        ]
+        if others:
+            found = f"it has {' and '.join(others)}, but the cluster runs {running}"
+            yield fatal(name, CHECK, found, f"Finish the upgrade with kubeadm, so that every node has {running}")
+
+
+def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
+    seed = request.seed.cluster_variables
+    for name in request.control_planes:
+        survey = request.surveys[name]
+        own, address = survey.cluster_variables, first(host_variables(request, name).get("kube_node_ip", ""))
+        for variable in sorted(key for key in {*seed, *own} if own and seed.get(key) != own.get(key)):
+            found = f"it needs another {variable} than {request.seed.node}, but all control planes share one value"
+            yield fatal(name, CHECK, found, "Give the control planes the same manifests and certificate names")
+        if own and address != survey.cluster["advertise_address"]:
+            found = f"its API server advertises {survey.cluster['advertise_address']}, but its Node has {address}"
+            yield fatal(name, CHECK, found, "Give the kubelet the API server's address with --node-ip, and restart it")
+
+
+def _check_inventory(request: AdoptionRequest) -> Iterator[Finding]:
+    for name in request.nodes:
+        given = request.given.get(name, {})
+        for variable, value in derived_variables(request, name).items():
+            if variable in given and not covers(given[variable], value):
+                found = f"the inventory's {variable} does not describe the cluster, which has {value}"
+                yield fatal(
+                    name, CHECK, found, "Remove the variable, or give it this value. Change it after the adoption"
+                )
+
+
+def _missing(request: AdoptionRequest) -> list[str]:
+    missing: list[str] = []
+    for name, survey in request.nodes.items():
+        group = PLANES if survey.is_control_plane else WORKERS
+        missing += [] if name in request.groups.get(group, ()) else [group]
+        missing += [one for one in derived_variables(request, name) if one not in request.given.get(name, {})]
+    return list(dict.fromkeys(missing))
+
+
+def _plan_rollback(request: AdoptionRequest, refusals: list[Finding]) -> AdoptionPlan:
+    step = "Keep the cluster with this collection. To leave it, manage the nodes with kubeadm from here on"
+    for name, survey in request.nodes.items():
+        reasons = ["it has no saved files, because adopt did not take it over"] if survey.state == MANAGED else []
+        refusals += [
+            fatal(name, CHECK, found, step) for found in reasons or survey.irreversible * (survey.state != FOREIGN)
+        ]
+        if survey.is_partial:
+            refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
+    pending = [name for name, one in request.nodes.items() if one.state in (STARTED, TAKEN, ADOPTED)]
+    if pending and "kube_vip" in _missing(request):
+        step = f"Run {playbook_command('adopt', adopt_rollback=True)} with the inventory that adopt has written"
+        refusals.append(fatal("", CHECK, "the inventory does not describe the cluster", step))
+    return AdoptionPlan(ROLLBACK if pending else NOTHING, refusals, pending)
+
+
+def is_finished(request: AdoptionRequest) -> bool:
+    states = {one.state for one in request.nodes.values()}
+    return bool(request.seed.cluster.get("is_stored")) and states <= {ADOPTED, MANAGED}
+
+
+def plan_adoption(request: AdoptionRequest) -> AdoptionPlan:
+    if is_finished(request) and not request.rollback:
+        return AdoptionPlan(NOTHING)
+    refusals = [*_check_hosts(request), *(_check_members(request) if request.seed.cluster else ())]
+    if request.rollback:
+        return _plan_rollback(request, refusals)
+    for name, survey in request.surveys.items():
+        refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
+        if survey.state == MANAGED:
+            found = "it has this collection's files, but the rest of the cluster was not adopted"
+            refusals.append(fatal(name, CHECK, found, "Remove the node from the cluster, and add it again afterwards"))
+    for check in (_check_groups, _check_versions, _check_control_planes, _check_inventory):
+        refusals += check(request) if request.seed.cluster else ()
+    pending = [name for name, one in request.nodes.items() if one.state in (FOREIGN, STARTED)]
+    return AdoptionPlan(ADOPT, refusals, pending, _missing(request))
+
+
+def inventory_of(request: AdoptionRequest, addresses: Mapping[str, str]) -> dict[str, Any]:
+    """The cluster as a YAML inventory. addresses: the ansible_host of the hosts that have one."""
+    children: dict[str, Any] = {PLANES: {"hosts": {}}, WORKERS: {"hosts": {}}}
+    for name, survey in request.nodes.items():
+        address = {"ansible_host": addresses[name]} if name in addresses else {}
+        children[PLANES if survey.is_control_plane else WORKERS]["hosts"][name] = address | host_variables(
+            request, name
+        )
+    return {"all": {"vars": dict(request.seed.cluster_variables), "children": children}}
+
+
+def run_groups(request: AdoptionRequest, plan: AdoptionPlan, *, check_mode: bool) -> list[dict[str, Any]]:
+    """The groups of each node, in the order in which the plays take them. Check mode stops after preflight."""
+    members: dict[str, Sequence[str]] = {}
+    if plan.action != NOTHING and not plan.missing:
+        members["locked"] = list(request.nodes)
+        members["checked"] = list(request.nodes) if plan.action == ADOPT else []
+    if plan.action == ADOPT and not check_mode:
+        members |= {"nodes": list(request.nodes), "pending": plan.pending, "seed": request.control_planes[:1]}
+    if plan.action == ROLLBACK and not check_mode:
+        planes = [name for name in request.control_planes if name in plan.pending]
+        members |= {"rollback": plan.pending, "rollback_seed": planes[:1]}
+    return [
+        {
+            "name": name,
+            "groups": [
+                PLANES if survey.is_control_plane else WORKERS,
+                *(f"kube_adopt_{group}" for group, names in members.items() if name in names),
+            ],
+        }
+        for name, survey in request.nodes.items()
+    ]

@@ -1,0 +1,179 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node's record of its adoption: its progress, and copies of the files that adopt replaces."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any
+
+from ..errors import CommandError, RefusedError
+from ..host import source_files as sources
+from ..host.atomic_write import copy_file, move, new_file, write_file
+from ..host.etcd_manifest import has_uid, without_guard
+from ..host.etcd_start import MANIFEST as ETCD_MANIFEST
+from ..host.facts import read_held_packages, read_packages
+from ..host.file_cache import FileCache, json_object
+from ..host.host import Host
+from ..host.kubelet_dropins import LOGIND
+from ..host.kubernetes import BUNDLE_STATE, read_versions
+from ..host.software_origin import ADOPTION, KUBELET_UNIT, UNFINISHED_ADOPTION
+from ..kubeadm.config import AUDIT_POLICY
+from ..reset import owned
+from ..software.bundle_files import CONTAINERD, RUNTIME
+from ..software.other_sources import SOURCES_DIRECTORY, SOURCES_FILE
+from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN
+
+RECORD, TAKEN_FILE, COPIES = f"{ADOPTION}/record.json", f"{ADOPTION}/taken", f"{ADOPTION}/files"
+BINARIES = tuple(f"/usr/bin/{name}" for name in (*RUNTIME, "kubeadm", "kubectl", "kubelet", "etcdctl", "etcdutl"))
+BACKUP_TIMER = "/etc/systemd/system/quorum-kubeadm-etcd-backup.timer"
+FILES = (
+    *(path for path in owned.MARKED if path.startswith(KUBELET_UNIT)),
+    *(*owned.RUNTIME_FILES, *owned.LAST_FILES, LOGIND),
+    *("/etc/modules-load.d/quorum-kubeadm.conf", "/etc/cloud/cloud.cfg.d/99-quorum-kubeadm.cfg"),
+    *(sources.APT_AUTH, sources.APT_KEY, sources.APT_SETTINGS, sources.APT_SOURCE, sources.CA_PATH),
+    *(sources.DNF_KEY, sources.DNF_SOURCE, f"/etc/apt/preferences.d/{sources.NAME}"),
+    *("/etc/default/kubelet", "/etc/sysconfig/kubelet"),
+    *("/etc/quorum-kubeadm/etcd-backup.json", "/usr/local/lib/quorum-kubeadm/etcd-backup.pyz"),
+    *(BACKUP_TIMER, BACKUP_TIMER.replace(".timer", ".service")),
+    *(AUDIT_POLICY, BUNDLE_STATE, *BINARIES),
+)
+# A rollback also removes the files that are new in these directories.
+TREES = ("/etc/containerd", "/opt/cni/bin", "/var/lib/kubelet/config.d", "/var/lib/quorum-kubeadm/receipts")
+
+
+def read_record(host: Host) -> dict[str, Any]:
+    return json_object(host.read_text(RECORD))
+
+
+def read_state(host: Host) -> str:
+    if not host.exists(RECORD):
+        if not host.exists(owned.KUBELET_CONF):
+            return NOT_A_NODE
+        return MANAGED if owned.is_marked(host.read_text(KUBELET_UNIT) or "") else FOREIGN
+    if not host.exists(TAKEN_FILE):
+        return STARTED
+    return TAKEN if host.exists(UNFINISHED_ADOPTION) else ADOPTED
+
+
+def _tree_files(host: Host) -> list[str]:
+    return [
+        os.path.join(folder, name)[len(host.root) :]
+        for tree in TREES
+        for folder, _folders, names in os.walk(host.real(tree))
+        for name in names
+    ]
+
+
+def _apt_sources(host: Host) -> list[str]:
+    """The operator's definitions of the Kubernetes repository, which release_packages disables."""
+    paths = [SOURCES_FILE, *(f"{SOURCES_DIRECTORY}/{name}" for name in host.names(SOURCES_DIRECTORY))]
+    return [path for path in paths if "/core:/" in (host.read_text(path) or "")]
+
+
+def _copy(source: str, target: str) -> None:
+    os.makedirs(os.path.dirname(target), exist_ok=True)
+    if os.path.islink(source):
+        _remove(target)
+        os.symlink(os.readlink(source), target)
+    else:
+        copy_file(source, target)
+
+
+def _remove(path: str) -> None:
+    with suppress(FileNotFoundError):
+        os.unlink(path)
+
+
+def _keep_containerd(host: Host) -> None:
+    """bundle_files leaves a running containerd of another version alone, but only if it knows that version."""
+    cache = FileCache(host, BUNDLE_STATE)
+    cache.put(CONTAINERD, version=read_versions(host)["containerd_version"])
+    cache.save()
+
+
+def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
+    """Copy the files, then write the record. found: what adopt_info has read. packages: those to put on hold."""
+    os.makedirs(host.real(ADOPTION), mode=0o700, exist_ok=True)
+    paths = dict.fromkeys([*FILES, ETCD_MANIFEST, *_apt_sources(host), *_tree_files(host)])
+    saved = [path for path in paths if os.path.lexists(host.real(path))]
+    try:
+        for path in saved:
+            _copy(host.real(path), host.real(COPIES + path))
+    except OSError as exc:
+        step = "Free some disk space, then run the same playbook again"
+        raise CommandError("The node's files cannot be saved", where=COPIES, found=str(exc), next_step=step) from exc
+    installed = read_packages(host, packages) if host.which("apt-mark") else {}
+    held = read_held_packages(host, packages)
+    holds = [name for name, version in installed.items() if version and name not in held]
+    write_file(host.real(RECORD), json.dumps({"found": found, "saved": saved, "holds": holds}, sort_keys=True))
+
+
+def begin(host: Host) -> None:
+    """From here on, the other playbooks refuse the node until the adoption or its rollback has finished."""
+    write_file(host.real(UNFINISHED_ADOPTION), "")
+    if read_state(host) == STARTED:
+        _keep_containerd(host)
+        _mark_packages(host, "hold")
+
+
+def _mark_packages(host: Host, verb: str) -> None:
+    packages = read_record(host).get("holds", [])
+    result = host.run(["apt-mark", verb, *packages]) if packages else None
+    if result and result.code:
+        step = "Wait until apt has finished, then run the same playbook again"
+        raise CommandError(f"Cannot {verb} {', '.join(packages)}", where="apt-mark", found=result.text, next_step=step)
+
+
+def mark_taken(host: Host) -> None:
+    write_file(host.real(TAKEN_FILE), "")
+
+
+def finish(host: Host) -> None:
+    _remove(host.real(UNFINISHED_ADOPTION))
+
+
+def missing_copies(host: Host) -> list[str]:
+    return [path for path in read_record(host).get("saved", ()) if not os.path.lexists(host.real(COPIES + path))]
+
+
+def begin_rollback(host: Host) -> None:
+    write_file(host.real(UNFINISHED_ADOPTION), "")
+    _remove(host.real(TAKEN_FILE))
+
+
+def _restore_etcd_manifest(host: Host) -> None:
+    """Remove the guard, if it is the only change. The pod then has the same UID, so etcd keeps running."""
+    old, new = host.read_text(COPIES + ETCD_MANIFEST), host.read_text(ETCD_MANIFEST)
+    if old and new and old != new and has_uid(new) and without_guard(old) == without_guard(new):
+        with new_file(host.real(ETCD_MANIFEST), folder=host.real(owned.ETC)) as stream:
+            stream.write(old.encode())
+
+
+def restore(host: Host) -> None:
+    """Put the saved files back, and remove those that adopt has added. The caller restarts the services."""
+    saved, missing = read_record(host)["saved"], missing_copies(host)
+    if missing:
+        step = "Restore these files from a backup of the machine, or finish the adoption instead"
+        raise RefusedError("Saved files are missing", where=COPIES, found=", ".join(missing[:5]), next_step=step)
+    if host.exists(BACKUP_TIMER) and BACKUP_TIMER not in saved:
+        host.run(["systemctl", "disable", "--now", os.path.basename(BACKUP_TIMER)])
+    for path in (path for path in saved if path != ETCD_MANIFEST):
+        _copy(host.real(COPIES + path), host.real(path))
+    for path in {*FILES, *_tree_files(host)} - set(saved):
+        _remove(host.real(path))
+    _restore_etcd_manifest(host)
+    _mark_packages(host, "unhold")
+
+
+def forget(host: Host) -> None:
+    """The rename removes the record and the marker at once."""
+    doomed = host.real(f"{ADOPTION}.removed")
+    shutil.rmtree(doomed, ignore_errors=True)
+    move(host.real(ADOPTION), doomed)
+    shutil.rmtree(doomed, ignore_errors=True)

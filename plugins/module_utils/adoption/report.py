@@ -1,0 +1,121 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The text that adopt prints: what it found, what differs, and the path to highly available and current. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+from ..common.commands import playbook_command
+from ..common.text_tables import host_list
+from ..common.urls import split_endpoint
+from ..common.version import Version, known_version, parse_version
+from ..releases.version_skew import upgrade_path
+from ..releases.versions import DEFAULT_VERSION, release_for, supported
+from .plan import ROLLBACK, AdoptionPlan, AdoptionRequest
+
+QUORUM = 3
+ON_EVERY_NODE = (
+    ("the services of the kubelet and containerd are configured by another tool", "adopt"),
+    ("sysctls, kernel modules and CNI plugins are not managed", "adopt"),
+)
+ON_THE_CLUSTER = (
+    ("Secrets are not encrypted at rest", "enable_encryption"),
+    ("the pod network stays as it is (kube_cni: none)", "upgrade it as before"),
+)
+
+
+def _has_own_endpoint(request: AdoptionRequest) -> bool:
+    """Whether clients depend on one control plane's address."""
+    addresses = {request.surveys[name].cluster.get("advertise_address") for name in request.control_planes}
+    return split_endpoint(request.seed.cluster["endpoint"])[0] in addresses
+
+
+def found_lines(request: AdoptionRequest) -> Iterator[str]:
+    seed = request.seed
+    yield f"Found Kubernetes {seed.versions['kubernetes']} with etcd {seed.versions['etcd']}, set up with {seed.tool}"
+    yield f"  endpoint     {seed.cluster['endpoint']}" + (" (a control plane's address)" * _has_own_endpoint(request))
+    yield f"  pod network  {', '.join(seed.cluster['pod_networks']) or 'unknown'}"
+    rows: dict[str, list[str]] = {}
+    for name, one in reversed(request.nodes.items()):
+        versions = ", ".join(f"{tool} {one.versions.get(tool) or 'unknown'}" for tool in ("kubelet", "containerd"))
+        rows.setdefault(f"{'control plane' if one.is_control_plane else 'worker'}, {versions}", []).append(name)
+    yield from (f"  {host_list(names):<11}  {text}" for text, names in rows.items())
+    others = [name for name in request.surveys if name not in request.nodes]
+    if others:
+        yield f"  {host_list(others):<11}  not a kubeadm node"
+
+
+def difference_lines(request: AdoptionRequest) -> Iterator[str]:
+    rows: dict[tuple[str, str], list[str]] = {row: list(request.nodes) for row in ON_EVERY_NODE}
+    for name, survey in request.nodes.items():
+        for found, resolved_by in survey.differences:
+            rows.setdefault((found, resolved_by), []).append(name)
+    if "audit-policy-file" not in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {}):
+        rows["there is no audit log", "set kube_control_plane_audit, then rolling_restart"] = []
+    rows |= {row: [] for row in ON_THE_CLUSTER}
+    yield "Differences from a cluster that site builds, and what resolves them:"
+    for (found, resolved_by), names in rows.items():
+        yield f"  {host_list(names) or 'cluster'}: {found} [{resolved_by}]"
+
+
+def _later_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[tuple[str, str]]:
+    command = partial(playbook_command, inventory=inventory)
+    needed = {resolved_by for one in request.nodes.values() for _found, resolved_by in one.differences}
+    if _has_own_endpoint(request):
+        yield "Move the endpoint to a VIP. First set kube_vip to an unused address, and fill kube_lb", ""
+    if len(request.control_planes) < QUORUM:
+        yield "Grow to three control planes. First add them to kube_control_plane", command("add_nodes", nodes="NAMES")
+    for playbook, text in (
+        ("renew_certificates", "Add the missing names to the API certificates"),
+        ("rolling_restart", "Apply the remaining flags and etcd's patch release"),
+        ("upgrade_containerd", "Upgrade containerd"),
+    ):
+        if playbook in needed:
+            yield text, command(playbook)
+    running, target = parse_version(request.seed.versions["kubernetes"]), parse_version(DEFAULT_VERSION)
+    containerd = release_for(running).containerd
+    for version in upgrade_path(running, target) if running < target else ():
+        yield f"Upgrade to {version}, then set kube_version to it", command("upgrade", kube_version=version)
+        if release_for(version).containerd != containerd:
+            containerd = release_for(version).containerd
+            yield f"Upgrade containerd to {containerd}", command("upgrade_containerd")
+    yield "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true", command("enable_encryption")
+
+
+def path_lines(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[str]:
+    steps = [("Take over the nodes", playbook_command("adopt", inventory=inventory)), *_later_steps(request, inventory)]
+    yield "Path to a highly available, current cluster:"
+    for number, (text, command) in enumerate(steps, 1):
+        yield f"  {number}. {text}"
+        yield from [f"       {command}"] if command else []
+
+
+def _series_to_pass(running: Version) -> list[str]:
+    oldest = parse_version(f"{supported()[0]}.0")
+    return [f"{running.major}.{minor}" for minor in range(running.minor + 1, oldest.minor + 1)]
+
+
+def kubeadm_lines(request: AdoptionRequest) -> Iterator[str]:
+    """How to reach the oldest supported version. Nothing if the cluster is not older."""
+    running = known_version(request.seed.versions["kubernetes"])
+    series = _series_to_pass(running) if running else []
+    if series:
+        yield f"Upgrade with kubeadm to {series[-1]} first, through each minor version: {', '.join(series)}."
+        yield "For each, switch the package repository to that version, and use its latest patch release as VERSION:"
+        yield "  on the first control plane:  install kubeadm VERSION; kubeadm upgrade apply vVERSION"
+        yield "  on every other node:         install kubeadm VERSION; kubeadm upgrade node"
+        yield "  then on one node at a time:  kubectl drain NODE --ignore-daemonsets; install kubelet VERSION;"
+        yield "                               systemctl daemon-reload; systemctl restart kubelet; kubectl uncordon NODE"
+
+
+def step_lines(request: AdoptionRequest, plan: AdoptionPlan) -> Iterator[str]:
+    nodes = f"{host_list(plan.pending)}, one at a time and workers first" if plan.pending else "no more nodes"
+    if plan.action == ROLLBACK:
+        yield f"Rollback: restore kubeadm's ConfigMaps, then the saved files of {nodes}. Containers keep running."
+        return
+    yield f"Plan: save every node's files, back up etcd and the PKI on {request.control_planes[0]},"
+    yield f"      take over {nodes}, and store the configuration."
+    yield "      containerd and the kubelet restart. Containers keep running."

@@ -1,0 +1,178 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive a node's inventory variables from its kubelet and containerd. Pure.
+
+Messages name a setting without its value, which may be a proxy's or a registry's password.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ..common.secret_flags import shown_flag
+from ..common.version import known_version, parse_version
+from ..drift.kubelet import JOIN_FLAGS
+from ..host.delivered import RESOLVED_CONF
+from ..host.kubeadm_files import KUBELET_CONFIG, SECRET_FIELDS
+from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS, joined_flags, parse_environment
+from ..releases.versions import ComponentVersions
+from ..site.setting_values import flatten
+from ..upgrade.containerd import OOM_SETTING, REGISTRY_SETTINGS, needs_upgrade
+from .stored import beyond, document_of
+from .survey import MIGRATE, Survey, non_empty
+
+ASSIGNMENT = re.compile(r"^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=(.*)$", re.MULTILINE)
+# The settings that this collection's units also have, or that make no difference to a running service.
+USUAL_SETTING = re.compile(
+    r"(?:Description|Documentation|Wants|After|WantedBy|Type|Delegate|KillMode|Restart|RestartSec|StartLimit\w+"
+    r"|Limit(?:NPROC|CORE|NOFILE)|TasksMax|OOMScoreAdjust|(?:CPU|Memory)Accounting|ExecStart)=.*"
+    r"|ExecStartPre=-?(?:/usr)?/sbin/modprobe overlay"
+    r'|Environment="KUBELET_\w+_ARGS=[^"]*"'
+    rf"|EnvironmentFile=-?(?:{'|'.join(map(re.escape, (KUBEADM_FLAGS, *EXTRA_FLAGS)))})"
+)
+# In a drop-in that stays, these would override the new unit.
+OVERRIDING = re.compile(r"ExecStart=.*|KillMode=(?!process).*|Environment=.*KUBELET_(?:KUBE)?CONFIG_ARGS=.*")
+UNIT_FLAGS = (
+    "--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf",
+    "--kubeconfig=/etc/kubernetes/kubelet.conf",
+    f"--config={KUBELET_CONFIG}",
+)
+PATH_FLAGS = ("--bootstrap-kubeconfig", "--kubeconfig", "--config", "--config-dir", "--root-dir", "--cert-dir")
+SOCKET = re.compile(r"(?:unix://)?(?:/var)?/run/containerd/containerd\.sock")
+# upgrade_containerd has no path from older versions.
+OLDEST_CONTAINERD = parse_version("1.7.0")
+
+
+def _unit_problems(name: str, unit_files: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    drop_in = f"/etc/systemd/system/{name}.service.d/50-custom.conf"
+    for path, text in unit_files.items():
+        is_replaced = posixpath.basename(path) in (f"{name}.service", "10-kubeadm.conf")
+        lines = [(key, f"{key}={value.strip()}") for key, value in ASSIGNMENT.findall(text)]
+        if is_replaced:
+            for key in dict.fromkeys(key for key, line in lines if not USUAL_SETTING.fullmatch(line)):
+                yield f"{path} has a custom {key}, and adopt replaces this file", f"Move it to {drop_in}, which stays"
+        else:
+            for key in dict.fromkeys(key for key, line in lines if OVERRIDING.fullmatch(line)):
+                yield f"{path} sets {key}, which would override the new unit", f"Remove it, and restart {name}"
+
+
+def _check_service(survey: Survey, name: str, service: Mapping[str, Any]) -> bool:
+    """Returns whether the service runs the expected binary."""
+    binary = str((service["command"] or [""])[0])
+    if not binary:
+        survey.refuse(f"{name}.service is not running", f"Start it. If the node uses something else: {MIGRATE}")
+    elif binary != f"/usr/bin/{name}":
+        found = f"{name} runs from {binary}, but the playbooks install and upgrade /usr/bin/{name}"
+        survey.refuse(found, f"Move its binaries to /usr/bin, change the unit, and restart it. Or: {MIGRATE}")
+    else:
+        for found, step in _unit_problems(name, service["unit_files"]):
+            survey.refuse(found, step)
+        if service["stale"]:
+            found = f"{service['stale']} changed after {name} started, so a restart could affect the pods"
+            survey.refuse(found, f"Check the file, then run: systemctl restart {name}")
+    return binary == f"/usr/bin/{name}"
+
+
+def _kubelet_flags(survey: Survey, kubelet: Mapping[str, Any]) -> list[str]:
+    """The running kubelet's flags, except those that stay in its unit and in kubeadm's file."""
+    joined = joined_flags(parse_environment(kubelet["files"].get(KUBEADM_FLAGS, "")))
+    staying = {*UNIT_FLAGS, *(word for word in joined if word.partition("=")[0] in JOIN_FLAGS)}
+    flags = []
+    for word in (word for word in joined_flags(kubelet["command"][1:]) if word not in staying):
+        name = word.partition("=")[0]
+        if name in PATH_FLAGS:
+            survey.refuse(f"the kubelet runs with {word}, but the playbooks need kubeadm's paths", MIGRATE)
+        elif shown_flag(word) != word or re.search(r"""[\s"'\\]""", word):
+            found = f"the value of the kubelet's {name} may be secret, or needs quotes"
+            survey.refuse(found, "Remove the flag, and restart the kubelet")
+        else:
+            flags.append(word)
+    return flags
+
+
+def _check_environment(survey: Survey, files: Mapping[str, str]) -> None:
+    step = "Move it to an Environment line in /etc/systemd/system/kubelet.service.d/50-custom.conf, which stays"
+    for path in EXTRA_FLAGS:
+        for key, _value in ASSIGNMENT.findall(files.get(path, "")):
+            if key != "KUBELET_EXTRA_ARGS":
+                survey.refuse(f"{path} sets {key}, and adopt replaces this file", step)
+
+
+def _kubelet_config(survey: Survey, own: Mapping[str, Any], stored: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields in which the node's file differs from the cluster's. kubeadm overwrites that file at each upgrade."""
+    edited = beyond(own, {**stored, "resolvConf": stored.get("resolvConf") or RESOLVED_CONF})
+    edited.pop("containerRuntimeEndpoint", None)
+    removed = set(flatten(beyond(stored, {}))) - set(flatten(beyond(own, {}))) - {"containerRuntimeEndpoint"}
+    for path in sorted(removed):
+        found = f"{KUBELET_CONFIG} lacks {path}, which the ConfigMap kubelet-config sets"
+        survey.refuse(found, "Set it in both places or in neither, and restart the kubelet")
+    for name in (name for name in SECRET_FIELDS if edited.pop(name, None)):
+        survey.refuse(f"{KUBELET_CONFIG} has {name}, which may be secret", "Remove it, and restart the kubelet")
+    return edited
+
+
+def survey_kubelet(survey: Survey, found: Mapping[str, Any]) -> None:
+    """found: the result of node_files.read_found."""
+    kubelet = found["kubelet"]
+    if not _check_service(survey, "kubelet", kubelet):
+        return
+    _check_environment(survey, kubelet["files"])
+    own = document_of(kubelet["files"].get(KUBELET_CONFIG))
+    flags = dict(word.partition("=")[::2] for word in joined_flags(kubelet["command"][1:]))
+    socket = flags.get("--container-runtime-endpoint") or own.get("containerRuntimeEndpoint")
+    if socket and not SOCKET.fullmatch(socket):
+        step = "Switch the node to containerd first, while it is drained"
+        survey.refuse(f"the kubelet uses the runtime at {socket}, but the playbooks support only containerd", step)
+    config = _kubelet_config(survey, own, document_of(found["stored"]["kubelet-config"].get("kubelet")))
+    survey.host_variables |= non_empty(
+        {"kubelet_extra_args": _kubelet_flags(survey, kubelet), "kubelet_config": config}
+    )
+    if found["has_swap"]:
+        survey.host_variables["kube_host_swap"] = "keep"
+    if found["hostname"] != survey.node:
+        survey.host_variables["kube_host_set_hostname"] = False
+
+
+def _check_lost_settings(survey: Survey, names: list[str]) -> None:
+    for name in (name for name in names if name != OOM_SETTING):
+        step = "Copy it with its table and the version line to a file in /etc/containerd/conf.d, or delete it"
+        if name in REGISTRY_SETTINGS:
+            step = "Set containerd_registry_mirrors and kube_source_logins instead, and delete it"
+        found = f"containerd has a custom {name}, and adopt replaces config.toml"
+        survey.refuse(found, f"{step}. Then restart containerd")
+
+
+def _containerd_variables(found: Mapping[str, Any]) -> dict[str, Any]:
+    """Another version of the usual sandbox image is not a setting to keep."""
+    containerd = found["containerd"]
+    cluster = document_of(found["stored"]["kubeadm-config"].get("ClusterConfiguration"))
+    is_usual = containerd["sandbox"].startswith(f"{cluster.get('imageRepository')}/pause:")
+    sandbox = "" if is_usual else containerd["sandbox"]
+    return non_empty(
+        {"containerd_restrict_oom_score_adj": containerd["restricts_oom"], "containerd_sandbox_image": sandbox}
+    )
+
+
+def survey_containerd(survey: Survey, found: Mapping[str, Any], release: ComponentVersions) -> None:
+    containerd, version = found["containerd"], known_version(found["versions"]["containerd"])
+    if not _check_service(survey, "containerd", containerd):
+        return
+    if containerd["docker_containers"]:
+        text = f"Docker has {containerd['docker_containers']} containers in the same containerd"
+        survey.refuse(text, "Move them to another machine, because the playbooks restart, upgrade and reset containerd")
+    if not containerd["systemd_cgroup"]:
+        step = "Drain the node, set SystemdCgroup = true and the kubelet's cgroupDriver: systemd, and reboot it"
+        survey.refuse("containerd uses the cgroupfs driver, and a change would recreate every pod", step)
+    if version is None or version < OLDEST_CONTAINERD:
+        step = "Drain the node, and upgrade containerd, for example with Docker's containerd.io package"
+        survey.refuse(f"containerd is {version or 'unknown'}, but adopt needs {OLDEST_CONTAINERD} or newer", step)
+        return
+    # containerd 1.7 keeps its config.toml until upgrade_containerd, which checks the settings then.
+    _check_lost_settings(survey, containerd["lost_settings"] if version.major > 1 else [])
+    if needs_upgrade(version, parse_version(release.containerd)):
+        survey.differs(f"containerd is {version} instead of {release.containerd}", "upgrade_containerd")
+    survey.host_variables |= _containerd_variables(found)

@@ -1,0 +1,76 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps that bring a node to each state of its adoption or rollback."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+
+from ..core_addons.rollout import RECORD as CORE_ADDONS
+from ..drift.node_files import CONFIG_MAPS
+from ..errors import CommandError
+from ..host.host import Host
+from ..host.software_origin import UNFINISHED_ADOPTION
+from ..kube.client import KubeApi
+from . import record
+from .node_files import changed_stored, read_found, restore_stored
+from .survey import ADOPTED, FOREIGN, STARTED, TAKEN
+
+STATES = ("started", "taken", "finished", "reverting", "stored", "restored", "absent")
+RESTART_SECONDS = 120.0
+Steps = dict[str, Callable[[], object]]
+
+
+@dataclass(frozen=True)
+class NodeSteps:
+    host: Host
+    connect: Callable[[], KubeApi]
+    packages: list[str]
+
+    def reach(self, state: str, *, effects: bool) -> list[str]:
+        steps = self._plan(state, record.read_state(self.host))
+        for step in steps.values() if effects else ():
+            step()
+        return list(steps)
+
+    def _plan(self, state: str, current: str) -> Steps:
+        host = self.host
+        if state == "stored":
+            return self._plan_stored(self.connect())
+        recorded = (STARTED, TAKEN, ADOPTED)
+        # The target state, the states that need the step, its description and its function.
+        table = (
+            ("started", (FOREIGN,), "save the node's files", self._save),
+            ("started", (FOREIGN, STARTED, ADOPTED), f"write {UNFINISHED_ADOPTION}", partial(record.begin, host)),
+            ("taken", (STARTED,), "record that the node is taken over", partial(record.mark_taken, host)),
+            ("finished", (TAKEN,), f"remove {UNFINISHED_ADOPTION}", partial(record.finish, host)),
+            ("reverting", recorded, f"write {UNFINISHED_ADOPTION}", partial(record.begin_rollback, host)),
+            ("restored", recorded, "restore the node's files", partial(record.restore, host)),
+            ("restored", recorded, "restart containerd and the kubelet", self._restart),
+            ("absent", recorded, "delete the record", partial(record.forget, host)),
+        )
+        return {text: step for target, sources, text, step in table if target == state and current in sources}
+
+    def _plan_stored(self, api: KubeApi) -> Steps:
+        names, added = changed_stored(self.host, api), f"{CONFIG_MAPS}/{CORE_ADDONS}"
+        steps: Steps = {f"restore the ConfigMap {one}": partial(restore_stored, self.host, api, one) for one in names}
+        return steps | ({f"delete the ConfigMap {CORE_ADDONS}": partial(api.delete, added)} if api.find(added) else {})
+
+    def _save(self) -> None:
+        record.save(self.host, read_found(self.host, self.connect()), self.packages)
+
+    def _restart(self) -> None:
+        """Enabling again repairs the links that pointed to the removed units."""
+        for name in ("containerd.service", "kubelet.service"):
+            for words in (["daemon-reload"], ["reenable", name], ["restart", name]):
+                result = self.host.run(["systemctl", *words], RESTART_SECONDS)
+                if result.code:
+                    raise CommandError(
+                        f"{name} did not restart with its original files",
+                        where=f"systemctl {' '.join(words)}",
+                        found=result.text[-500:],
+                        next_step=f"Fix the problem in its log (journalctl -u {name}), then run the same command again",
+                    )

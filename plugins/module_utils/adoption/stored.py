@@ -1,0 +1,180 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive inventory variables from the configuration that kubeadm stores in the cluster. Pure."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Mapping
+from typing import Any
+
+from ..common.addresses import LOOPBACKS, first
+from ..common.unchecked import items, mapping
+from ..common.urls import split_endpoint
+from ..common.x509 import comparable_name
+from ..host.kubernetes import yaml_scalar
+from ..kube.kubeconfig import load_yaml
+from ..kubeadm.config import cluster_dns
+from ..site.running_settings import SECTIONS
+from ..site.setting_values import flatten
+from .survey import MIGRATE, Survey, non_empty
+
+Document = dict[str, Any]
+EDIT = "kubectl -n kube-system edit configmap kubeadm-config"
+LOCAL = (*LOOPBACKS, "localhost")
+# The fields of a ClusterConfiguration that a variable sets, or whose effect is read from the manifests.
+CARRIED = (
+    "apiVersion", "kind", "kubernetesVersion", "clusterName", "controlPlaneEndpoint", "imageRepository",
+    "encryptionAlgorithm", "networking.", "dns.disabled", "proxy.disabled", "etcd.local.imageTag",
+    "etcd.local.extraArgs", "etcd.local.extraEnvs", "apiServer.certSANs", "apiServer.timeoutForControlPlane",
+    *(f"{part}.extra{kind}" for part in SECTIONS.values() for kind in ("Args", "Volumes")),
+)  # fmt: skip
+# The fields that must have kubeadm's default.
+FIXED = {
+    "certificatesDir": "/etc/kubernetes/pki",
+    "etcd.local.dataDir": "/var/lib/etcd",
+    "caCertificateValidityPeriod": "87600h0m0s",
+    "certificateValidityPeriod": "8760h0m0s",
+}
+UNSET: tuple[Any, ...] = (None, "", "0s", {}, [])
+LOGGING = {
+    "flushFrequency": 0,
+    "verbosity": 0,
+    "options": {"json": {"infoBufferSize": "0"}, "text": {"infoBufferSize": "0"}},
+}
+# kubeadm writes these if the operator sets nothing, apart from the values in UNSET.
+KUBELET_DEFAULTS = {
+    "apiVersion": "kubelet.config.k8s.io/v1beta1",
+    "kind": "KubeletConfiguration",
+    "authentication": {
+        "anonymous": {"enabled": False},
+        "webhook": {"enabled": True},
+        "x509": {"clientCAFile": "/etc/kubernetes/pki/ca.crt"},
+    },
+    "authorization": {"mode": "Webhook"},
+    "cgroupDriver": "systemd",
+    "healthzBindAddress": "127.0.0.1",
+    "healthzPort": 10248,
+    "logging": LOGGING,
+    "rotateCertificates": True,
+    "staticPodPath": "/etc/kubernetes/manifests",
+}
+KUBE_PROXY_DEFAULTS = {
+    "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
+    "kind": "KubeProxyConfiguration",
+    "bindAddress": "0.0.0.0",  # noqa: S104 - compared with, not bound to
+    "bindAddressHardFail": False,
+    "clientConnection": {"burst": 0, "qps": 0, "kubeconfig": "/var/lib/kube-proxy/kubeconfig.conf"},
+    "conntrack": {"tcpBeLiberal": False},
+    "enableProfiling": False,
+    "iptables": {"masqueradeAll": False},
+    "ipvs": {"strictARP": False},
+    "logging": LOGGING,
+    "mode": "iptables",
+    "nftables": {"masqueradeAll": False},
+    "winkernel": {"enableDSR": False, "forwardHealthCheckVip": False},
+}
+
+
+def document_of(text: Any) -> Document:
+    """A YAML mapping, or {} if the text is not one."""
+    try:
+        return dict(mapping(load_yaml(str(text or ""))))
+    except ValueError:
+        return {}
+
+
+def beyond(document: Mapping[str, Any], defaults: Mapping[str, Any]) -> Document:
+    """The fields that are set to something other than their default."""
+    found = {}
+    for name, value in document.items():
+        own = beyond(value, mapping(defaults.get(name))) if isinstance(value, Mapping) else value
+        if own not in UNSET and own != defaults.get(name):
+            found[name] = own
+    return found
+
+
+def _check_fields(survey: Survey, cluster: Mapping[str, Any]) -> None:
+    for path, value in flatten(beyond(cluster, {})).items():
+        if path in FIXED and value != FIXED[path]:
+            step = MIGRATE if path.endswith("Dir") else f"Remove the field: {EDIT}"
+            survey.refuse(f"kubeadm-config has {path}: {value}, but the playbooks need {FIXED[path]}", step)
+        elif path not in FIXED and not path.startswith(CARRIED):
+            survey.refuse(
+                f"kubeadm-config sets {path}, which no variable sets", f"If it is not needed, remove it: {EDIT}"
+            )
+
+
+def _certificate_names(
+    survey: Survey, cluster: Mapping[str, Any], plane: Mapping[str, Any], variables: Mapping[str, Any]
+) -> list[str]:
+    """The names beyond those that kubeadm and the role add. A certificate may have been extended by hand."""
+    service = str(ipaddress.ip_network(first(variables["kube_service_cidr"]), strict=False)[1])
+    kubernetes = ["kubernetes", "default", "svc", variables["kube_dns_domain"]]
+    usual = {*LOCAL, service, variables["kube_vip"], *(".".join(kubernetes[:count]) for count in range(1, 5))}
+    usual |= {survey.node, survey.cluster["advertise_address"]}
+    served = set(map(comparable_name, plane["certificate_names"]))
+    if not served >= {"localhost", "127.0.0.1"}:
+        survey.differs("the API server's certificate is not valid for localhost and 127.0.0.1", "renew_certificates")
+    configured = set(map(str, items(mapping(cluster.get("apiServer")).get("certSANs"))))
+    return sorted({*(served - set(map(comparable_name, usual))), *(configured - {*LOCAL, variables["kube_vip"]})})
+
+
+def _kube_proxy(survey: Survey, cluster: Mapping[str, Any], data: Mapping[str, Any], pod_cidr: str) -> Document:
+    if mapping(cluster.get("proxy")).get("disabled"):
+        return {"kube_proxy": False}
+    if not data:
+        found = "kube-proxy is not installed, but kubeadm would install it at the next upgrade"
+        survey.refuse(found, f"Set proxy.disabled to true in the ClusterConfiguration: {EDIT}")
+    server = yaml_scalar(str(data.get("kubeconfig.conf", "")), "server") or ""
+    if split_endpoint(server.removeprefix("https://"))[0] in LOCAL:
+        found = f"kube-proxy reaches the API through a proxy on each node ({server}), which new nodes would lack"
+        survey.refuse(found, "Set the cluster's endpoint there: kubectl -n kube-system edit configmap kube-proxy")
+    config = beyond(document_of(data.get("config.conf")), {**KUBE_PROXY_DEFAULTS, "clusterCIDR": pod_cidr})
+    return {"kube_proxy": True, **non_empty({"kube_control_plane_kube_proxy_config": config})}
+
+
+def _kubelets(survey: Survey, text: Any, variables: Mapping[str, Any]) -> Document:
+    own = {"clusterDNS": [cluster_dns(variables["kube_service_cidr"])], "clusterDomain": variables["kube_dns_domain"]}
+    config = beyond(document_of(text), {**KUBELET_DEFAULTS, **own})
+    # Each node has its own value, which survey_kubelet checks.
+    config.pop("containerRuntimeEndpoint", None)
+    if config.pop("staticPodURLHeader", None):
+        step = "Remove it: kubectl -n kube-system edit configmap kubelet-config"
+        survey.refuse("kubelet-config has staticPodURLHeader, which may be secret, so adopt does not copy it", step)
+    return non_empty({"kube_control_plane_kubelet_config": config})
+
+
+def survey_stored(survey: Survey, stored: Mapping[str, Any], plane: Mapping[str, Any]) -> None:
+    """stored: the data of kubeadm's ConfigMaps, by name. plane: what was read on this control plane."""
+    cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
+    networking = mapping(cluster.get("networking"))
+    _check_fields(survey, cluster)
+    if not networking.get("podSubnet"):
+        step = (
+            f"Set networking.podSubnet to the pod network's range ({EDIT}), and regenerate the manifests with kubeadm"
+        )
+        survey.refuse("the cluster has no podSubnet, but kube_pod_cidr cannot be empty", step)
+    bind_port = survey.cluster["bind_port"]
+    address, port = split_endpoint(str(cluster.get("controlPlaneEndpoint") or ""))
+    variables: Document = {
+        "kube_version": survey.versions["kubernetes"],
+        "kube_cluster_name": cluster.get("clusterName", "kubernetes"),
+        "kube_vip": address or survey.cluster["advertise_address"],
+        "kube_api_port": int(port or bind_port),
+        "kube_api_bind_port": bind_port,
+        "kube_pod_cidr": networking.get("podSubnet", ""),
+        "kube_service_cidr": networking.get("serviceSubnet", "10.96.0.0/12"),
+        "kube_dns_domain": networking.get("dnsDomain", "cluster.local"),
+        "kube_image_repository": cluster.get("imageRepository", "registry.k8s.io"),
+        "kube_cni": "none",
+        "kube_control_plane_coredns": not mapping(cluster.get("dns")).get("disabled"),
+        "kube_control_plane_encryption_algorithm": cluster.get("encryptionAlgorithm", "RSA-2048"),
+        "kube_control_plane_encryption_at_rest": False,
+        "kube_control_plane_audit": {},
+    }
+    variables |= non_empty({"kube_control_plane_cert_sans": _certificate_names(survey, cluster, plane, variables)})
+    variables |= _kube_proxy(survey, cluster, stored["kube-proxy"], variables["kube_pod_cidr"])
+    variables |= _kubelets(survey, stored["kubelet-config"].get("kubelet"), variables)
+    survey.cluster_variables |= variables

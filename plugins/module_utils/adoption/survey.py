@@ -1,0 +1,56 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The findings of adopt on one host, without secrets. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field
+from typing import Any
+
+# A node's progress. MANAGED: it has this collection's files, and no record of an adoption.
+NOT_A_NODE, FOREIGN, STARTED, TAKEN, ADOPTED, MANAGED = "none", "foreign", "started", "taken", "adopted", "managed"
+MIGRATE = "Build a new cluster and move the workloads: see docs/other-clusters.md"
+
+
+@dataclass
+class Survey:
+    state: str = NOT_A_NODE
+    # The Node's name, according to the kubelet's certificate.
+    node: str = ""
+    is_control_plane: bool = False
+    tool: str = ""
+    # The versions of the kubelet, kubeadm and containerd, and on a control plane of the API server and etcd.
+    versions: dict[str, str] = field(default_factory=dict)
+    # Inventory variables for all hosts, and for this host.
+    cluster_variables: dict[str, Any] = field(default_factory=dict)
+    host_variables: dict[str, Any] = field(default_factory=dict)
+    # Each reason to refuse the adoption, with its next step.
+    refusals: list[list[str]] = field(default_factory=list)
+    # How the host differs from one that site has built, and what resolves it.
+    differences: list[list[str]] = field(default_factory=list)
+    # From a control plane: the Nodes, the endpoint, the pod network and the other static pods.
+    cluster: dict[str, Any] = field(default_factory=dict)
+    # Whether the API was unavailable, so that only the refusals say anything about the host.
+    is_partial: bool = False
+    # Changes since the adoption that rule out a rollback.
+    irreversible: list[str] = field(default_factory=list)
+
+    def refuse(self, found: str, next_step: str) -> None:
+        self.refusals.append([found, next_step])
+
+    def differs(self, found: str, resolved_by: str) -> None:
+        self.differences.append([found, resolved_by])
+
+    def as_dict(self) -> dict[str, Any]:
+        return asdict(self)
+
+
+def parse_survey(raw: Mapping[str, Any]) -> Survey:
+    return Survey(**raw)
+
+
+def non_empty(variables: Mapping[str, Any]) -> dict[str, Any]:
+    """The variables that are neither empty nor false."""
+    return {name: value for name, value in variables.items() if value}

@@ -1,0 +1,84 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Record a node's adoption, or roll it back."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: adopt_node
+short_description: (Internal) Record the progress of a node's adoption, or roll it back
+version_added: 0.1.0
+author:
+  - quorum.kubeadm contributors (@quorum-kubeadm)
+description:
+  - Keeps the record and the node's original files in C(/var/lib/quorum-kubeadm/adopted).
+options:
+  state:
+    description:
+      - V(started) saves the files that the adoption replaces, and puts O(packages) on hold.
+      - V(taken) records that the node runs with the new files, and V(finished) that the whole cluster does.
+      - V(reverting) records that a rollback has started.
+      - V(stored) restores kubeadm's ConfigMaps, on a control plane.
+      - V(restored) restores the files, and restarts containerd and the kubelet. V(absent) then deletes the record.
+    type: str
+    required: true
+    choices: [started, taken, finished, reverting, stored, restored, absent]
+  packages:
+    description: Packages whose next update would overwrite binaries. They are put on hold if apt has installed them.
+    type: list
+    elements: str
+    default: []
+extends_documentation_fragment:
+  - quorum.kubeadm.attributes
+"""
+
+EXAMPLES = r"""
+- name: Save the node's files
+  quorum.kubeadm.adopt_node:
+    state: started
+    packages: [containerd.io]
+"""
+
+RETURN = r"""
+steps:
+  description: What was done.
+  returned: success
+  type: list
+  elements: str
+"""
+
+from functools import partial
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import connect
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import STATES, NodeSteps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
+
+LOCK_SECONDS = 300
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "state": {"type": "str", "required": True, "choices": list(STATES)},
+            "packages": {"type": "list", "elements": "str", "default": []},
+        },
+        supports_check_mode=True,
+    )
+    node = NodeSteps(Host(), partial(connect, Host()), module.params["packages"])
+    try:
+        # A step of a killed run may still be running.
+        with operation(LOCK_SECONDS):
+            steps = node.reach(module.params["state"], effects=not module.check_mode)
+    except KubeadmError as exc:
+        module.fail_json(**exc.result())
+    module.exit_json(changed=bool(steps), steps=steps)
+
+
+if __name__ == "__main__":
+    main()

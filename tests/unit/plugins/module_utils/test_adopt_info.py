@@ -1,0 +1,185 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Every setting of a node is carried into a variable, or refused by name."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
+from tests.unit.hand_built import API, ETCD, KUBELET_UNIT, MANAGER, RELEASE, SCHEDULER, HandBuiltNode
+
+DROP_IN = "/etc/systemd/system/kubelet.service.d/20-own.conf"
+SECRET = "hunter2"
+
+
+def refusals(node: HandBuiltNode) -> str:
+    return "\n".join(found for found, _step in node.survey().refusals)
+
+
+def test_a_cluster_from_the_guide_needs_only_the_basic_variables() -> None:
+    survey = HandBuiltNode("cp1").survey()
+    assert (survey.refusals, survey.host_variables) == ([], {})
+    variables = survey.cluster_variables
+    assert (variables["kube_vip"], variables["kube_api_port"], variables["kube_cni"]) == ("10.0.0.21", 6443, "none")
+    assert [name for name, value in variables.items() if value and isinstance(value, (dict, list))] == []
+    assert (variables["kube_control_plane_encryption_at_rest"], variables["kube_control_plane_audit"]) == (False, {})
+
+
+def test_edited_flags_and_volumes_are_carried_over() -> None:
+    node = HandBuiltNode("cp1")
+    node.add_flags(API, "--event-ttl", "2h", "--service-account-issuer=a", "--service-account-issuer=b")
+    node.add_flags(ETCD, "--quota-backend-bytes=4294967296", "--snapshot-count=5000")
+    node.mount(API, "audit-log", "/var/log/audit")
+    survey = node.survey()
+    assert survey.refusals == []
+    variables = survey.cluster_variables
+    assert variables["kube_control_plane_api_server_args"] == {"event-ttl": "2h", "service-account-issuer": ["a", "b"]}
+    assert (variables["etcd_quota_mib"], variables["kube_control_plane_etcd_args"]) == (
+        4096,
+        {"snapshot-count": "5000"},
+    )
+    (volume,) = variables["kube_control_plane_volumes"][API]
+    assert (volume["name"], volume["readOnly"], volume["pathType"]) == ("adopted-audit-log", False, "Directory")
+
+
+def test_the_settings_of_one_node_become_its_own_variables() -> None:
+    node = HandBuiltNode("w1")
+    node.kubelet["command"] += ["--node-ip=10.0.0.41", "--max-pods", "90", "--v=2"]
+    node.kubelet["files"]["/var/lib/kubelet/kubeadm-flags.env"] = 'KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.41 --v=2"'
+    node.kubelet_config |= {"failSwapOn": False, "resolvConf": "/run/systemd/resolve/resolv.conf"}
+    node.found = {"has_swap": True, "hostname": "other"}
+    assert node.survey().host_variables == {
+        "kubelet_extra_args": ["--max-pods=90", "--v=2"],
+        "kubelet_config": {"failSwapOn": False},
+        "kube_host_swap": "keep",
+        "kube_host_set_hostname": False,
+    }
+
+
+def test_an_endpoint_behind_kube_vip_stays() -> None:
+    node = HandBuiltNode("cp1")
+    node.cluster |= {"controlPlaneEndpoint": "api.example.com:8443"}
+    node.top = {"static_pods": ["/etc/kubernetes/manifests/kube-vip.yaml"]}
+    node.plane = {"certificate_names": ["cp1", "api.example.com", "added-by-hand.example.com"]}
+    survey = node.survey()
+    variables = survey.cluster_variables
+    assert (survey.refusals, variables["kube_vip"], variables["kube_api_port"]) == ([], "api.example.com", 8443)
+    assert variables["kube_control_plane_cert_sans"] == ["added-by-hand.example.com"]
+    assert "kube-vip.yaml stays" in str(survey.differences)
+
+
+def test_a_newer_etcd_is_not_downgraded() -> None:
+    node = HandBuiltNode("cp1")
+    newer = f"{RELEASE.etcd.rpartition('.')[0]}.99-0"
+    for pods in (node.pods, node.plain):
+        pods[ETCD]["spec"]["containers"][0]["image"] = f"registry.k8s.io/etcd:{newer}"
+    assert node.survey().cluster_variables["kube_control_plane_etcd_image_tag"] == newer
+
+
+REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
+    "--encryption-provider-config": lambda node: node.add_flags(API, "--encryption-provider-config=/a"),
+    "writes its own policy": lambda node: node.add_flags(API, "--audit-policy-file=/etc/kubernetes/audit/policy.yaml"),
+    "--oidc-issuer-url: its value may be secret": lambda node: node.add_flags(
+        API, f"--oidc-issuer-url=x://a:{SECRET}@b"
+    ),
+    "--v: it is given more than once": lambda node: node.add_flags(SCHEDULER, "--v=2"),
+    "lacks kubeadm's --authorization-mode": lambda node: node.container(API)["command"].pop(),
+    "custom env=TOKEN": lambda node: node.container(API).update(env=[{"name": "TOKEN", "value": SECRET}]),
+    "custom resources.limits.cpu": lambda node: node.container(API).update(resources={"limits": {"cpu": "1"}}),
+    "mounts /a in a way": lambda node: node.mount(MANAGER, "a", "/a", subPath="b"),
+    "custom --listen-metrics-urls": lambda node: node.add_flags(ETCD, "--listen-metrics-urls=http://0.0.0.0:2381"),
+    "does not fit etcd_quota_mib": lambda node: node.add_flags(ETCD, "--quota-backend-bytes=1000"),
+    "the flag --later": lambda node: node.cluster["apiServer"].update(extraArgs=[{"name": "later", "value": "1"}]),
+    "featureGates.A": lambda node: node.cluster.update(featureGates={"A": True}),
+    "no podSubnet": lambda node: node.cluster["networking"].pop("podSubnet"),
+    "static pod on the control planes": lambda node: node.cluster.update(etcd={"external": {}}),
+    "ca.key is missing": lambda node: node.plane.update(missing_keys=["/etc/kubernetes/pki/ca.key"]),
+    "cannot generate manifests": lambda node: node.plane.update(plain={}),
+    "kube-proxy is not installed": lambda node: node.kube_proxy.clear(),
+    "etcd.yaml.bak": lambda node: node.top.update(static_pods=["/etc/kubernetes/manifests/etcd.yaml.bak"]),
+    "sets HTTPS_PROXY": lambda node: node.kubelet["files"].update({"/etc/default/kubelet": f"HTTPS_PROXY={SECRET}"}),
+    "custom Environment": lambda node: node.kubelet["unit_files"].update({KUBELET_UNIT: f"Environment=A={SECRET}"}),
+    "sets ExecStart": lambda node: node.kubelet["unit_files"].update({DROP_IN: "ExecStart=\n"}),
+    "--root-dir=/data": lambda node: node.kubelet["command"].append("--root-dir=/data"),
+    "--storage-driver-password": lambda node: node.kubelet["command"].append(f"--storage-driver-password={SECRET}"),
+    "has staticPodURLHeader": lambda node: node.kubelet_config.update(staticPodURLHeader={"a": [SECRET]}),
+    "lacks maxPods": lambda node: node.stored_kubelet.update(maxPods=200),
+    "changed after kubelet started": lambda node: node.kubelet.update(stale="/etc/default/kubelet"),
+    "crio.sock": lambda node: node.kubelet_config.update(containerRuntimeEndpoint="unix:///run/crio/crio.sock"),
+    "runs from /usr/local/bin/containerd": lambda node: node.containerd.update(command=["/usr/local/bin/containerd"]),
+    "cgroupfs": lambda node: node.containerd.update(systemd_cgroup=False),
+    "Docker has 2 containers": lambda node: node.containerd.update(docker_containers=2),
+    "containerd is 1.6.20": lambda node: node.versions.update(containerd="1.6.20"),
+    "custom cri.registry.auths": lambda node: node.containerd.update(lost_settings=["cri.registry.auths"]),
+    "cannot read the cluster's configuration": lambda node: node.top.update(problem="expired"),
+}
+
+
+@pytest.mark.parametrize("words", REFUSED)
+def test_what_no_variable_expresses_is_refused_by_name(words: str) -> None:
+    node = HandBuiltNode("cp1")
+    REFUSED[words](node)
+    assert words in refusals(node)
+    assert SECRET not in json.dumps(node.survey().as_dict())
+
+
+def test_what_stays_on_the_node_is_accepted() -> None:
+    node = HandBuiltNode("w1")
+    node.kubelet["unit_files"][DROP_IN] = "[Service]\nEnvironment=HTTPS_PROXY=a\n"
+    node.containerd |= {"lost_settings": ["cri.restrict_oom_score_adj"], "restricts_oom": True, "sandbox": "a/pause:3"}
+    assert refusals(node) == ""
+    assert node.survey().host_variables == {
+        "containerd_restrict_oom_score_adj": True,
+        "containerd_sandbox_image": "a/pause:3",
+    }
+
+
+def test_containerd_1_7_keeps_its_configuration_until_its_upgrade() -> None:
+    node = HandBuiltNode("w1")
+    node.versions["containerd"], node.containerd["lost_settings"] = "1.7.24", ["cri.cni.bin_dir"]
+    assert refusals(node) == ""
+    assert node.survey().differences == [
+        [f"containerd is 1.7.24 instead of {RELEASE.containerd}", "upgrade_containerd"]
+    ]
+
+
+def test_kubeone_is_adopted_once_its_containerd_settings_are_in_conf_d() -> None:
+    node = HandBuiltNode("cp1")
+    node.add_flags(API, "--kubelet-certificate-authority=/etc/kubernetes/pki/ca.crt", "--profiling=false")
+    node.add_flags(MANAGER, "--flex-volume-plugin-dir=/var/lib/kubelet/volumeplugins")
+    node.mount(MANAGER, "flexvolume-dir", "/var/lib/kubelet/volumeplugins")
+    node.container(ETCD)["env"] = node.cluster["etcd"]["local"]["extraEnvs"] = [
+        {"name": "ETCDCTL_CACERT", "value": "a"}
+    ]
+    for config in (node.stored_kubelet, node.kubelet_config):
+        config |= {"serverTLSBootstrap": True, "clusterDNS": ["169.254.20.10"]}
+    node.containerd["lost_settings"] = ["metrics.address"]
+    assert refusals(node) == "containerd has a custom metrics.address, and adopt replaces config.toml"
+    node.containerd["lost_settings"] = []
+    survey = node.survey()
+    assert survey.refusals == []
+    assert survey.cluster_variables["kube_kubelet_serving_certificates"] is True
+    assert survey.cluster_variables["kube_control_plane_kubelet_config"]["clusterDNS"] == ["169.254.20.10"]
+    assert "kube_control_plane_volumes" not in survey.cluster_variables
+    assert "ETCDCTL_CACERT" in str(survey.differences)
+
+
+def test_kubespray_is_refused_for_its_paths_and_local_proxies() -> None:
+    node = HandBuiltNode("cp1")
+    node.cluster["certificatesDir"] = "/etc/kubernetes/ssl"
+    node.kubelet["command"] = ["/usr/local/bin/kubelet", "--config=/etc/kubernetes/kubelet-config.yaml"]
+    node.kube_proxy["kubeconfig.conf"] = "    server: https://127.0.0.1:6443"
+    for words in ("certificatesDir: /etc/kubernetes/ssl", "/usr/local/bin/kubelet", "a proxy on each node"):
+        assert words in refusals(node)
+    assert "docs/other-clusters.md" in str(node.survey().refusals)
+
+
+def test_a_distribution_without_kubeadm_is_refused() -> None:
+    ((found, step),) = survey_host({"state": "none", "tool": "k3s"}).refusals
+    assert "k3s" in found
+    assert "Build a new cluster" in step

@@ -1,0 +1,97 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node's files are saved before its adoption, and a rollback restores exactly those."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import record
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import NodeSteps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import runs_other_containerd
+from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
+
+UNIT, CONFIG = "/etc/systemd/system/kubelet.service", "/etc/containerd/config.toml"
+SOURCE = "/etc/apt/sources.list.d/kubernetes.list"
+DPKG = "".join(
+    f"Package: {name}\nStatus: {status} ok installed\nVersion: 1\n\n"
+    for name, status in (("containerd.io", "install"), ("kubelet", "hold"))
+)
+
+
+class StoredMaps:
+    def __init__(self) -> None:
+        self.data = {"kubeadm-config": {"ClusterConfiguration": "old"}, "kubelet-config": {"kubelet": "old"}}
+
+    def find(self, path: str) -> dict[str, Any] | None:
+        name = path.rpartition("/")[2]
+        return {"data": self.data[name]} if name in self.data else None
+
+    def delete(self, path: str) -> None:
+        del self.data[path.rpartition("/")[2]]
+
+    def patch(self, path: str, body: dict[str, Any]) -> None:
+        self.data[path.rpartition("/")[2]] = body["data"]
+
+
+def files(host: FakeHost) -> dict[str, tuple[int, bytes]]:
+    return {path: entry for path, entry in tree(Path(host.root)).items() if entry[1] and not path.startswith("run")}
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> Any:
+    host = FakeHost(tmp_path, {"apt-mark": ok(), "systemctl": ok()})
+    api: Any = StoredMaps()
+    for path in ("/etc/kubernetes/kubelet.conf", CONFIG, "/etc/default/kubelet", "/opt/cni/bin/bridge"):
+        host.write(path, "old")
+    host.write(SOURCE, "deb https://pkgs.k8s.io/core:/stable:/v1.36/deb/ /\n")
+    host.write("/var/lib/dpkg/status", DPKG)
+    host.write("/usr/bin/containerd", "#!/bin/sh\necho containerd v2.1.5\n").chmod(0o755)
+    return NodeSteps(host, lambda: api, ["containerd", "containerd.io", "kubelet"])
+
+
+def test_each_state_follows_the_last_and_is_reached_once(node: Any) -> None:
+    before = files(node.host)
+    assert node.reach("started", effects=False)
+    assert files(node.host) == before
+    for target, state in (("started", "started"), ("taken", "taken"), ("finished", "adopted")):
+        assert node.reach(target, effects=True)
+        assert record.read_state(node.host) == state
+    assert node.reach("taken", effects=True) == node.reach("finished", effects=True) == []
+
+
+def test_containerd_keeps_its_version_and_its_package_is_held(node: Any) -> None:
+    node.reach("started", effects=True)
+    assert runs_other_containerd(node.host, FileCache(node.host, BUNDLE_STATE), "2.4.2")
+    assert "apt-mark hold containerd.io" in node.host.commands()
+
+
+def test_a_rollback_restores_the_originals_even_after_a_resumed_run(node: Any) -> None:
+    host, before = node.host, files(node.host)
+    node.reach("started", effects=True)
+    for path in (UNIT, CONFIG, SOURCE, "/opt/cni/bin/bridge", "/opt/cni/bin/tap", "/usr/bin/etcdutl"):
+        host.write(path, "# Kept by quorum.kubeadm.\n")
+    node.connect().data["kubeadm-config"] = {"ClusterConfiguration": "new"}
+    node.connect().data["quorum-kubeadm-core-addons"] = {"kube-proxy": "{}"}
+    for target in ("started", "taken", "finished", "reverting", "stored", "restored", "restored", "absent"):
+        node.reach(target, effects=True)
+    assert files(host) == before
+    assert node.connect().data == StoredMaps().data
+    assert record.read_state(host) == "foreign"
+    assert {"apt-mark unhold containerd.io", "systemctl restart kubelet.service"} <= set(host.commands())
+
+
+def test_a_rollback_without_all_copies_changes_nothing(node: Any) -> None:
+    node.reach("started", effects=True)
+    Path(node.host.real(record.COPIES + CONFIG)).unlink()
+    before = files(node.host)
+    with pytest.raises(RefusedError, match=CONFIG):
+        node.reach("restored", effects=True)
+    assert files(node.host) == before
