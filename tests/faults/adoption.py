@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adopt a cluster that was built by hand, roll the adoption back, and adopt it again.
+"""Adopt a cluster that was built by hand, roll that back, adopt it again, and make it highly available.
 
 With --keep, it can resume at any step:
 
@@ -13,12 +13,14 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import yaml
 
+from lab import nodes
 from tests.e2e.support import Run, Site
 from tests.faults import adoption_cluster, numbered_steps, report_rows
 from tests.faults.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, LEDGER, MACHINES, PLANE, WORKER
@@ -29,6 +31,7 @@ from tests.faults.steps import Passed, problem_of, refused
 from tests.lanes import KUBE_VERSION
 
 MINUTES = 40
+NEW_PLANES = ("cp2", "cp3")
 # The worker is done, and the control plane has containerd's new files but not yet the kubelet's.
 KILL = Point("on the control plane", r"TASK \[.*Kubelet \| Configure the service", nth=2)
 FILES = """
@@ -136,6 +139,31 @@ def converge(site: Site) -> str:
     return play(site, "diff", "-e", "diff_fail=true").problem()
 
 
+def _edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> None:
+    path = site.inventory / "adopted.yml"
+    content = yaml.safe_load(path.read_text(encoding="utf-8"))
+    change(content["all"])
+    path.write_text(yaml.safe_dump(content, sort_keys=False), encoding="utf-8")
+
+
+def first_vip(site: Site) -> str:
+    """The control plane becomes its own load balancer."""
+    _edit_inventory(site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=8443))
+    _edit_inventory(site, lambda every: every["children"].update(kube_lb={"hosts": {PLANE: {}}}))
+    return problem_of(play(site, "change_endpoint")) or refused(
+        play(site, "adopt", "-e", "adopt_rollback=true"), f"is now {site.settings.vip}:8443"
+    )
+
+
+def grow(site: Site) -> str:
+    nodes.up(site.settings, list(NEW_PLANES))
+    hosts = {name: {"ansible_host": site.settings.node(name).address} for name in NEW_PLANES}
+    _edit_inventory(site, lambda every: every["children"]["kube_control_plane"]["hosts"].update(hosts))
+    problem = problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}"))
+    lacking = [] if problem else [name for name in NEW_PLANES if EDITED_FLAG not in site.on(name, "cat", API_MANIFEST)]
+    return problem or (f"{EDITED_FLAG} is missing on {lacking}" if lacking else "")
+
+
 def steps(site: Site) -> Steps:
     return [
         ("kubeadm builds a cluster without the collection", partial(build, site)),
@@ -147,6 +175,8 @@ def steps(site: Site) -> Steps:
         ("the rollback restores every file, and no container restarts", partial(roll_back, site)),
         ("`adopt` takes the cluster over again", partial(adopt, site)),
         ("`renew_certificates` and `rolling_restart` leave no difference", partial(converge, site)),
+        ("`change_endpoint` gives it a VIP, and the rollback is then refused", partial(first_vip, site)),
+        ("`add_nodes` grows it to three control planes", partial(grow, site)),
     ]
 
 

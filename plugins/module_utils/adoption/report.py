@@ -65,7 +65,10 @@ def _later_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator
     command = partial(playbook_command, inventory=inventory)
     needed = {resolved_by for one in request.nodes.values() for _found, resolved_by in one.differences}
     if _has_own_endpoint(request):
-        yield "Move the endpoint to a VIP. First set kube_vip to an unused address, and fill kube_lb", ""
+        yield (
+            "Move the endpoint to a VIP. First set kube_vip and fill kube_lb: see docs/endpoint.md",
+            command("change_endpoint"),
+        )
     if len(request.control_planes) < QUORUM:
         yield "Grow to three control planes. First add them to kube_control_plane", command("add_nodes", nodes="NAMES")
     for playbook, text in (
@@ -90,7 +93,7 @@ def path_lines(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[s
     yield "Path to a highly available, current cluster:"
     for number, (text, command) in enumerate(steps, 1):
         yield f"  {number}. {text}"
-        yield from [f"       {command}"] if command else []
+        yield f"       {command}"
 
 
 def _series_to_pass(running: Version) -> list[str]:

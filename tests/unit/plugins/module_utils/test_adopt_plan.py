@@ -148,7 +148,13 @@ def test_an_interrupted_rollback_resumes() -> None:
 
 def test_the_path_is_highly_available_first_then_current() -> None:
     text = "\n".join(report.path_lines(request(*nodes()), ["hosts"]))
-    order = ["kubeadm.adopt -i hosts", "to a VIP", "add_nodes", "rolling_restart", f"kube_version={DEFAULT_VERSION}"]
+    order = [
+        "kubeadm.adopt -i hosts",
+        "change_endpoint",
+        "add_nodes",
+        "rolling_restart",
+        f"kube_version={DEFAULT_VERSION}",
+    ]
     assert sorted(order, key=text.index) == order
 
 
