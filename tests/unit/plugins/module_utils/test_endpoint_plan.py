@@ -98,7 +98,9 @@ def test_the_old_values_roll_back_even_if_a_node_is_not_ready() -> None:
     made = plan(switched(SWITCHING, api={"nodes": {**places()["nodes"], "w1": False}}), BEFORE)
     assert not made.is_refused
     assert made.groups["kubelet"] == list(WORKERS)
-    assert latest_change([made.values["first_record"], switched().machines[0].change]).previous == AFTER
+    latest = latest_change([made.values["first_record"], switched().machines[0].change])
+    assert latest
+    assert latest.previous == AFTER
 
 
 def test_a_name_for_the_same_vip_leaves_nothing_to_retire() -> None:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -38,8 +39,8 @@ class Node(Host):
         return Result(0, "", "")
 
 
-def with_working(node: Node, *servers: str) -> EndpointHost:
-    host = EndpointHost(node, 0)
+def with_working(node: Node, *servers: str) -> Any:
+    host: Any = EndpointHost(node, 0)
     host.lease_problem = lambda _since: "" if node.restarts[-1] in servers else "no Lease"
     return host
 
