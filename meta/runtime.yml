@@ -19,6 +19,7 @@ action_groups:
     - kube_node_absent
     - kube_spread
     - kubelet_serving_csr
+    - move_pods
     - pod_network_apply
     - pod_network_info
     - pod_network_node

@@ -15,7 +15,7 @@ FOLDER = ROOT / "playbooks"
 NO_INVENTORY = {"bundle"}
 TOPICS = {
     "Build and inspect": ("site", "adopt", "verify", "diff", "certificates", "monitoring", "drill"),
-    "Add and remove machines": ("add_nodes", "replace_node", "remove_node", "scale_etcd", "reset"),
+    "Add and remove machines": ("add_nodes", "replace_node", "move_node", "remove_node", "scale_etcd", "reset"),
     "Upgrade and reconfigure": (
         "upgrade",
         "rolling_restart",

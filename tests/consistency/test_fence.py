@@ -19,7 +19,7 @@ LOOKS = {
     "addon_verify", "web_request",
     "diff_report", "drift_info", "drift_plan",
     "endpoint_info", "endpoint_plan",
-    "machine_info", "machine_wait", "power_plan",
+    "machine_info", "machine_wait", "move_plan", "power_plan",
     "thanos_bucket", "thanos_info", "thanos_plan",
     "api_host", "backup_plan", "monitoring_plan", "site_outcome", "site_schedule", "stage_check", "verify_plan",
     "api_route", "bundle_make", "certificate_info", "certificate_report", "cluster_info", "cluster_layout",

@@ -51,6 +51,7 @@ EDGE = {
     "load_balancer/haproxy_socket",
     "load_balancer/reachability",
     "monitoring/client_certificate",
+    "move/host",
     "reset/run",
     "restore/data_dir",
     "restore/host",

@@ -40,6 +40,7 @@ from tests.faults import (
     lifecycle,
     losses,
     metrics_server,
+    move,
     networks,
     operations,
     ordinary,
@@ -309,6 +310,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "operations": operated,
     "endpoint": endpoint_changed,
     "adoption": adopted,
+    "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()
     ),

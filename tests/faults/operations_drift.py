@@ -134,7 +134,7 @@ def new_address_is_detected(site: Site) -> str:
     old = address_of(site, node)
     inventory, advice = (
         inventory_with(site, node, next_address(old)),
-        (f"joined with the address {old.ip}", "replace_node"),
+        (f"joined with the address {old.ip}", "move_node"),
     )
     move(site, node, next_address(old))
     try:

@@ -18,6 +18,7 @@ from tests.faults import (
     addons,
     adoption,
     endpoint,
+    move,
     operations,
     report_alerts,
     report_conformance,
@@ -35,7 +36,18 @@ SUMMARY = Path(__file__).resolve().parent / "RESULTS.md"
 TARGET = FAULTS
 RESULTS = RESULTS_DIR / "faults"
 # These campaigns are long and usually run in parts. Their raw results are committed, so any clone can add a part.
-LONG = ("addons", "alerts", "conformance", "drills", "endpoint", "networks", "operations", "queries", "untested-addons")
+LONG = (
+    "addons",
+    "alerts",
+    "conformance",
+    "drills",
+    "endpoint",
+    "move",
+    "networks",
+    "operations",
+    "queries",
+    "untested-addons",
+)
 COMMITTED = TARGET.parent
 
 
@@ -453,6 +465,7 @@ SECTIONS: dict[str, Section] = {
     "operations": operations.section,
     "endpoint": endpoint.section,
     "adoption": adoption.section,
+    "move": move.section,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,
     "vm": vm.section,

@@ -63,6 +63,7 @@ SUBJECTS = {
     "endpoint": "A new VIP, port and DNS name for a running cluster",
     "adoption": "Adoption of a cluster that was built by hand",
     "operations": "Reboots, settings that survive upgrades, drift and teams",
+    "move": "`move_node` on workers and control planes, with and without the old address",
     "networks": "flannel and Cilium with IPv4, IPv6 and dual-stack; migration",
     "conformance": "The Kubernetes conformance suite",
     "vm": "A worker in an emulated VM",

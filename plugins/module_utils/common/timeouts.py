@@ -56,6 +56,8 @@ WAITS: dict[str, dict[str, int]] = {
     "kube_spread": {**KUBE_API, "wait": 30},
     "kubeadm": {"timeout": 300},
     "kubelet_serving_csr": {**KUBE_API, "wait_seconds": 60},
+    "move_host": {"timeout": 120},
+    "move_pods": {**KUBE_API, "wait_seconds": 180},
     "node_info": {"settle_seconds": 0},
     "node_settled": {"timeout": 180},
     "pki_restore": {"wait_seconds": 60},

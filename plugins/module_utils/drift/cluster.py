@@ -18,7 +18,7 @@ from ..site import live_inputs
 from ..site.facts import NodeInfo
 from ..site.node_address import check_address
 from ..site.running_settings import ControlPlaneSettings
-from .difference import REPLACE, SITE, Difference, versus
+from .difference import MOVE, REPLACE, SITE, Difference, versus
 from .manifests import FLAG_VARIABLES
 
 NODES, MEMBERS, VERSION, ADDRESS, FIXED, SETTINGS = "nodes", "etcd-members", "version", "address", "fixed", "settings"
@@ -87,11 +87,11 @@ def compare_address(
     """Without the host's facts, only the Node's InternalIP can show a move."""
     if node:
         for finding in check_address(name, [address], node, inventory):
-            yield Difference(name, ADDRESS, "kube_node_ip", finding.found, REPLACE, finding.next_step)
+            yield Difference(name, ADDRESS, "kube_node_ip", finding.found, MOVE, finding.next_step)
         return
     internal = [str(one["address"]) for one in rows(api.get("addresses")) if one["type"] == "InternalIP"]
     if internal and is_address(address) and str(parse_address(address)) not in internal:
-        yield Difference(name, ADDRESS, "kube_node_ip", versus(", ".join(internal), address), REPLACE)
+        yield Difference(name, ADDRESS, "kube_node_ip", versus(", ".join(internal), address), MOVE)
 
 
 def _by_hand(entry: live_inputs.LiveInput) -> str:

@@ -13,7 +13,7 @@ from typing import Any
 
 from ..common.commands import playbook_command
 from ..common.report_rows import counted
-from .difference import EDITED, REPLACE, Difference, Unchecked, grouped, unchecked_lines
+from .difference import EDITED, MOVE, REPLACE, Difference, Unchecked, grouped, unchecked_lines
 
 
 def _matches(difference: Difference, pattern: str) -> bool:
@@ -40,7 +40,7 @@ class DriftReport:
     def next_step(self, one: Difference, host: str) -> str:
         if one.advice:
             return one.advice
-        options = {"node": host} if one.playbook == REPLACE else {}
+        options = {"node": host} if one.playbook in (MOVE, REPLACE) else {}
         command = partial(playbook_command, one.playbook, inventory=self.inventory)
         return command(**options)
 

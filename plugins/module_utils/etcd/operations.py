@@ -75,6 +75,11 @@ def remove(api: EtcdApi, member: str) -> None:
     _call_ignoring(api, "cluster/member/remove", {"ID": _decimal(member)}, _NOT_FOUND)
 
 
+def update_peer_urls(api: EtcdApi, member: str, peer_urls: Sequence[str]) -> None:
+    """Change the URLs at which the other members reach this one. It keeps its ID."""
+    api.call("cluster/member/update", {"ID": _decimal(member), "peerURLs": list(peer_urls)})
+
+
 def move_leader(api: EtcdApi, to: str) -> None:
     """Transfer leadership. `api` must be the current leader's endpoint."""
     api.call("maintenance/transfer-leadership", {"targetID": _decimal(to)})

@@ -78,6 +78,7 @@ UNMARKED = (
     "/var/lib/quorum-kubeadm/drill.json",
     "/var/lib/quorum-kubeadm/endpoint.json",
     "/var/lib/quorum-kubeadm/endpoint-restart",
+    "/var/lib/quorum-kubeadm/move.json",
     "/var/lib/quorum-kubeadm/power.json",
     "/etc/haproxy/kube-ca.crt",
     "/etc/etcd/initial.env",

@@ -56,19 +56,19 @@ def settings_before_move(settings: ControlPlaneSettings, node: NodeInfo) -> Cont
 def check_address(name: str, wanted: Iterable[str], node: NodeInfo, inventory: Iterable[str] = ()) -> Iterator[Finding]:
     """name, wanted: the node's name and addresses in the inventory. wanted is empty if they are not known."""
     desired = _addresses(wanted)
-    # A machine with another node's name is reported by check_identity. Replacing it would wipe the wrong node.
+    # A machine with another node's name is reported by check_identity. Moving it would change the wrong node.
     if node.kubernetes.node_name not in ("", name) or not has_moved(node, desired):
         return
     joined, lost = joined_addresses(node), ", ".join(lost_addresses(node))
     old, new = ", ".join(joined), ", ".join(desired)
-    command = playbook_command("replace_node", inventory=inventory, node=name)
-    rejoin = f"replace the node, which drains, wipes and rejoins it: {command}"
+    command = playbook_command("move_node", inventory=inventory, node=name)
+    move = f"move the node: {command}"
     if not lost:
         found = f"it joined with the address {old}, but the inventory has {new}"
-        yield fatal(name, CHECK, found, f"Set kube_node_ip: {','.join(joined)}. To use {new} instead, {rejoin}")
+        yield fatal(name, CHECK, found, f"Set kube_node_ip: {','.join(joined)}. To use {new} instead, {move}")
         return
     broken = "its API server, a stacked etcd member, " if node.kubernetes.runs_api else ""
     found = f"it joined with the address {lost}, which the machine no longer has, so {broken}logs and exec do not work"
     is_updated = desired and all(node.interface_with(one) for one in desired)
     update = f"Or, to keep {new}, " if is_updated else "Or, to keep its new address, set kube_node_ip to it, then "
-    yield fatal(name, CHECK, found, f"Give the machine {lost} again, and use that in the inventory. {update}{rejoin}")
+    yield fatal(name, CHECK, found, f"Give the machine {lost} again, and use that in the inventory. {update}{move}")

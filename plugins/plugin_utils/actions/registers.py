@@ -67,6 +67,8 @@ FACTS_AFTER_UPGRADE = "__upgrade_after"
 ENDPOINT_STATE = "__endpoint_host"
 ENCRYPTION_KEYS = "__encryption_seen"
 ROTATION_STOPPED_PODS = "__rotate_pods"
+MOVE_STATUS = "__move_status"
+MOVE_ETCD = "__move_etcd"
 ETCD_SPACE_STATUS = "__space_etcd"
 # Each host registers one of these, depending on its role.
 RENEWAL_CHECKS = ("__renewal_look", "__kube_control_plane_renewal", "__etcd_renewal")

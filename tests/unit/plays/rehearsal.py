@@ -45,6 +45,7 @@ REAL = (
     "migration_check",
     "playbook_options",
     "monitoring_plan",
+    "move_plan",
     "pod_network_plan",
     "power_plan",
     "recover_plan",

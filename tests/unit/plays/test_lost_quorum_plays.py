@@ -46,6 +46,8 @@ OTHERS |= {"backup_etcd", "certificates", "diff", "renew_certificates", "restore
 OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
 # This refuses a cluster whose API is down before it changes a host (test_adopt_plan).
 OTHERS |= {"adopt"}
+# This also repairs a single control plane whose API is down. test_move_plan has its refusals without quorum.
+OTHERS |= {"move_node"}
 NOBODY = "no API server answers: etcd has no leader"
 
 

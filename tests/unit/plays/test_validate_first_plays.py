@@ -22,6 +22,7 @@ from tests.unit.plays import test_restore_plays as restores
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_encryption_plays import unencrypted
 from tests.unit.plays.test_endpoint_plays import moving
+from tests.unit.plays.test_move_plays import readdressed
 from tests.unit.plays.test_pod_network_plays import flannel_cluster
 from tests.unit.plays.test_power_plays import powered
 from tests.unit.plays.test_renewal_plays import look
@@ -252,6 +253,7 @@ CASES = (
     Case("change_endpoint", "10.0.9.1 is not in any of its subnets", moving, "kube_vip=10.0.9.1"),
     Case("rotate_encryption_key", "denied request", one_key, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("renew_certificates", "not safe to take cp3 down", due, answers={"etcd_gate": {"*": UNSAFE}}),
+    Case("move_node", "not safe to take cp3 down", readdressed, "node=cp1", answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
     Case("reboot", "w1: cannot read its state", powered, answers={"machine_info": {"w1": DENIED}}),
     Case("shutdown", "-e shutdown_confirm=kubernetes", powered, "shutdown_confirm=yes"),

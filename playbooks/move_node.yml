@@ -1,0 +1,398 @@
+---
+# Moves a worker or a control plane to the address that the inventory has for it. The node keeps its name, its local data and its
+# etcd member.
+# Changes: The node's kubelet, certificates, static pods, etcd peer URL and host-network pods, and the load balancers. It then
+# runs site without the add-ons.
+#   --check                        Print all findings and the plan
+#   -e node=w1                     The node to move (required)
+#   -e move_allow_downtime=true    Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e drain_policy=POLICY         What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS       Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS  Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete      What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS  How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph  Drain without waiting for the gates of these add-ons, separated by commas
+# It also accepts the options of site and verify. First give the machine its new address, and put that into the inventory. Remove
+# the old address afterwards. If the run is interrupted, run the same command again to resume.
+# `make docs` generates this comment from move_node.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: move_node
+
+- name: Plan | Check the node and the cluster
+  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  gather_facts: false
+  vars:
+    kube_preflight_api_urls: "{{ __cluster.known_urls }}"
+    kube_preflight_groups: "{{ __cluster.members }}"
+    kube_preflight_kubelet_config: >-
+      {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
+         | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
+    kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
+    kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
+    kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
+  # The move's plan reports the findings, except those that the move resolves.
+  module_defaults:
+    quorum.kubeadm.site_plan:
+      report_only: true
+  tasks:
+    - name: Plan | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+
+    - name: Plan | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
+
+    # This comes first, because it waits for a restart that a killed run has started.
+    - name: Plan | Read the state of the move
+      quorum.kubeadm.move_host:
+        state: queried
+        addresses: "{{ kube_node_ip | quorum.kubeadm.as_list }}"
+      register: __move_status
+      when: inventory_hostname == node
+      ignore_unreachable: true
+
+    - name: Plan | Read the host's facts
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_preflight
+        rolespec_validate: false
+
+    - name: Plan | Run the checks of site
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_preflight
+        tasks_from: plan
+        rolespec_validate: false
+      run_once: true
+
+    - name: Plan | Read the nodes of the cluster
+      quorum.kubeadm.cluster_info:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+      register: __move_cluster
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+      failed_when: false # the only control plane may be down because of its address
+
+    - name: Plan | Read the state of etcd
+      quorum.kubeadm.etcd_info:
+        endpoints: &etcd_urls "{{ __cluster.etcd_urls + ['https://127.0.0.1:2379'] }}"
+        hashes: false
+      register: __move_etcd
+      delegate_to: "{{ __cluster.safety_check_hosts[inventory_hostname] | default(inventory_hostname) }}"
+      when: inventory_hostname == node and node in __cluster.control_planes
+      ignore_unreachable: true
+      failed_when: false # the plan reports this with everything else
+
+    - name: Plan | Read the drain options
+      quorum.kubeadm.drain_options:
+      register: __drain
+
+    - name: Plan | Check the drain
+      when: __move_cluster.cluster is defined and node in __move_cluster.cluster.nodes | map(attribute='name')
+      block:
+        - name: Plan | Check which pods can be evicted
+          quorum.kubeadm.kube_drain:
+            <<: &drain
+              kubeconfig: "{{ __kube_api_kubeconfig }}"
+              endpoints: "{{ __cluster.api_urls }}"
+              policy: "{{ __drain.options.policy | default(omit) }}"
+              drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
+              drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
+              unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+              variable_prefix: drain_
+            state: checked
+            nodes: ["{{ node }}"]
+          register: __move_drains
+          delegate_to: "{{ kube_api_via }}"
+          run_once: true
+
+        - name: Plan | Check the installed add-ons
+          ansible.builtin.import_tasks: tasks/addon_gates_check.yml
+
+    - name: Plan | Plan the run
+      quorum.kubeadm.move_plan:
+        node: "{{ node }}"
+        cluster: "{{ __cluster.layout }}"
+        preflight: "{{ __kube_preflight_plan }}"
+        api: "{{ __move_cluster }}"
+        vip: "{{ kube_vip }}"
+        drains: "{{ __move_drains.blocked | default([]) }}"
+        policy: "{{ __drain.options.policy | default(omit) }}"
+        allow_downtime: "{{ move_allow_downtime | default(false) }}"
+      register: __move
+      run_once: true
+
+    - name: Plan | Check the stages of site
+      when: __move.plan.moves and not __move.plan.api_down
+      block:
+        - name: Plan | Find the hosts of each stage
+          quorum.kubeadm.site_schedule:
+            cluster: "{{ __cluster.layout }}"
+            source: "{{ kube_source }}"
+          register: __move_schedule
+          run_once: true
+
+        - name: Plan | Check the kubelets' settings, backups and monitoring
+          ansible.builtin.include_tasks: tasks/check_stages.yml
+          vars:
+            later_stages: "{{ __move_schedule.stages }}"
+
+    - name: Plan | Check the control plane
+      when: inventory_hostname == node and __move.plan.restarts
+      any_errors_fatal: true
+      block:
+        - name: Plan | Check that kubeadm can issue the certificates
+          quorum.kubeadm.move_host: &move
+            state: moved
+            name: "{{ inventory_hostname }}"
+            addresses: "{{ __move.plan.new }}"
+            config: "{{ __kube_control_plane_init_documents if __move.plan.restarts else [] }}"
+            etcd_endpoints: "{{ __move.plan.etcd_endpoints }}"
+          check_mode: true
+          changed_when: false # a dry run
+
+        # An interrupted run may have drained this API server in HAProxy, which is undone before the next check.
+        - name: Plan | Check that it is safe to stop the control plane
+          ansible.builtin.include_role: &gate
+            name: quorum.kubeadm.kube_control_plane
+            tasks_from: gate
+            rolespec_validate: false
+          vars: &safety_check
+            kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
+            kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
+            kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
+            kube_control_plane_etcd_urls: *etcd_urls
+            kube_control_plane_allow_downtime: "{{ move_allow_downtime | default(false) }}"
+          when: __move.plan.takes_down and not __move.plan.resumed
+
+    - name: Plan | Give each host its groups and inputs
+      ansible.builtin.add_host:
+        name: "{{ __member.name }}"
+        groups: "{{ __member.groups }}"
+        __move_openings: "{{ __member.openings }}"
+      loop: "{{ __move.members }}"
+      loop_control:
+        loop_var: __member
+        label: "{{ __member.name }}"
+      changed_when: false # changes only the in-memory inventory
+      run_once: true
+
+- name: Firewall | Admit the old and the new address
+  hosts: "{{ groups['kube_move_firewall'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_host_firewall_openings: "{{ __move_openings }}"
+  tasks:
+    - name: Firewall | Open the ports
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_host
+        tasks_from: firewall
+        rolespec_validate: false
+
+- name: Move | Change the node's address
+  hosts: "{{ groups['kube_move'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    <<: *safety_check
+    kubelet_os_family: "{{ __kube_preflight_node.node.os.family }}"
+    kube_lb_server: "{{ inventory_hostname }}"
+  tasks:
+    - name: Move | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Move | Lock the host, because the API is down or will be
+      quorum.kubeadm.run_lock:
+        state: host_locked
+      when: __move.plan.restarts and __move.plan.drain_on is falsy
+
+    - name: Move | Wait for the add-ons
+      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      vars:
+        gates_resume: true
+      when: __move.plan.drain == 'drained'
+
+    - name: Move | Silence the host's alerts
+      ansible.builtin.include_tasks: tasks/silence.yml
+      when: __cluster.monitors is truthy
+
+    - name: Move | Record the start
+      quorum.kubeadm.move_host:
+        state: started
+        addresses: "{{ __move.plan.new }}"
+
+    # This comes before HAProxy, so that the API server stays in service if a PodDisruptionBudget blocks the drain.
+    - name: Move | Cordon and drain
+      quorum.kubeadm.kube_drain:
+        <<: *drain
+        node: "{{ inventory_hostname }}"
+        state: "{{ __move.plan.drain }}"
+      delegate_to: "{{ kube_api_via }}"
+      when: __move.plan.drain is truthy
+
+    - name: Move | Undo an interrupted run's drain in HAProxy
+      quorum.kubeadm.lb_backend:
+        state: ready
+        server: "{{ inventory_hostname }}"
+        wait_seconds: 0
+      loop: "{{ __move.plan.drain_on if __move.plan.resumed else [] }}"
+      loop_control:
+        loop_var: __move_balancer
+      delegate_to: "{{ __move_balancer }}"
+
+    # A drain can take an hour, during which another machine may have failed.
+    - name: Move | Check that it is safe to stop the control plane
+      ansible.builtin.include_role: *gate
+      when: __move.plan.takes_down
+
+    - name: Move | Drain the control plane in HAProxy
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_lb
+        tasks_from: drain
+        apply:
+          delegate_to: "{{ __move_balancer }}"
+        rolespec_validate: false
+      loop: "{{ __move.plan.drain_on }}"
+      loop_control:
+        loop_var: __move_balancer
+
+    - name: Move | Transfer etcd leadership to another member
+      quorum.kubeadm.etcd_maintenance:
+        action: move_leader
+        away_from: "{{ inventory_hostname }}"
+        endpoints: "{{ __move.plan.etcd_endpoints }}"
+      when: __move.plan.takes_down and __move.plan.peers is truthy
+
+    - name: Move | Switch to the new address
+      quorum.kubeadm.move_host: *move
+
+    # NO_PROXY contains the address, and site would not restart the services for it.
+    - name: Move | Configure the container runtime
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.containerd
+        rolespec_validate: false
+
+    - name: Move | Configure the kubelet's service
+      ansible.builtin.include_tasks: tasks/configure_kubelet.yml
+
+- name: Load balancers | Configure HAProxy and keepalived for the new address
+  hosts: "{{ groups['kube_move_balancers'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
+    kube_lb_installed_packages: "{{ __kube_preflight_node.node.installed_packages }}"
+    kube_lb_ca: "{{ __move.plan.ca_pem }}"
+    kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
+    kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
+    kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
+    kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
+  tasks:
+    - name: Load balancers | Configure HAProxy and keepalived
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_lb
+        rolespec_validate: false
+
+- name: Etcd | Update the address in the other members' manifests
+  hosts: "{{ groups['kube_move_peers'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Etcd | Update the list of members, without a restart
+      quorum.kubeadm.move_host:
+        state: noted
+        old: "{{ __move.plan.old }}"
+        addresses: "{{ __move.plan.new }}"
+
+- name: Return | Return the node to service
+  hosts: "{{ groups['kube_move'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kubelet_settle_version: "{{ __kube_preflight_node.node.kubernetes.kubelet_version }}"
+    kube_lb_server: "{{ inventory_hostname }}"
+  tasks:
+    - name: Return | Restart the kubelet and wait until the node is stable
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kubelet
+        tasks_from: settle
+        rolespec_validate: false
+
+    - name: Return | Re-enable the control plane in HAProxy
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_lb
+        tasks_from: restore
+        apply:
+          delegate_to: "{{ __move_balancer }}"
+        rolespec_validate: false
+      loop: "{{ __move.plan.restore_on }}"
+      loop_control:
+        loop_var: __move_balancer
+
+    - name: Return | Recreate the host-network pods
+      quorum.kubeadm.move_pods:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        node: "{{ inventory_hostname }}"
+        old: "{{ __move.plan.old }}"
+      delegate_to: "{{ kube_api_via }}"
+      when: __move.plan.recreates_pods
+
+    - name: Return | Record that the pods are recreated
+      quorum.kubeadm.move_host:
+        state: recreated
+        addresses: "{{ __move.plan.new }}"
+
+    - name: Return | Approve the kubelet's serving certificate
+      ansible.builtin.include_tasks: tasks/approve_serving.yml
+      when: kube_kubelet_serving_certificates | bool
+
+    - name: Return | Uncordon the node
+      quorum.kubeadm.kube_drain:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        node: "{{ inventory_hostname }}"
+        state: uncordoned
+      delegate_to: "{{ kube_api_via }}"
+
+- name: Update the firewalls, backups, timers and monitoring
+  ansible.builtin.import_playbook: site.yml
+  vars:
+    __imported: true
+    site_hosts: "{{ groups['kube_move_site'] | default([]) }}"
+    site_addons: false
+    # verify runs at the end instead.
+    verify_scope: []
+    verify_hosts: []
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: groups['kube_move_site'] is defined
+  vars:
+    __imported: true
+
+- name: End | Finish the move
+  hosts: "{{ groups['kube_move'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: End | Expire the silence
+      ansible.builtin.include_tasks: tasks/silence_end.yml
+      when: __cluster.monitors is truthy
+
+    - name: End | Delete the record
+      quorum.kubeadm.move_host:
+        state: finished
+
+    - name: End | Show the result
+      ansible.builtin.debug:
+        msg: >-
+          {{ inventory_hostname }} now uses {{ __move.plan.new | join(', ') }}.
+          {{ 'Next: Remove ' ~ __move.plan.old | join(', ') ~ ' from the machine' if __move.plan.has_old else '' }}

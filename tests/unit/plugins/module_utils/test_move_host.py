@@ -1,0 +1,234 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The switch of a node's files, static pods and etcd member to a new address."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+from typing import Any, cast
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_uid
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import KUBEADM_FLAGS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import StaticPodIo, StaticPodRunner
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move import rewrite
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move.rewrite import Move
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move.switch import AddressSwitch
+
+OLD, NEW = "10.0.0.2", "10.0.0.121"
+MOVE = Move((OLD,), (NEW,))
+ETCD = """metadata:
+  annotations:
+    kubeadm.kubernetes.io/etcd.advertise-client-urls: https://{host}:2379
+spec:
+    - --advertise-client-urls=https://{host}:2379
+    - --initial-advertise-peer-urls=https://{host}:2380
+    # Joined with --initial-cluster=cp1=https://{host}:2380,cp2=https://10.0.0.22:2380
+    - --initial-cluster=cp1=https://{host}:2380
+    - --listen-client-urls=https://127.0.0.1:2379,https://{host}:2379
+    - --listen-peer-urls=https://{host}:2380
+"""
+API = """metadata:
+  annotations:
+    kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint: {host}:6443
+spec:
+    - --advertise-address={address}
+      httpGet:
+        host: {address}
+"""
+PHASES = ("apiserver", "etcd-server", "etcd-peer")
+
+
+def manifests(address: str) -> dict[str, str]:
+    values = {"address": address, "host": f"[{address}]" if ":" in address else address}
+    return {"etcd": ETCD.format(**values), "kube-apiserver": API.format(**values), "kube-scheduler": "spec: {}\n"}
+
+
+def files(address: str) -> dict[str, str]:
+    return {
+        KUBEADM_FLAGS: f'KUBELET_KUBEADM_ARGS="--node-ip={address} --node-labels=a=b"\n',
+        "/etc/kubernetes/kubelet.conf": f"    server: https://{address}:6443\n",
+        "/etc/kubernetes/admin.conf": "    server: https://10.0.0.200:6443\n",
+        **dict.fromkeys(PHASES, f"{address} cp1"),
+    }
+
+
+class PowerCutError(Exception):
+    pass
+
+
+@dataclass
+class Machine:
+    """A control plane whose pods run as soon as they have a manifest. It loses power at change number `cut`."""
+
+    held: tuple[str, ...] = (OLD, NEW)
+    disk: dict[str, str] = field(default_factory=lambda: files(OLD))
+    active: dict[str, str] = field(default_factory=lambda: manifests(OLD))
+    saved: dict[str, str] = field(default_factory=dict)
+    peer_urls: Sequence[str] = (f"https://{OLD}:2380",)
+    rejects: str = "nothing"
+    has_quorum: bool = True
+    cut: int = -1
+    changes: list[str] = field(default_factory=list)
+
+    def _change(self, what: str) -> None:
+        self.changes.append(what)
+        if len(self.changes) == self.cut:
+            raise PowerCutError
+
+    def read(self, path: str) -> str:
+        return self.disk.get(path, "")
+
+    def write(self, path: str, text: str) -> None:
+        self._change(path)
+        self.disk[path] = text
+
+    def addresses(self) -> Collection[str]:
+        return self.held
+
+    def certificate_names(self, phase: str) -> frozenset[str]:
+        return frozenset(self.disk[phase].split())
+
+    def issue(self, phase: str, _address: str, names: Collection[str]) -> dict[str, str]:
+        return {phase: " ".join(sorted(names))}
+
+    def set_peer_urls(self, urls: Sequence[str], **_options: bool) -> bool:
+        if not self.has_quorum and NEW not in self.active.get("etcd", ""):
+            raise UnreachableError("No etcd endpoint answers")
+        differs = tuple(urls) != self.peer_urls
+        if differs:
+            self._change("peer URL")
+            self.peer_urls = tuple(urls)
+        return differs
+
+    def restart_kubelet(self) -> None:
+        self._change("kubelet")
+
+    def manifests(self) -> dict[str, str]:
+        return dict(self.active)
+
+    def saved_manifests(self) -> dict[str, str]:
+        return dict(self.saved)
+
+    def save_manifest(self, component: str) -> None:
+        self._change(f"stop {component}")
+        self.saved.setdefault(component, self.active.pop(component))
+
+    def remove(self, component: str) -> None:
+        self.active.pop(component, None)
+
+    def write_manifest(self, component: str, text: str) -> None:
+        self._change(f"start {component}")
+        self.active[component] = text
+
+    def delete_saved(self) -> None:
+        self._change("delete the saved manifests")
+        self.saved.clear()
+
+    def is_running(self, component: str) -> bool:
+        return component in self.active
+
+    def health_problem(self, _component: str, manifest: str) -> str:
+        return "it exits" if self.rejects in manifest else ""
+
+    def recent_log(self, _component: str) -> str:
+        return ""
+
+    def move(self, move: Move = MOVE, *, alone: bool = False, effects: bool = True) -> list[str]:
+        runner = StaticPodRunner(cast("StaticPodIo", self), 0)
+        return AddressSwitch(cast("Any", self), runner, alone).run(move, effects=effects)
+
+    def is_at(self, address: str) -> bool:
+        """The peer certificate is left out, because it may have both addresses."""
+        expected = {**files(address), "etcd-peer": self.disk["etcd-peer"]}
+        state = (self.disk, self.active, self.saved, self.peer_urls)
+        return state == (expected, manifests(address), {}, (f"https://{address}:2380",))
+
+
+@pytest.mark.parametrize(("old", "new"), [(OLD, NEW), ("fd00::2", "fd00::2:1")])
+def test_a_moved_manifest_is_the_one_that_kubeadm_writes_for_the_new_address(old: str, new: str) -> None:
+    move = Move.between([old], [new])
+    assert {name: rewrite.moved_manifest(text, move) for name, text in manifests(old).items()} == manifests(new)
+
+
+def test_a_changed_manifest_loses_its_fixed_uid() -> None:
+    assert rewrite.moved_manifest(with_uid(manifests(OLD)["etcd"], "abc"), MOVE) == manifests(NEW)["etcd"]
+
+
+def test_other_flags_keep_the_address_and_are_named_without_their_values() -> None:
+    issuer = f"    - --service-account-issuer=https://secret@{OLD}\n"
+    manifest = manifests(OLD)["kube-apiserver"] + issuer
+    assert rewrite.moved_manifest(manifest, MOVE).endswith(issuer)
+    assert rewrite.other_uses(manifest, MOVE) == ["service-account-issuer"]
+
+
+def test_another_members_manifest_changes_only_in_its_comment() -> None:
+    before = with_uid(manifests(OLD)["etcd"], "abc")
+    after = rewrite.moved_peer(before, Move(("10.0.0.22",), (NEW,)))
+    assert after == before.replace("10.0.0.22", NEW) != before
+
+
+def test_each_family_of_a_dual_stack_node_moves_separately() -> None:
+    move = Move.between([OLD, "fd00::2"], [OLD, "FD00:0::9"])
+    assert rewrite.moved_kubelet_flags(f'A="--node-ip={OLD},fd00::2"', move) == f'A="--node-ip={OLD},fd00::9"'
+
+
+def test_a_second_run_and_a_dry_run_change_nothing() -> None:
+    machine = Machine()
+    steps = machine.move(effects=False)
+    assert machine.changes == []
+    assert machine.move() == steps
+    assert machine.is_at(NEW)
+    assert machine.move() == []
+
+
+@pytest.mark.parametrize(("held", "names"), [((OLD, NEW), {OLD, NEW, "cp1"}), ((NEW,), {NEW, "cp1"})])
+def test_the_peer_certificate_keeps_an_address_that_can_be_the_source(held: tuple[str, ...], names: set[str]) -> None:
+    machine = Machine(held)
+    machine.move()
+    assert machine.certificate_names("etcd-peer") == names
+
+
+def test_pods_that_do_not_start_are_rolled_back_with_their_files_and_peer_url() -> None:
+    machine = Machine(rejects=NEW)
+    with pytest.raises(CommandError, match="was rolled back"):
+        machine.move()
+    assert machine.is_at(OLD)
+
+
+def test_there_is_no_rollback_to_a_lost_address() -> None:
+    machine = Machine((NEW,), rejects=NEW)
+    with pytest.raises(CommandError, match="did not become healthy"):
+        machine.move()
+    machine.rejects = "nothing"
+    machine.move()
+    assert machine.is_at(NEW)
+
+
+def test_nothing_stops_unless_the_other_members_know_the_new_url() -> None:
+    machine = Machine(has_quorum=False)
+    with pytest.raises(UnreachableError):
+        machine.move()
+    assert machine.changes == []
+
+
+def test_the_only_member_gets_its_url_once_it_runs() -> None:
+    machine = Machine((NEW,), has_quorum=False)
+    machine.move(alone=True)
+    assert machine.is_at(NEW)
+
+
+@pytest.mark.parametrize("target", [NEW, OLD])
+@pytest.mark.parametrize("cut", range(1, 16))
+def test_a_move_that_is_cut_off_anywhere_can_be_finished_or_reversed(cut: int, target: str) -> None:
+    machine = Machine(cut=cut)
+    with contextlib.suppress(PowerCutError):
+        machine.move()
+    machine.cut = -1
+    machine.move(Move.between([OLD, NEW], [target]))
+    assert machine.is_at(target)
