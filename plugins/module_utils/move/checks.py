@@ -11,7 +11,7 @@ from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..etcd.quorum import check_restart
 from ..site import node_address
-from ..site.facts import NodeInfo
+from ..site.facts import NodeInfo, endpoint_change
 from .facts import MoveFacts, MoveRequest, MoveStatus
 from .rewrite import canonical, family
 
@@ -71,7 +71,8 @@ def check_new_address(request: MoveRequest, facts: MoveFacts, status: MoveStatus
 def check_old_address(request: MoveRequest, status: MoveStatus) -> Iterator[Finding]:
     name, old = request.name, ", ".join(status.old)
     for address in sorted({*status.old, *status.new} & set(canonical([*status.endpoint, request.vip]))):
-        step = "Keep the node's address separate from the endpoint: every kubelet and client connects to the endpoint"
+        command = playbook_command("change_endpoint", inventory=request.inventory)
+        step = f"Keep the old address in the inventory, and first give the cluster a separate endpoint: {command}"
         yield fatal(name, CHECK, f"{address} is also the API endpoint", step)
     if status.other_uses:
         found = f"{old} is also in settings that the move does not change: {', '.join(status.other_uses)}"
@@ -97,6 +98,14 @@ def check_cluster(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> I
     for other in (one for one in facts.joining if one != name):
         step = "Leave it out of the inventory until the move has finished"
         yield fatal(other, CHECK, "it has not joined the cluster, and this run joins no machine", step)
+
+
+def check_endpoint_change(request: MoveRequest, facts: MoveFacts) -> Iterator[Finding]:
+    """The move configures the load balancers for one endpoint, which would cut off the clients of the other."""
+    if endpoint_change(facts.hosts.values()):
+        command = playbook_command("change_endpoint", inventory=request.inventory)
+        step = f"Finish it, and retire the old endpoint, with the node's old address in the inventory: {command}"
+        yield fatal("", CHECK, "a change of the API endpoint is unfinished", step)
 
 
 def check_control_plane(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> Iterator[Finding]:
