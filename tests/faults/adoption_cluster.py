@@ -29,10 +29,11 @@ LEDGER = "/srv/ledger"
 PREFLIGHT = "--ignore-preflight-errors=SystemVerification,NumCPU"
 WAIT_SECONDS = 600
 # On a busy host, a leader that misses its renewal would restart, and hide what adopt does to containers.
+# A much longer lease would outlast the wait of verify after a restart.
 PATIENT = {
     "extraArgs": [
-        {"name": "leader-elect-lease-duration", "value": "120s"},
-        {"name": "leader-elect-renew-deadline", "value": "110s"},
+        {"name": "leader-elect-lease-duration", "value": "30s"},
+        {"name": "leader-elect-renew-deadline", "value": "25s"},
     ]
 }
 

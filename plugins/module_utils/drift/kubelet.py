@@ -15,12 +15,14 @@ from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import KUBELET_CONFIG, MANIFESTS, SECRET_FIELDS
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..kube.kubeconfig import load_yaml
+from ..kubeadm.config import CRI_SOCKET
 from ..site.facts import NodeInfo
 from ..site.kubelet_edits import describe_edit, keep_edit
 from ..site.setting_values import KUBEADM_FIELDS, flatten, missing_fields
 from .difference import EDITED, PENDING, ROLLING_RESTART, STORED, Difference, origin_of, versus
 
 CONFIG, SERVICE, UNMANAGED = "kubelet-config", "kubelet", "unmanaged"
+RUNTIME_ENDPOINT = "containerRuntimeEndpoint"
 Fields = dict[str, str]
 # The flags that kubeadm writes when a node joins.
 JOIN_FLAGS = frozenset({
@@ -34,6 +36,9 @@ def fields_of(document: Mapping[str, Any]) -> Fields:
     public = {name: HIDDEN if name in SECRET_FIELDS else value for name, value in document.items()}
     # kubeadm sorts the keys, including those of mappings in lists.
     fields = flatten(json.loads(json.dumps(public, sort_keys=True, default=str)))
+    # On an adopted node, kubeadm's default reaches the same socket through the link /var/run.
+    if fields.get(RUNTIME_ENDPOINT) == CRI_SOCKET.replace("/run/", "/var/run/"):
+        fields[RUNTIME_ENDPOINT] = CRI_SOCKET
     # kubeadm adds this on each node that runs systemd-resolved.
     return {path: shown_value(path, value) for path, value in fields.items() if value != RESOLVED_CONF}
 

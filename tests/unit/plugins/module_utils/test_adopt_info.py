@@ -11,6 +11,7 @@ from collections.abc import Callable
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.kubelet import fields_of
 from tests.unit.hand_built import API, ETCD, KUBELET_UNIT, MANAGER, RELEASE, SCHEDULER, HandBuiltNode
 
 DROP_IN = "/etc/systemd/system/kubelet.service.d/20-own.conf"
@@ -183,3 +184,10 @@ def test_a_distribution_without_kubeadm_is_refused() -> None:
     ((found, step),) = survey_host({"state": "none", "tool": "k3s"}).refusals
     assert "k3s" in found
     assert "Build a new cluster" in step
+
+
+def test_kubeadms_spelling_of_the_socket_is_not_drift() -> None:
+    own, default = (
+        {"containerRuntimeEndpoint": f"unix://{run}/containerd/containerd.sock"} for run in ("/run", "/var/run")
+    )
+    assert fields_of(default) == fields_of(own)
