@@ -197,6 +197,7 @@ def main() -> None:
             "allow_unsupported_addons": {"type": "bool", "default": False},
             "settings_only": {"type": "bool", "default": False},
             "runtime_only": {"type": "bool", "default": False},
+            "containerd": {"type": "str", "default": ""},
             "restart": {"type": "list", "elements": "str", "default": []},
             "etcd_hosts": {"type": "list", "elements": "str", "default": []},
             "image_repository": {"type": "str", "default": "registry.k8s.io"},
