@@ -39,6 +39,8 @@ DOWNTIME = ("-e", "move_allow_downtime=true")
 DURING_THE_SWITCH = Point("while the static pods are stopped", r"TASK \[Move \| Switch to the new address", 8)
 # The container runtime writes /etc/hosts. On a real machine, it belongs to the operator.
 SEARCH = "grep -rlwF --exclude=hosts {address} /etc /var/lib/kubelet/kubeadm-flags.env || true"
+# Step 5 of the procedure in docs/nodes.md.
+RESTART_ETCD = "kill $(pgrep -x etcd); sleep 30"
 JOIN_FLAG = re.compile(r'"--initial-cluster=[^"]*"')
 MEMBERS = (
     "curl -sS --cacert {pki}/ca.crt --cert {pki}/healthcheck-client.crt --key {pki}/healthcheck-client.key "
@@ -156,6 +158,8 @@ def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Po
         if planned:
             promote = "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
             inside(site.settings, node, f"{promote}; ip address del {old} dev eth0")
+            if node.startswith("cp"):
+                inside(site.settings, node, RESTART_ETCD)
         problem = aftermath(site, node, old, before)
     ledger = report(out)["ledger"]
     return "; ".join(filter(None, [problem, *ledger["problems"]])) or Passed(f"{ledger['acknowledged']} writes kept")
