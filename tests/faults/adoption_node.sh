@@ -85,10 +85,12 @@ apt-mark hold kubelet kubeadm kubectl >/dev/null
 printf '%s\n' 'net.ipv4.ip_forward = 1' 'net.bridge.bridge-nf-call-iptables = 1' >/etc/sysctl.d/k8s.conf
 sysctl -q -p /etc/sysctl.d/k8s.conf
 
-# Only the lab needs the second edit: its containers lack CAP_SYS_RESOURCE.
+PAUSE=$(kubeadm config images list --kubernetes-version "$VERSION" | grep /pause:)
+# Only the lab needs the last edit: its containers lack CAP_SYS_RESOURCE.
 mkdir -p /etc/containerd
 containerd config default |
     sed -e 's/SystemdCgroup = false/SystemdCgroup = true/' \
+        -e "s|registry.k8s.io/pause:[0-9.]*|$PAUSE|" \
         -e 's/restrict_oom_score_adj = false/restrict_oom_score_adj = true/' >/etc/containerd/config.toml
 systemctl daemon-reload
 systemctl enable -q --now containerd.service
