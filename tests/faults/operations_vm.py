@@ -38,7 +38,8 @@ def boot_id(site: Site) -> str:
 
 def graceful_shutdown(site: Site) -> str:
     """The node is not drained, so only the kubelet can stop the pod."""
-    overrides = json.dumps({"apiVersion": "v1", "spec": {"nodeName": NODE}})
+    # The reboot takes longer than the default toleration, after which the pod would be deleted with its status.
+    overrides = json.dumps({"apiVersion": "v1", "spec": {"nodeName": NODE, "tolerations": [{"operator": "Exists"}]}})
     site.kubectl("run", POD, f"--image={release(site.version).test_image}", f"--overrides={overrides}", "--", "pause")
     try:
         site.kubectl("wait", "--for=condition=Ready", f"pod/{POD}", "--timeout=300s")
@@ -50,7 +51,7 @@ def graceful_shutdown(site: Site) -> str:
     except LabError as exc:
         return str(exc)
     finally:
-        site.kubectl("delete", "pod", POD, "--wait=false")
+        site.kubectl("delete", "pod", POD, "--wait=false", "--ignore-not-found")
     return "" if "node shutdown" in message else f"the kubelet did not stop the pod: {message!r}"
 
 
