@@ -29,6 +29,8 @@ FLAG_VARIABLES = {
 ETCD_SERVERS = "--etcd-servers"
 # The join and etcd_guard set these, and they survive a regeneration.
 IGNORED = ("--initial-cluster", "--initial-cluster-state", "metadata.uid")
+# kubeadm derives this from the timeouts of the run that wrote the manifest, and so from its kube_timeout_factor.
+IGNORED_TIMEOUT = "startupProbe.failureThreshold"
 # kubeadm mounts these directories only if they exist, so they come and go with OS packages.
 OPTIONAL_MOUNT = re.compile(r"/etc/pki(/ca-trust|/tls/certs)?|/(etc|usr/share|usr/local/share)/ca-certificates")
 # The values of all other fields are hidden, because users may put secrets anywhere.
@@ -87,7 +89,7 @@ def settings_of(component: str, manifest: str) -> Settings:
         **{f"{ENV}{one.get('name')}": json.dumps(one, sort_keys=True) for one in rows(main.get("env"))},
         **{f"container={one.get('name')}": json.dumps(one, sort_keys=True) for one in sidecars},
     }
-    return _without(found, *IGNORED)
+    return _without(found, *IGNORED, IGNORED_TIMEOUT)
 
 
 def _shown(name: str, value: str | None) -> str | None:

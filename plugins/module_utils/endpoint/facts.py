@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the plan of an endpoint change knows about the hosts and the cluster. Pure."""
+"""The state of the hosts and the cluster, from which an endpoint change is planned. Pure."""
 
 from __future__ import annotations
 

@@ -139,7 +139,7 @@ class _Work:
 
     @property
     def stored_names(self) -> list[str]:
-        """kubeadm adds the name in controlPlaneEndpoint by itself."""
+        """kubeadm adds the name in controlPlaneEndpoint automatically."""
         name = split_endpoint(self.change.target.server)[0]
         return [one for one in self.kept_names if one != name or one == self.change.target.vip]
 

@@ -27,7 +27,7 @@ def hosts_of(change: EndpointChange) -> tuple[list[str], list[str]]:
 
 
 def retired_addresses(change: EndpointChange, own_addresses: Collection[str]) -> list[str]:
-    """What stops working when the previous endpoint is retired, each as HOST or HOST:PORT.
+    """The addresses that stop working when the previous endpoint is retired, each as HOST or HOST:PORT.
 
     own_addresses: those of the control planes. An API server keeps serving at its own address.
     """

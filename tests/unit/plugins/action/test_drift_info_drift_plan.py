@@ -71,6 +71,15 @@ def test_an_untouched_node_has_no_difference(node: Node) -> None:
     assert plan(node, "upgrade") == ""
 
 
+def test_a_manifest_from_a_run_with_longer_timeouts_is_no_difference() -> None:
+    def differences(field: str) -> list[str]:
+        running, desired = ({"etcd": f"{ETCD}    startupProbe:\n      {field}: {value}\n"} for value in (72, 24))
+        return [one.id for one in compare_manifests("cp1", {"running": running, "stored": desired, "desired": desired})]
+
+    assert differences("failureThreshold") == []
+    assert len(differences("periodSeconds")) == 1
+
+
 def test_formatting_and_what_kubeadm_derives_from_the_host_are_no_difference(node: Node) -> None:
     pod = yaml.safe_load((node.root / API[1:]).read_text())
     container = pod["spec"]["containers"][0]
