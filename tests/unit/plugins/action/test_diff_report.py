@@ -88,7 +88,7 @@ def test_nodes_members_and_versions(cluster: Cluster) -> None:
 
 def test_a_changed_address_is_found_with_and_without_ssh(cluster: Cluster) -> None:
     cluster.world.kubernetes("w1")["node_ip"] = "10.0.0.77"
-    assert cluster.differences() == {"w1 address:kube_node_ip": "replace_node"}
+    assert cluster.differences() == {"w1 address:kube_node_ip": "move_node"}
     del cluster.world.nodes["w1"]
     cluster.nodes["w1"]["addresses"] = [{"type": "InternalIP", "address": "10.0.0.77"}]
     assert [one["found"] for one in cluster.run()["report"]["differences"]] == [
