@@ -52,6 +52,8 @@ def fill(cluster):
 for attempt in range(120):
     try:
         api.get("/api/v1/namespaces/kube-system")
+        # The API server creates its default roles after it has begun to serve.
+        api.get("/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-admin")
         break
     except KubeadmError:
         time.sleep(0.5)

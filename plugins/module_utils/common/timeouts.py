@@ -41,6 +41,8 @@ WAITS: dict[str, dict[str, int]] = {
     "encryption_rewrite": KUBE_API,
     "encryption_stored": {"timeout": 30},
     "endpoint_check": {"timeout": 30},
+    "endpoint_cluster": {**KUBE_API, "wait_seconds": 300},
+    "endpoint_step": {"timeout": 90},
     "etcd_bootstrap": {**ETCD_API, "wait_seconds": 120},
     "etcd_gate": {**ETCD_API, "wait_seconds": 0},
     "etcd_guard": {"timeout": 120},

@@ -12,8 +12,8 @@ from typing import Any
 from ..common.text_tables import host_list, natural
 
 SITE, ROLLING_RESTART, REPLACE = "site", "rolling_restart", "replace_node"
-# The area for kubeadm's ConfigMaps.
 MOVE = "move_node"
+# The area for kubeadm's ConfigMaps.
 STORED = "stored"
 # The origin of a difference. EDITED: the node no longer has what a playbook wrote. UNLISTED: the node and the cluster's
 # stored configuration have a setting that the inventory lacks. PENDING: any other difference.
