@@ -130,6 +130,13 @@ Routine operations:
       take: ["s", "API gap s"]
       row: "a rotation, undisturbed"
       show: "{} s, gap {} s"
+    endpoint:
+      text: "Change the VIP and the port, killed and resumed, with three requests a second to the old VIP"
+      from: [faults, endpoint]
+      take: ["measured"]
+      row: "3"
+      pattern: 'gap ([\d.]+) s'
+      show: "Gap {} s"
     reset:
       text: "Reset six machines"
       from: [faults, reset]
