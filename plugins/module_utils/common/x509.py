@@ -50,17 +50,26 @@ def _issuer_and_subject(encoded: str) -> tuple[bytes, bytes]:
     return der[issuer.start : issuer.end], der[subject.start : subject.end]
 
 
-def _signers(pem: str) -> frozenset[str]:
-    """A bundle's certificates, except for those that are higher up in the chain of another one."""
+def _public_key(encoded: str) -> bytes:
+    """A damaged certificate stands for itself."""
+    try:
+        return public_key_info(base64.b64decode(encoded, validate=True))
+    except (ValueError, InputError):
+        return encoded.encode("utf-8", "replace")
+
+
+def _signers(pem: str) -> frozenset[bytes]:
+    """The public keys of a bundle's certificates, except for those that are higher up in the chain of another one."""
     names = {encoded: _issuer_and_subject(encoded) for encoded in _wrapped(pem)}
     parents = {issuer for issuer, subject in names.values() if issuer != subject}
-    return frozenset(encoded for encoded, (_issuer, subject) in names.items() if subject not in parents)
+    return frozenset(_public_key(encoded) for encoded, (_issuer, subject) in names.items() if subject not in parents)
 
 
 def same_ca(one: str, other: str) -> bool:
     """Whether two CA bundles have a CA in common. During a CA rotation a bundle has two.
 
-    The root of an intermediate CA does not count, because a company's clusters all share it.
+    Public keys are compared, so a CA that was reissued with its key is the same CA. The root of an intermediate CA does
+    not count, because a company's clusters all share it.
     """
     mine, theirs = _signers(one), _signers(other)
     return bool(mine & theirs) if mine and theirs else one.split() == other.split()
