@@ -396,4 +396,3 @@
         msg: >-
           {{ inventory_hostname }} now uses {{ __move.plan.new | join(', ') }}.
           {{ 'Next: Remove ' ~ __move.plan.old | join(', ') ~ ' from the machine' if __move.plan.has_old else '' }}
-          {{ 'and then restart its etcd: kill $(pgrep -x etcd)' if __move.plan.has_old and __move.plan.has_member else '' }}

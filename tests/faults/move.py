@@ -11,6 +11,7 @@ With --keep, it can resume at any step:
 from __future__ import annotations
 
 import json
+import os
 import re
 import time
 from collections.abc import Collection, Iterator
@@ -32,18 +33,16 @@ from tests.faults.operations_reboot import RATE, cordoned, on_each
 from tests.faults.steps import Passed, problem_of, refused
 from tests.lanes import KUBE_VERSION
 
-MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
+MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 SINGLE = ("cp1", "w1")
 MOVE = "playbooks/move_node.yml"
 DOWNTIME = ("-e", "move_allow_downtime=true")
 DURING_THE_SWITCH = Point("while the static pods are stopped", r"TASK \[Move \| Switch to the new address", 8)
 # The container runtime writes /etc/hosts. On a real machine, it belongs to the operator.
 SEARCH = "grep -rlwF --exclude=hosts {address} /etc /var/lib/kubelet/kubeadm-flags.env || true"
-# Step 5 of the procedure in docs/nodes.md.
-RESTART_ETCD = "kill $(pgrep -x etcd); sleep 30"
 JOIN_FLAG = re.compile(r'"--initial-cluster=[^"]*"')
 MEMBERS = (
-    "curl -sS --cacert {pki}/ca.crt --cert {pki}/healthcheck-client.crt --key {pki}/healthcheck-client.key "
+    "curl -sS -m 10 --cacert {pki}/ca.crt --cert {pki}/healthcheck-client.crt --key {pki}/healthcheck-client.key "
     "-d '{{}}' https://127.0.0.1:2379/v3/cluster/member/list"
 ).format(pki="/etc/kubernetes/pki/etcd")
 
@@ -136,6 +135,23 @@ def previews(site: Site) -> str:
     return problem or check.problem() or ("" if is_shown else "--check does not print the plan, or reports changes")
 
 
+def remove_address(site: Site, node: str, old: IPv4Interface, new: IPv4Interface) -> str:
+    """etcd's gateway must keep responding without a restart.
+
+    It dials a listener at random, so the test looks at all of the node's connections to itself.
+    """
+    doomed = site.on(node, "ss", "-Htnp", "state", "established", "src", str(old.ip), "dst", str(new.ip))
+    promote = "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
+    inside(site.settings, node, f"{promote}; ip address del {old} dev eth0")
+    if not node.startswith("cp"):
+        return ""
+    if doomed.strip():
+        return f"{node} connects to itself from {old.ip}: {' '.join(doomed.split())[:300]}"
+    for address in ("127.0.0.1", str(new.ip)):
+        inside(site.settings, node, MEMBERS.replace("127.0.0.1", address))
+    return ""
+
+
 def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Point | None = None) -> str:
     """Move the node under the prober. planned: whether the machine has both addresses during the run."""
     (old, new), before = addresses(site, node), identity(site, node)
@@ -155,14 +171,10 @@ def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Po
                 return f"the run ended before it was killed: {first.text[-300:]}"
         if problem := problem_of(play(site, MOVE, *options)):
             return problem
-        if planned:
-            promote = "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
-            inside(site.settings, node, f"{promote}; ip address del {old} dev eth0")
-            if node.startswith("cp"):
-                inside(site.settings, node, RESTART_ETCD)
-        problem = aftermath(site, node, old, before)
-    ledger = report(out)["ledger"]
-    return "; ".join(filter(None, [problem, *ledger["problems"]])) or Passed(f"{ledger['acknowledged']} writes kept")
+        problem = (remove_address(site, node, old, new) if planned else "") or aftermath(site, node, old, before)
+    seen = report(out)
+    note = f"gap {seen['longest_gap']} s at load {os.getloadavg()[1]:.0f}; {seen['ledger']['acknowledged']} writes kept"
+    return "; ".join(filter(None, [problem, *seen["ledger"]["problems"]])) or Passed(note)
 
 
 def no_drift(site: Site) -> str:
@@ -200,5 +212,5 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    setup = "3 control planes and a load balancer, then 1 control plane; 1 worker. The times are not a benchmark."
+    setup = "Steps 1 to 5 have seven machines. The others have one control plane, so the API is down while it moves."
     return numbered_steps.section("Nodes that change their address", setup, data)

@@ -16,7 +16,7 @@ from ..site.layout import ClusterLayout
 
 @dataclass(frozen=True)
 class MoveStatus:
-    """What move_host has read on the node."""
+    """The node's state, as move_host returns it."""
 
     old: Sequence[str] = ()
     new: Sequence[str] = ()

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..certificates.host import KUBEADM_SECONDS
+from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
 from ..common.unchecked import items
 from ..common.x509 import names_of
@@ -34,6 +34,7 @@ from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.run import format_documents, redact
 from ..kubeadm.static_pod_host import SCRATCH_DIR
 from ..kubeadm.static_pods import API, ETCD
+from .local_routes import route_commands
 from .rewrite import Move, canonical, other_uses
 from .switch import API_CERTIFICATE, PEER_CERTIFICATE, SERVER_CERTIFICATE, AddressSwitch, kubelet_addresses
 
@@ -59,15 +60,15 @@ class MoveSettings:
 
 def certificate_documents(documents: list[Document], address: str, names: Collection[str], pki: str) -> list[Document]:
     """The kubeadm documents for one certificate with these names. kubeadm adds its default names."""
-    sans = sorted(names)
+    etcd = {"local": {"dataDir": "/var/lib/etcd", "serverCertSANs": sorted(names), "peerCertSANs": sorted(names)}}
     changed = []
     for one in documents:
         if one["kind"] == "InitConfiguration":
             changed.append({**one, "localAPIEndpoint": {**one["localAPIEndpoint"], "advertiseAddress": address}})
         elif one["kind"] == "ClusterConfiguration":
-            etcd = {"local": {"dataDir": "/var/lib/etcd", "serverCertSANs": sans, "peerCertSANs": sans}}
-            changed.append({**one, "apiServer": {"certSANs": sans}, "etcd": etcd, "certificatesDir": pki})
-    return changed
+            # The inventory's names are left out, because a rollback must not keep the new address.
+            changed.append({**one, "apiServer": {}, "etcd": etcd})
+    return with_more_names(changed, names, pki)
 
 
 class MoveHost:
@@ -85,6 +86,21 @@ class MoveHost:
 
     def addresses(self) -> Collection[str]:
         return canonical(str(row["address"]) for row in read_network(self._host)["addresses"])
+
+    def set_local_routes(self, move: Move) -> None:
+        for argv in route_commands(json.loads(self._ip(["ip", "-j", "address"])), move):
+            self._ip(argv)
+
+    def _ip(self, argv: list[str]) -> str:
+        result = self._host.run(argv)
+        if result.code:
+            raise CommandError(
+                f"Cannot set the source address of the node's connections to itself (exit {result.code})",
+                where=" ".join(argv),
+                found=result.err.strip(),
+                next_step="Fix the problem that ip reports, then run the same playbook again",
+            )
+        return result.out
 
     def certificate_names(self, phase: str) -> frozenset[str]:
         return names_of(self.read(f"{PKI}/{FILES[phase][0]}.crt"))

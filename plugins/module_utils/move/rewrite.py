@@ -14,6 +14,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from ..common.addresses import is_address, parse_address
+from ..endpoint.edits import SERVER, changed_names
 from ..host.etcd_manifest import JOINED_LINE, UID_LINE, UID_NOTE_LINES
 
 _FLAGS = (
@@ -25,7 +26,6 @@ MANIFEST_LINE = re.compile(
     rf"""^ *(?:- ['"]?--(?:{_FLAGS})=|kubeadm\.kubernetes\.io/\S*advertise\S*: |host: |# Joined with ).*$""",
     re.MULTILINE,
 )
-SERVER_LINE = re.compile(r"^ *server: .*$", re.MULTILINE)
 NODE_IP = re.compile(r"(?<=--node-ip=)[0-9A-Fa-f.:,]+")
 # An IPv6 address in a URL, an IPv4 address, or an IPv6 address that is a whole value.
 ADDRESS = re.compile(
@@ -80,7 +80,7 @@ def moved_manifest(manifest: str, move: Move) -> str:
 
 
 def moved_kubeconfig(text: str, move: Move) -> str:
-    return _within(SERVER_LINE, text, move)
+    return _within(SERVER, text, move)
 
 
 def moved_kubelet_flags(text: str, move: Move) -> str:
@@ -101,4 +101,4 @@ def other_uses(manifest: str, move: Move) -> list[str]:
 
 def certificate_names(names: Collection[str], move: Move, kept: Collection[str] = ()) -> frozenset[str]:
     """The names that a certificate needs after the move. kept: old addresses that stay valid."""
-    return frozenset({name for name in names if name not in move.old or name in kept} | {move.new[0]})
+    return frozenset(changed_names(names, move.new[:1], [one for one in move.old if one not in kept]))

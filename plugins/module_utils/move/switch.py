@@ -35,6 +35,9 @@ class MoveIo(Protocol):
     def addresses(self) -> Collection[str]:
         """The addresses on the machine's interfaces."""
 
+    def set_local_routes(self, move: Move) -> None:
+        """Make the machine's connections to its new address independent of the old one."""
+
     def certificate_names(self, phase: str) -> frozenset[str]: ...
 
     def issue(self, phase: str, address: str, names: Collection[str]) -> dict[str, str]:
@@ -94,6 +97,8 @@ class AddressSwitch:
         steps = [f"write {path}" for path in files] + [f"restart {name}" for name in desired if restarts]
         if not effects:
             return steps
+        if desired:
+            self.io.set_local_routes(move)
         if restarts:
             self._restart(move, desired, files)
         else:
@@ -139,6 +144,8 @@ class AddressSwitch:
             )
         except CommandError:
             self._try_to_announce(current)
+            with contextlib.suppress(CommandError):
+                self.io.set_local_routes(back)
             raise
 
     def _restart_without_rollback(self, desired: Mapping[str, str], files: Mapping[str, str]) -> None:

@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import KUBEADM_FLAGS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import StaticPodIo, StaticPodRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move import rewrite
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move.local_routes import route_commands
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.rewrite import Move
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.switch import AddressSwitch
 
@@ -58,6 +59,11 @@ def files(address: str) -> dict[str, str]:
     }
 
 
+def link(primary: str, *secondaries: str) -> dict[str, Any]:
+    rows = [{"local": primary}, *({"local": one, "secondary": True} for one in secondaries)]
+    return {"ifname": "eth0", "addr_info": [{"family": "inet", "prefixlen": 24, **row} for row in rows]}
+
+
 class PowerCutError(Exception):
     pass
 
@@ -75,6 +81,9 @@ class Machine:
     has_quorum: bool = True
     cut: int = -1
     changes: list[str] = field(default_factory=list)
+    # The source of the machine's connections to each address, and the one to NEW when etcd last started.
+    sources: dict[str, str] = field(default_factory=lambda: {NEW: OLD})
+    gateway_source: str = ""
 
     def _change(self, what: str) -> None:
         self.changes.append(what)
@@ -90,6 +99,10 @@ class Machine:
 
     def addresses(self) -> Collection[str]:
         return self.held
+
+    def set_local_routes(self, move: Move) -> None:
+        for argv in route_commands([link(*self.held)], move):
+            self.sources[argv[4]] = argv[-1]
 
     def certificate_names(self, phase: str) -> frozenset[str]:
         return frozenset(self.disk[phase].split())
@@ -125,6 +138,8 @@ class Machine:
     def write_manifest(self, component: str, text: str) -> None:
         self._change(f"start {component}")
         self.active[component] = text
+        if component == "etcd":
+            self.gateway_source = self.sources[NEW]
 
     def delete_saved(self) -> None:
         self._change("delete the saved manifests")
@@ -147,7 +162,8 @@ class Machine:
         """The peer certificate is left out, because it may have both addresses."""
         expected = {**files(address), "etcd-peer": self.disk["etcd-peer"]}
         state = (self.disk, self.active, self.saved, self.peer_urls)
-        return state == (expected, manifests(address), {}, (f"https://{address}:2380",))
+        is_routed = OLD not in self.held or self.sources[NEW] == address
+        return is_routed and state == (expected, manifests(address), {}, (f"https://{address}:2380",))
 
 
 @pytest.mark.parametrize(("old", "new"), [(OLD, NEW), ("fd00::2", "fd00::2:1")])
@@ -192,6 +208,26 @@ def test_the_peer_certificate_keeps_an_address_that_can_be_the_source(held: tupl
     machine = Machine(held)
     machine.move()
     assert machine.certificate_names("etcd-peer") == names
+
+
+def test_etcds_gateway_does_not_connect_from_the_old_address() -> None:
+    machine = Machine()
+    machine.move()
+    assert machine.gateway_source == NEW
+
+
+@pytest.mark.parametrize(
+    "links",
+    [
+        [link(NEW)],
+        [link(OLD), link(NEW)],
+        [link("10.0.0.9", NEW)],
+        [link(OLD, "10.0.0.200")],
+        [{"ifname": "eth0", "addr_info": [{"family": "inet6", "local": "fd00::2", "prefixlen": 64}]}, {"ifname": "a"}],
+    ],
+)
+def test_routes_that_do_not_depend_on_the_old_address_are_left_alone(links: list[dict[str, Any]]) -> None:
+    assert route_commands(links, MOVE) == []
 
 
 def test_pods_that_do_not_start_are_rolled_back_with_their_files_and_peer_url() -> None:
