@@ -141,6 +141,7 @@
     site_new: *prepared
     site_addons: false
     kube_preflight_changes_endpoint: true
+    kube_preflight_quiet: true
 
 - name: Certificates | Update the names in the API server certificates
   hosts: "{{ groups['kube_endpoint_certificate'] | default([]) }}"

@@ -225,6 +225,7 @@ class ActionModule(ActionBase):
                 "rules": {"type": "dict", "default": {}},
                 "report_only": {"type": "bool", "default": False},
                 "adopting": {"type": "bool", "default": False},
+                "quiet": {"type": "bool", "default": False},
             }
         )
         variables = task_vars or {}
@@ -255,7 +256,7 @@ class ActionModule(ActionBase):
         )
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
         # adopt has printed its own plan, which includes what site would warn about.
-        if not options["report_only"] and not options["adopting"]:
+        if not options["report_only"] and not options["adopting"] and (preflight.fatal or not options["quiet"]):
             self._show(preflight, summary(known["pod_network"]))
         if self._connection.transport == "ssh" and not self._connection.get_option("pipelining"):
             self._display.warning(NO_PIPELINING)

@@ -32,6 +32,10 @@ options:
     description: Thresholds and exceptions. The defaults are those of the C(kube_preflight) role.
     type: dict
     default: {}
+  quiet:
+    description: Print the findings only if one is fatal.
+    type: bool
+    default: false
   report_only:
     description: Return the findings and the plan without printing them, and do not fail if a finding is fatal.
     type: bool
@@ -223,6 +227,7 @@ def main() -> None:
             "rules": {"type": "dict", "default": {}},
             "report_only": {"type": "bool", "default": False},
             "adopting": {"type": "bool", "default": False},
+            "quiet": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

@@ -71,6 +71,28 @@ def read_live(api: KubeApi, settings: CoreAddonSettings) -> LiveAddons:
     )
 
 
+def wait_for_rollout(
+    api: KubeApi,
+    path: str,
+    wait_seconds: float,
+    sleep: Callable[[float], None],
+    has_failed: Callable[[], bool] = lambda: False,
+) -> str:
+    """Return "" once the workload's rollout is complete, or its progress if it has stalled.
+
+    wait_seconds: how long it may go without updating another pod. has_failed: whether to give up before that.
+    """
+    furthest, idle = 0, 0.0
+    while True:
+        wanted, updated, available, complete = rollout_progress(api.get(path))
+        if complete:
+            return ""
+        furthest, idle = (updated, 0.0) if updated > furthest else (furthest, idle + POLL_SECONDS)
+        if idle > wait_seconds or (idle and has_failed()):
+            return f"{updated} of {wanted} pods were updated and {available} available"
+        sleep(POLL_SECONDS)
+
+
 class CoreAddonsRunner:
     """wait_seconds: how long a rollout may go without updating another pod."""
 
@@ -145,16 +167,15 @@ class CoreAddonsRunner:
 
     def _wait(self, name: str, old_pods: Collection[str]) -> str:
         """Return "" once the rollout is complete, or the reason why it has stalled."""
-        furthest, idle = 0, 0.0
-        while True:
-            wanted, updated, available, complete = rollout_progress(self._api.get(WORKLOADS[name]))
-            if complete:
-                return ""
-            furthest, idle = (updated, 0.0) if updated > furthest else (furthest, idle + POLL_SECONDS)
-            new = [pod for pod in self._pods(name) if pod["metadata"]["name"] not in old_pods] if idle else []
-            if idle > self._wait_seconds or any(_restarts(pod) >= MAX_RESTARTS for pod in new):
-                return f"{updated} of {wanted} pods were updated and {available} available{self._pod_problem(new)}"
-            self._sleep(POLL_SECONDS)
+
+        def new_pods() -> list[dict[str, Any]]:
+            return [pod for pod in self._pods(name) if pod["metadata"]["name"] not in old_pods]
+
+        def is_crashing() -> bool:
+            return any(_restarts(pod) >= MAX_RESTARTS for pod in new_pods())
+
+        stalled = wait_for_rollout(self._api, WORKLOADS[name], self._wait_seconds, self._sleep, is_crashing)
+        return stalled + self._pod_problem(new_pods()) if stalled else ""
 
     def _pod_problem(self, pods: Sequence[Mapping[str, Any]]) -> str:
         """Read why a pod fails now, because the rollback deletes it."""

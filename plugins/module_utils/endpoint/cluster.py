@@ -10,8 +10,8 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any
 
 from ..common.unchecked import mapping
-from ..core_addons.plan import CONFIG_MAPS, KUBE_PROXY, WORKLOADS, rollout_progress
-from ..core_addons.rollout import STRATEGIC
+from ..core_addons.plan import CONFIG_MAPS, KUBE_PROXY, WORKLOADS
+from ..core_addons.rollout import STRATEGIC, wait_for_rollout
 from ..errors import KubeadmError
 from ..host.kubeadm_files import parse_document
 from ..kube.client import KubeApi, Object, node_path
@@ -34,7 +34,7 @@ WORKLOAD_KINDS = {"DaemonSet": "daemonsets", "Deployment": "deployments", "State
 # A ConfigMap has this annotation from its change until the pods that read it have been told to restart.
 RESTART_DUE = "quorum.kubeadm/restart-due"
 RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
-POLL_SECONDS, PAGE_SIZE = 2.0, "500"
+PAGE_SIZE = "500"
 
 
 def _name(path: str) -> str:
@@ -169,18 +169,11 @@ class ClusterEndpoint:
         return True
 
     def _wait(self, path: str) -> None:
-        furthest, idle = 0, 0.0
-        while not self._api.dry_run:
-            wanted, updated, available, complete = rollout_progress(self._api.get(path))
-            if complete:
-                return
-            furthest, idle = (updated, 0.0) if updated > furthest else (furthest, idle + POLL_SECONDS)
-            if idle > self._wait_seconds:
-                raise KubeadmError(
-                    "A rollout with the new endpoint has stalled. Both endpoints still work",
-                    where=_name(path),
-                    found=f"{updated} of {wanted} pods were updated and {available} available",
-                    next_step="Check the logs of its pods, then run the same playbook again. To roll back, first "
-                    "restore the old endpoint in the inventory",
-                )
-            self._sleep(POLL_SECONDS)
+        if not self._api.dry_run and (stalled := wait_for_rollout(self._api, path, self._wait_seconds, self._sleep)):
+            raise KubeadmError(
+                "A rollout with the new endpoint has stalled. Both endpoints still work",
+                where=_name(path),
+                found=stalled,
+                next_step="Check the logs of its pods, then run the same playbook again. To roll back, first "
+                "restore the old endpoint in the inventory",
+            )

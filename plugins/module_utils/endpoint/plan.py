@@ -143,6 +143,17 @@ class _Work:
         name = split_endpoint(self.change.target.server)[0]
         return [one for one in self.kept_names if one != name or one == self.change.target.vip]
 
+    def groups(self, certificates: Sequence[str]) -> dict[str, Sequence[str]]:
+        """The hosts of the plays that both a switch and a retirement run."""
+        everything = [machine.name for machine in self.facts.machines]
+        return {
+            "checked": everything[:1],
+            "all": everything,
+            "certificate": certificates,
+            "balancer": [machine.name for machine in self.facts.with_role(LOAD_BALANCER)],
+            "api": [machine.name for machine in self.facts.with_role(CONTROL_PLANE)],
+        }
+
     def values(self) -> dict[str, Any]:
         target = self.change.target
         # A kubelet that is about to restart needs the new endpoint in NO_PROXY. Other workers are left alone.
@@ -184,12 +195,8 @@ def _plan_switch(work: _Work) -> EndpointPlan:
         "summary": summary,
     }
     groups = {
-        "checked": [machine.name for machine in facts.machines[:1]],
-        "all": [machine.name for machine in facts.machines],
-        "certificate": work.certificates(work.kept_names, ()),
-        "balancer": [machine.name for machine in facts.with_role(LOAD_BALANCER)],
+        **work.groups(work.certificates(work.kept_names, ())),
         "node": [machine.name for machine in facts.nodes],
-        "api": [machine.name for machine in facts.with_role(CONTROL_PLANE)],
         "kubelet": work.kubelets,
         "switched": [machine.name for machine in facts.machines],
     }
@@ -204,13 +211,13 @@ def _plan_retirement(work: _Work) -> EndpointPlan:
     if change.stage != RETIRING:
         findings += [*checks.check_references(facts, request, change), *checks.check_clients(facts, request, change)]
     wanted, dropped = hosts_of(change)[0], work.dropped_names
-    certificates, balancers = work.certificates(wanted, dropped), [one.name for one in facts.with_role(LOAD_BALANCER)]
+    groups = work.groups(work.certificates(wanted, dropped))
+    certificates, balancers = groups["certificate"], groups["balancer"]
     steps = []
     if certificates:
         steps += [f"Remove {', '.join(dropped)} from the API server certificates: {host_list(certificates)}"]
     if change.previous.vrid and (change.previous.vip, change.previous.port) != (change.target.vip, change.target.port):
         steps += [f"Stop serving {host_port(change.previous.vip, change.previous.port)} on {host_list(balancers)}"]
-    everything = [machine.name for machine in facts.machines]
     values = {
         **work.values(),
         "searched": [] if change.stage == RETIRING else work.retired,
@@ -220,13 +227,6 @@ def _plan_retirement(work: _Work) -> EndpointPlan:
         "stored_names": [],
         "dropped_names": dropped,
         "summary": [f"{_shown(change.previous)} is retired. The cluster uses {_shown(change.target)}."],
-    }
-    groups = {
-        "checked": everything[:1],
-        "all": everything,
-        "certificate": certificates,
-        "balancer": balancers,
-        "api": [machine.name for machine in facts.with_role(CONTROL_PLANE)],
     }
     title = f"Retire {_shown(change.previous)}. This cannot be rolled back:"
     return EndpointPlan(findings, _numbered(title, [*steps, "Delete the record of the change"]), groups, values)

@@ -26,6 +26,7 @@ kube_preflight_allow_unsupported_os: false
 kube_preflight_etcd_remove: []
 kube_preflight_replaced: ""
 kube_preflight_changes_endpoint: false
+kube_preflight_quiet: false
 kube_preflight_restores: ""
 kube_preflight_restore_ca: ""
 kube_preflight_upgrade: false

@@ -127,6 +127,10 @@ argument_specs:
         description: Accept an API endpoint that differs from the running cluster's. The playbook C(change_endpoint) sets it.
         type: bool
         default: false
+      kube_preflight_quiet:
+        description: Print the findings only if one is fatal. The playbook C(change_endpoint) sets it for its second preflight.
+        type: bool
+        default: false
       kube_preflight_replaced:
         description:
           - A machine that will be removed and reset before it joins again. It is checked as if this had already

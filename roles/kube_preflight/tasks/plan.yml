@@ -23,6 +23,7 @@
       kube_bundle_dir: "{{ kube_bundle_dir }}"
       kube_api_via: "{{ kube_api_via }}"
       kube_ignore_preflight_errors: "{{ kube_ignore_preflight_errors }}"
+    quiet: "{{ kube_preflight_quiet }}"
     rules:
       min_memory_control_plane: "{{ kube_preflight_min_memory_mib_control_plane }}"
       min_memory_worker: "{{ kube_preflight_min_memory_mib_worker }}"

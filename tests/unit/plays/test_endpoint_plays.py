@@ -43,6 +43,7 @@ def test_no_kubelet_switches_before_both_endpoints_are_served_and_reached(tmp_pa
     expected = ["queried", "record", "certificate", "balance", "reach", "stored", "admins", "kubelet"]
     assert list(dict.fromkeys(steps)) == expected, plays.output[-3000:]
     assert steps == sorted(steps, key=expected.index)
+    assert plays.output.count("Preflight of ") == 1
 
     files = {one["path"]: one["content"] for one in configured[0].arguments["files"]}
     assert "    bind *:8443\n    bind *:6443\n" in files[HAPROXY]
