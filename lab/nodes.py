@@ -28,6 +28,7 @@ from lab.podman import (
     Container,
     containers,
     exec_argv,
+    running_machines,
 )
 from lab.settings import LabNode, Settings
 from lab.shell import parallel, run, say, step, wait_for
@@ -66,7 +67,7 @@ def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0], vms: Co
     with step(f"nodes {' '.join(names)}"):
         parallel(lambda node: _start_node(settings, node, existing.get(node.name), blanks[node.name]), nodes)
         if settings.cpus:
-            _set_cpu_weight(len(containers(settings)))
+            _set_cpu_weight()
         _wait_until_booted(settings, nodes, blanks)
         allow_reboots(settings, names)
     if settings.machines == delivered.KIND:
@@ -153,7 +154,7 @@ def remove(settings: Settings, names: Sequence[str]) -> None:
 
 def down(settings: Settings) -> None:
     remove(settings, list(containers(settings)))
-    _set_cpu_weight(1)
+    _set_cpu_weight()
     network.remove(settings)
 
 
@@ -183,8 +184,9 @@ def favour(settings: Settings, name: str) -> None:
     run(["podman", "update", "--cpu-shares", str(4 * 1024), settings.container(name)])
 
 
-def _set_cpu_weight(machines: int) -> None:
-    """Give all containers together the CPU weight of this many nodes. By default they share that of one process."""
+def _set_cpu_weight() -> None:
+    """Give the containers the CPU weight of one process each. By default, those of all labs share that of one."""
+    machines = max(running_machines(), 1)
     for path, each in WEIGHTS:
         # Some kernels, podman versions and users cannot set this. The default weight then applies.
         with contextlib.suppress(OSError):

@@ -61,6 +61,11 @@ def containers(settings: Settings) -> dict[str, Container]:
     return {one.node.name: one for one in sorted(found, key=lambda one: int(one.node.address.rpartition(".")[2]))}
 
 
+def running_machines() -> int:
+    """The number of running containers in all labs."""
+    return len(output(["podman", "ps", "--quiet", "--filter", f"label={LABEL}"]).split())
+
+
 def like_existing(settings: Settings) -> Settings:
     """Return settings under which new nodes match the existing ones."""
     existing = containers(settings).values()

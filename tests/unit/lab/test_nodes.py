@@ -28,6 +28,7 @@ def commands(monkeypatch: pytest.MonkeyPatch) -> list[list[str]]:
     monkeypatch.setattr(nodes, "containers", lambda _settings: {})
     monkeypatch.setattr(nodes, "ssh_answers", lambda _node: True)
     monkeypatch.setattr(nodes, "WEIGHTS", ())
+    monkeypatch.setattr(nodes, "running_machines", lambda: 0)
     monkeypatch.setattr(nodes.nodeimage, "ensure", lambda *_: "image")
     monkeypatch.setattr(nodes.sshkey, "ensure", lambda *_: None)
     monkeypatch.setattr(nodes.network, "ensure", lambda *_: "net")
@@ -90,11 +91,14 @@ def test_bounded_machines_together_weigh_what_each_would_alone(
     shares = tmp_path / "cpu.shares"
     shares.write_text("1024\n", encoding="ascii")
     monkeypatch.setattr(nodes, "WEIGHTS", ((tmp_path / "missing" / "x", 100), (shares, 1024)))
-    monkeypatch.setattr(nodes, "containers", lambda _settings: {f"w{n}": None for n in range(1, machines + 1)})
+    monkeypatch.setattr(nodes, "running_machines", lambda: machines)
     monkeypatch.setattr(nodes, "_start_node", lambda *_: None)
     monkeypatch.setattr(nodes, "remove", lambda *_: None)
     monkeypatch.setattr(nodes.network, "remove", lambda *_: None)
     up(tmp_path, LAB_CPUS=cpus)
     assert int(shares.read_text(encoding="ascii")) == then
-    nodes.down(settings.load({"XDG_CACHE_HOME": str(tmp_path), "LAB_CPUS": cpus}))
-    assert int(shares.read_text(encoding="ascii")) == 1024
+    # The machines of another lab keep their weight.
+    for others, weight in ((3, 3072), (0, 1024)):
+        monkeypatch.setattr(nodes, "running_machines", lambda left=others: left)
+        nodes.down(settings.load({"XDG_CACHE_HOME": str(tmp_path), "LAB_CPUS": cpus}))
+        assert int(shares.read_text(encoding="ascii")) == weight
