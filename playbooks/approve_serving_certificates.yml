@@ -17,6 +17,8 @@
   tasks:
     - name: Serving certificates | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Serving certificates | Load the cluster's inputs
       ansible.builtin.import_role:

@@ -18,6 +18,8 @@
   tasks:
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Check | Load the cluster's inputs
       ansible.builtin.import_role:

@@ -22,6 +22,8 @@
   tasks:
     - name: Monitoring | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Monitoring | Load the cluster's inputs
       ansible.builtin.import_role:

@@ -38,6 +38,8 @@
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Plan | Load the cluster's inputs
       ansible.builtin.import_role:

@@ -21,6 +21,8 @@
   tasks:
     - name: Add-on | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Add-on | Load the cluster's inputs
       ansible.builtin.import_role:

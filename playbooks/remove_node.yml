@@ -32,6 +32,8 @@
   tasks:
     - name: Plan | Plan the run and group the hosts
       ansible.builtin.import_tasks: tasks/removal_plan.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Plan | Check the monitors, which are reconfigured at the end
       ansible.builtin.import_tasks: tasks/check_stages.yml

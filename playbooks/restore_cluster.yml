@@ -86,6 +86,15 @@
         loop_var: __member
       changed_when: false # changes only the in-memory inventory
 
+    - name: Plan | Group the machines that may be in the backup's CA rotation
+      ansible.builtin.add_host:
+        name: "{{ __member }}"
+        groups: [kube_restore_rotation]
+      loop: "{{ __cluster.host_roles | list if __restore.plan.ends_rotation else [] }}"
+      loop_control:
+        loop_var: __member
+      changed_when: false # changes only the in-memory inventory
+
 - name: Restore | Copy the backup to the first control plane and the etcd machines
   hosts: "{{ groups['kube_restore_copy'] | default([]) }}"
   gather_facts: false
@@ -205,6 +214,16 @@
       ansible.builtin.systemd_service:
         name: kubelet.service
         state: restarted
+      ignore_unreachable: true
+
+- name: Cleanup | End the CA rotation that the backup was taken in
+  hosts: "{{ groups['kube_restore_rotation'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Cleanup | Delete the record of the rotation
+      ansible.builtin.file:
+        path: /etc/kubernetes/ca-rotation.json
+        state: absent
       ignore_unreachable: true
 
 - name: Cleanup | Delete the copies of the backup

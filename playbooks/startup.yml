@@ -62,6 +62,8 @@
   tasks:
     - name: Service | Take the run lock
       ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
 
     - name: Service | Load the cluster's inputs
       ansible.builtin.import_role:

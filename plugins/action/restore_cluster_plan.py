@@ -19,7 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_pla
     etcd_machines,
     plan_cluster_restore,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import CLUSTER_CA
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import CLUSTER_CA, without_rotation
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.backup_files import read_backup, read_pki
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
@@ -67,7 +67,7 @@ def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         options["snapshot"], pki, custom_encryption=options["custom_encryption"], external_etcd=external_etcd
     )
     planned = plan_cluster_restore(hosts, backup, request, now, token)
-    return {**asdict(planned), "sha256": backup.sha256, "ca_pem": pki[CLUSTER_CA]}
+    return {**asdict(planned), "sha256": backup.sha256, "ca_pem": without_rotation(pki)[CLUSTER_CA]}
 
 
 class ActionModule(ActionBase):

@@ -9,11 +9,19 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.summary import recovery_summary, restore_summary
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.summary import (
+    OLD_TOKENS,
+    recovery_summary,
+    restore_summary,
+)
 from ansible_collections.quorum.kubeadm.plugins.modules.restore_report import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ETCD_MAINTENANCE, RESTORE_ETCD
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    ETCD_MAINTENANCE,
+    RESTORE_ETCD,
+    RESTORE_HOST,
+)
 
 
 def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[str]:
@@ -31,7 +39,12 @@ def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> lis
     if not is_restore:
         return [*problems, *recovery_summary(plan, cluster)]
     cluster_id = str(result_of(member, [RESTORE_ETCD])["etcd"]["cluster_id"])
-    return [*problems, *restore_summary(plan, cluster_id, cluster, options["nodes"])]
+    is_rotated = any(result_of(hostvars[name], [RESTORE_HOST]).get("rotated") for name in plan["serve"])
+    return [
+        *problems,
+        *([OLD_TOKENS] if is_rotated else []),
+        *restore_summary(plan, cluster_id, cluster, options["nodes"]),
+    ]
 
 
 class ActionModule(PlanAction):

@@ -12,12 +12,15 @@ import shutil
 import signal
 import time
 from datetime import datetime, timezone
+from pathlib import Path
 from typing import Any
 
 from ansible import constants, context
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import rotation_error
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 from ansible_collections.quorum.kubeadm.plugins.modules.run_lock import SPEC
@@ -30,6 +33,9 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_clien
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 
 RELEASE_SECONDS, POLL_SECONDS = 5.0, 0.01
+ROTATION_READ_SECONDS = 10
+# Check mode takes no lock, so this file tells an imported playbook that the run has already passed the check.
+CHECK_MODE_MARKER = "checked"
 
 
 def locks_directory() -> str:
@@ -68,6 +74,13 @@ def held_result(held: dict[str, Any]) -> dict[str, Any]:
     return {"changed": False, "held": True, "level": held["level"], "token": held["token"], "run": held["run"]}
 
 
+def open_client(given: dict[str, Any], timeout: int = 0) -> KubeApi:
+    if given["relays"]:
+        return lock_relay.RelayClients(given["relays"], given["kubeconfig"], given["endpoints"]).open()
+    path = run_kubeconfig.in_use(given["kubeconfig"])
+    return open_api({**given, "kubeconfig": path, "timeout": timeout}, dry_run=True)
+
+
 def acquire(given: dict[str, Any]) -> dict[str, Any]:
     """Take the lock, unless this run already holds it."""
     directory = state_directory()
@@ -78,24 +91,40 @@ def acquire(given: dict[str, Any]) -> dict[str, Any]:
     response = lock_process.start(lock_job(given))
     if "error" in response:
         return {"failed": True, **response}
+    # Without the Lease there is no API to ask. With it, no rotation can start between this check and the run's changes.
+    if not given["during_ca_rotation"] and response["level"] == run_lock.LEASE:
+        try:
+            refuse_rotation(open_client(given, ROTATION_READ_SECONDS).find(ROTATION_CONFIG_MAP))
+        except KubeadmError:
+            release()
+            raise
     return held_result(response) | ({"warnings": [response["warning"]]} if response["warning"] else {})
+
+
+def refuse_rotation(config_map: dict[str, Any] | None) -> None:
+    if config_map is not None:
+        raise rotation_error(config_map)
 
 
 def read_holder(given: dict[str, Any]) -> dict[str, Any]:
     """Report the holder in check mode, which neither takes the lock nor is blocked by it."""
     holder, warning = controller_lock.read_holder(locks_directory(), given["endpoints"][0]), ""
     path = given["kubeconfig"] and run_kubeconfig.in_use(given["kubeconfig"])
-    if not holder and (given["relays"] or os.path.exists(path)):
+    marker = Path(state_directory(), CHECK_MODE_MARKER)
+    checks_rotation = not (given["during_ca_rotation"] or marker.exists() or run_state.read(state_directory()))
+    rotation = None
+    if (checks_rotation or not holder) and (given["relays"] or os.path.exists(path)):
         try:
-            holder = run_lease.read_holder(
-                lock_relay.RelayClients(given["relays"], given["kubeconfig"], given["endpoints"]).open()
-                if given["relays"]
-                else open_api({**given, "kubeconfig": path, "timeout": 0}, dry_run=True)
-            )
+            api = open_client(given)
+            holder = holder or run_lease.read_holder(api)
+            rotation = api.find(ROTATION_CONFIG_MAP) if checks_rotation else None
         except NoCredentialsError:
-            holder = None
+            pass
         except KubeadmError as exc:
             warning = f"It is not known whether another run is changing this cluster. {exc}"
+    refuse_rotation(rotation)
+    marker.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    marker.touch()
     if holder:
         warning = f"Another run is changing this cluster: {holder}"
     result: dict[str, Any] = {"changed": False, "held": False, "holder": vars(holder) if holder else None}

@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import PKI
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.stacked_flags import stacked_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components
@@ -28,9 +29,10 @@ def control_plane_components(values: Mapping[str, Any], running: Mapping[str, st
         raise AnsibleFilterError(str(exc)) from exc
     files = {**encode(built.files), **(running or {})}
     folders = sorted({path.rpartition("/")[0] for path in files if path.startswith(f"{ROOT}/")})
+    pki = [{"path": PKI, "mode": "0755"}] if any(path.startswith(f"{PKI}/") for path in files) else []
     return {
         "files": [{"path": path, "secret_b64": content} for path, content in sorted(files.items())],
-        "directories": [{"path": path, "mode": "0700"} for path in ([ROOT, *folders] if folders else [])],
+        "directories": [*({"path": path, "mode": "0700"} for path in ([ROOT, *folders] if folders else [])), *pki],
         "volumes": built.volumes,
         "file_flags": built.file_flags,
     }

@@ -13,6 +13,7 @@ version_added: 0.1.0
 description:
   - Returns the files in C(/etc/kubernetes/component-files) and the default audit policy. A control plane that joins
     needs them, because it starts from the cluster's stored configuration and not from the inventory.
+  - Also returns the CA's chain and the former CAs, if the cluster has them, because kubeadm does not copy those.
   - The files may contain secrets. Set C(no_log) on the task.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -37,14 +38,15 @@ files:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import encode, read_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.config import AUDIT_POLICY
 
 
 def collect(host: Host) -> dict[str, str]:
-    policy = host.read_bytes(AUDIT_POLICY)
-    return encode({**read_files(host), **({AUDIT_POLICY: policy} if policy else {})})
+    optional = {path: content for path in (AUDIT_POLICY, CA_CHAIN, FORMER_CAS) if (content := host.read_bytes(path))}
+    return encode({**read_files(host), **optional})
 
 
 def main() -> None:

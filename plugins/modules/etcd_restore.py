@@ -161,6 +161,15 @@ ca:
   description: SHA-256 fingerprint of the cluster's CA on this host; empty when there is none.
   returned: with V(state=examined)
   type: str
+other_cas:
+  description: Fingerprints of the cluster's former CAs, and of the second CA of an unfinished rotation.
+  returned: with V(state=examined)
+  type: list
+  elements: str
+rotated:
+  description: Whether this host has former CAs, or is in a CA rotation.
+  returned: with V(state=examined)
+  type: bool
 service:
   description: Whether this host runs etcd as a service.
   returned: with V(state=examined)

@@ -16,6 +16,8 @@ description:
   - Does nothing if the action is already done, and resumes an interrupted one. If the node of an interrupted join is
     Ready, its kubelet is first stopped for about a minute, because kubeadm refuses to join a Ready node.
   - While a control plane joins, its kubelet is restarted once if that ends its wait for a client certificate sooner.
+  - If C(/etc/kubernetes/pki/ca-chain.crt) exists, V(init) and V(join) append it to the API server's certificate before
+    the server starts.
   - After V(init) and V(join), a stacked etcd member gets the guard of M(quorum.kubeadm.etcd_guard).
   - kubeadm reads its configuration from anonymous memory, so the token and the certificate key never appear in a file
     or on a command line, even after an interruption.
@@ -134,6 +136,11 @@ from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain import (
+    CERTIFICATE_PHASES,
+    append_chain,
+    with_certificate_phases,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
@@ -203,19 +210,24 @@ def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
     documents = documents_for(params["action"], params["config"])
     if params["action"] in (*UPLOADS, "api_server"):
         documents = StaticPodHost().with_inherited_flags(documents)
-    plan = plan_kubeadm(host, params["action"], documents)
+    plan = with_certificate_phases(host, plan_kubeadm(host, params["action"], documents), documents)
     executed: KubeadmPlan = replace(plan, commands=()) if module.check_mode else plan
     token = params["token"] or (unused_token() if params["action"] == "init" else "")
     secrets = KubeadmSecrets(token, params["certificate_key"] or "")
     joins = bool(executed.commands) and plan.action == "join"
     # The Node may already exist from the interrupted join.
     joins_again = joins and plan.resumes and host.exists(KUBELET_CONF)
+
+    def complete_certificate() -> None:
+        if plan.action in CERTIFICATE_PHASES:
+            append_chain(host)
+
     with ExitStack() as stack:
         if joins_again:
             stack.enter_context(stopped_kubelet(KubeletService(), params["config"]))
         if joins:
             stack.enter_context(prompt_bootstrap(host, KubeletService().restart, params["config"]))
-        output = run_plan(host, executed, documents, secrets, params["timeout"])
+        output = run_plan(host, executed, documents, secrets, params["timeout"], before_command=complete_certificate)
     if params["action"] == "api_server" and not module.check_mode:
         wait_for_new_etcd(host, params["config"], params["timeout"])
     steps = [command.purpose for command in plan.commands]

@@ -13,6 +13,8 @@ version_added: 0.1.0
 description:
   - Writes the cluster, front proxy and etcd CAs with their keys, the service account keys, and any current and retired
     encryption keys in the archive. kubeadm regenerates all other certificates.
+  - Also writes the CA's chain and the former CAs. Of an archive that was taken during a CA rotation, it writes only the
+    CAs and the service account key that were signing.
   - Fails before writing anything if the archive is missing a file, if a certificate does not match its key, or if the
     host has another cluster's PKI.
   - Keys are created with mode 0600, and never appear in a result, log or diff.
@@ -80,6 +82,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive
     missing_files,
     read_archive,
     with_retired_keys,
+    without_rotation,
     write_files,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint
@@ -87,7 +90,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca
 
 def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     path, host = check_path(params["archive"]), KubeadmHost()
-    files = with_retired_keys(read_archive(path, etcd_ca=params["etcd_ca"]), params["retired_keys"], path)
+    archived = without_rotation(read_archive(path, etcd_ca=params["etcd_ca"]))
+    files = with_retired_keys(archived, params["retired_keys"], path)
     check_archive(files, host, path, etcd_ca=params["etcd_ca"])
     names = missing_files(files, host)
     if effects:

@@ -54,6 +54,13 @@ options:
     type: list
     elements: str
     default: []
+  during_ca_rotation:
+    description:
+      - Whether the run may start while a CA rotation is unfinished. If V(false), the task fails in that case, also in
+        check mode.
+      - Only the first task of a run checks this, and only if an API server responds.
+    type: bool
+    default: true
   claim:
     description: The run that locks the host. Set by the action plugin.
     type: dict
@@ -120,6 +127,7 @@ SPEC = {
     "endpoints": {"type": "list", "elements": "str", "default": []},
     "kubeconfig": {"type": "path", "default": ""},
     "via": {"type": "list", "elements": "str", "default": []},
+    "during_ca_rotation": {"type": "bool", "default": True},
     "claim": {"type": "dict", "default": {}},
 }
 

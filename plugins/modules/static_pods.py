@@ -111,6 +111,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain import append_chain, read_chain
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -128,6 +129,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import 
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
+    API,
     COMPONENTS,
     StaticPodPlan,
     StaticPodRunner,
@@ -162,6 +164,8 @@ def renew_certificates(host: KubeadmHost, kubeadm: str, documents: list[dict[str
     """Renew all certificates that a CA on this host can sign."""
     argv = [kubeadm, "certs", "renew", "all"]
     code, printed = host.kubeadm(argv, format_documents(documents), KUBEADM_SECONDS)
+    # A failed command may still have replaced the API server's certificate.
+    append_chain(host)
     if code:
         raise CommandError(
             f"kubeadm could not renew the certificates (exit {code})",
@@ -189,8 +193,11 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     if not module.check_mode and (plan.start or resumed):
         require_images(plan)
         runner = StaticPodRunner(pods, params["timeout"])
-        write_marker(host, ACTION, time.time())
         renew = params["renew_certificates"] and plan.start and host.exists(CA_KEY)
+        # An API server that keeps running would reload its certificate while the chain is missing.
+        if renew and read_chain(host):
+            renew = API in plan.start
+        write_marker(host, ACTION, time.time())
 
         def while_stopped() -> None:
             files.apply()

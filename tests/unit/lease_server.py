@@ -54,7 +54,8 @@ class LeaseHandler(BaseHTTPRequestHandler):
             store = self.server.store
             try:
                 write = {"POST": store.create, "PATCH": store.patch}.get(self.command)
-                lease = write(self.path, body) if write else store.find(self.path)
+                find = self.server.config_maps.get if "/configmaps/" in self.path else store.find
+                lease = write(self.path, body) if write else find(self.path)
                 status = 200 if lease else 404
             except ApiError as exc:
                 status = exc.status
@@ -72,6 +73,7 @@ class LeaseServer(ThreadingHTTPServer):
     def __init__(self, folder: Path) -> None:
         super().__init__(("127.0.0.1", 0), LeaseHandler)
         self.store = FakeLease()
+        self.config_maps: dict[str, dict[str, Any]] = {}
         self.ca_pem = server_certificate(folder / "server.pem")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(folder / "server.pem")

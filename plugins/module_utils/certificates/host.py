@@ -28,16 +28,19 @@ from ..kubeadm.run import format_documents, read_marker, redact, remove_marker, 
 from ..kubeadm.static_pod_host import SCRATCH_DIR, StaticPodHost, processes
 from ..kubeadm.static_pods import COMPONENTS, StaticPodRunner, plan_static_pods
 from ..kubeadm.static_pods_hold import read_status
+from .chain import append_chain
 from .host_renewal_plan import MARKER_ACTION, CaStatus, InstalledCertificate, KubeletCredentials, RenewalFacts
 from .host_renewal_run import KUBELET_CONF
 from .inventory import (
     CA,
+    CA_CHAIN,
     CONTROL_PLANE,
     KUBEADM,
     KUBECONFIG,
     KUBELET_PKI,
     ON_ETCD,
     PKI,
+    ROTATION_RECORD,
     WORKER,
     CertificateLocation,
     certificate_locations,
@@ -85,6 +88,8 @@ class RenewalHost:
             marker=str((read_marker(self._host) or {}).get("action") or ""),
             kubelet=self._kubelet() if {CONTROL_PLANE, WORKER} & set(settings.roles) else None,
             backups=tuple(self.backups()),
+            has_chain=self._host.exists(CA_CHAIN),
+            is_rotating=self._host.exists(ROTATION_RECORD),
         )
 
     def _certificate(self, location: CertificateLocation) -> InstalledCertificate | None:
@@ -109,12 +114,13 @@ class RenewalHost:
         return self._host.read(location.path), self._host.read(key_file)
 
     def _ca(self, location: CertificateLocation) -> CaStatus | None:
-        """Read the first CA in the file, which kubeadm signs with. After a rotation the file can hold several."""
+        """Read the first CA in the file, which kubeadm signs with. During a rotation the file can hold several."""
         if not os.path.exists(location.path):
             return None
         try:
-            der = pki.certificates(self._host.read(location.path))[0]
-            return CaStatus(pki.validity(der)[1], os.path.exists(key_path(location.path)))
+            pem = self._host.read(location.path)
+            expires = pki.validity(pki.certificates(pem)[0])[1]
+            return CaStatus(expires, os.path.exists(key_path(location.path)), pki.has_several_cas(pem))
         except (KubeadmError, IndexError):
             return None
 
@@ -194,6 +200,7 @@ class RenewalHost:
             documents = format_documents(with_more_names(self._settings.documents, names, folder))
             command = [self._settings.kubeadm, "init", "phase", "certs", "apiserver"]
             code, printed = self._host.kubeadm(command, documents, KUBEADM_SECONDS)
+            append_chain(self._host, f"{folder}/apiserver.crt")
             for name in () if code else ("apiserver.key", "apiserver.crt"):
                 copy_file(f"{folder}/{name}", f"{PKI}/{name}")
             return code, redact(printed)

@@ -51,6 +51,7 @@ class InstalledCertificate:
 class CaStatus:
     expires: datetime
     has_key: bool
+    is_bundle: bool = False  # the file also has a CA with another key
 
 
 @dataclass(frozen=True)
@@ -73,6 +74,8 @@ class RenewalFacts:
     marker: str = ""
     kubelet: KubeletCredentials | None = None
     backups: tuple[str, ...] = ()  # directories of replaced files left by an interrupted run
+    has_chain: bool = False  # the API server sends the CA's chain after its certificate
+    is_rotating: bool = False  # rotate_ca has not finished
 
 
 @dataclass(frozen=True)
@@ -277,6 +280,11 @@ def _ca_problems(name: str, ca: CaStatus | None, request: RenewalRequest) -> Ite
             f"the CA {name} expires on {ca.expires:%Y-%m-%d %H:%M} UTC, in {_format_duration(left)}, before a new "
             f"certificate would ({_format_duration(request.validity)}). Replace the CA"
             f"{f', or renew for the remaining time: {command}' if left.days else ''}"
+        )
+    if ca.is_bundle:
+        yield (
+            f"the file of the CA {name} holds CAs with different keys, and kubeadm would keep only the first one in "
+            "the kubeconfigs: finish the CA rotation first"
         )
     if not ca.has_key:
         yield f"the key of the CA {name} is not on this host: renew its certificates on the host that has the key"

@@ -15,6 +15,7 @@ from typing import Protocol
 from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
+    API_SERVER_CERTIFICATE,
     FILES,
     JOIN,
     KUBELET,
@@ -55,7 +56,7 @@ class RenewalIo(Protocol):
         """Run kubeadm and return its exit status and redacted output."""
 
     def make_api_certificate(self) -> tuple[int, str]:
-        """Reissue the API server certificate with additional SANs. Returns the same as `kubeadm`."""
+        """Reissue the API server certificate with its chain and any new SANs. Returns the same as `kubeadm`."""
 
     def set_key_group(self, location: CertificateLocation) -> None:
         """Let etcd's group read the new key."""
@@ -128,14 +129,17 @@ class RenewalRunner:
 
     def _renew(self, location: CertificateLocation, more_names: Sequence[str]) -> None:
         files = tuple(dict.fromkeys((location.path, key_path(location.path))))
-        current = _certificate_at(self.io.facts(), location)
+        facts = self.io.facts()
+        current = _certificate_at(facts, location)
         if current and not current.key_matches:
             # An earlier run was interrupted between the two files, and kubeadm needs a readable certificate.
             self.io.restore_files(files)
         backup = self.io.back_up(files)
         arguments = ("certs", "renew", location.name)
-        # `kubeadm certs renew` keeps the existing SANs, so adding names requires a new certificate.
-        code, printed = self.io.make_api_certificate() if more_names else self.io.kubeadm(arguments)
+        # `kubeadm certs renew` keeps the existing SANs, so adding names requires a new certificate. It also
+        # drops the chain, and the running API server would reload the file before it is appended again.
+        reissue = bool(more_names) or (facts.has_chain and location.name == API_SERVER_CERTIFICATE)
+        code, printed = self.io.make_api_certificate() if reissue else self.io.kubeadm(arguments)
         renewed = _certificate_at(self.io.facts(), location)
         # kubeadm also succeeds when there is nothing to renew, or when the CA's key is missing.
         if code or renewed is None or not renewed.key_matches or (current and renewed.serial == current.serial):

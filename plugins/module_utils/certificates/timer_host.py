@@ -9,7 +9,7 @@ import os
 import secrets
 import socket
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timezone
 from typing import Any
 from urllib.parse import urlsplit
@@ -58,6 +58,10 @@ class LockedRenewalHost(RenewalHost):
     def kubeadm(self, words: Sequence[str]) -> tuple[int, str]:
         self._require()
         return super().kubeadm(words)
+
+    def make_api_certificate(self, edit_names: Callable[[Iterable[str]], Iterable[str]] = list) -> tuple[int, str]:
+        self._require()
+        return super().make_api_certificate(edit_names)
 
     def restart(self, names: Sequence[str]) -> None:
         self._require()

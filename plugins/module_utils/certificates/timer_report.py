@@ -15,6 +15,7 @@ from .host_renewal_plan import InstalledCertificate
 from .timer_plan import MANUAL_COMMAND
 
 NOTHING, RENEWED, LATER, FAILED = "nothing", "renewed", "later", "failed"
+ROTATING = "rotating"
 # The timer writes its own metrics file, and updates the expiry times in the certificate report's file.
 METRICS, REPORT_METRICS = "quorum_kubeadm_certificate_renewal.prom", "quorum_kubeadm_certificates.prom"
 PREFIX = "quorum_kubeadm_certificate_renewal"
@@ -42,6 +43,7 @@ def journal_lines(report: TimerReport, certificates: Iterable[InstalledCertifica
         RENEWED: f"Done: {steps}; the new certificates are served{next_expiry}",
         LATER: f"Postponed, because another run is changing this cluster: {report.reason}; to do next time: {steps}"
         f"{next_expiry}",
+        ROTATING: f"Postponed until the CA rotation is finished or rolled back{next_expiry}",
         FAILED: report.reason,
     }[report.result]
     if not report.manual_steps:

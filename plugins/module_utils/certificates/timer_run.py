@@ -25,7 +25,7 @@ from .host_renewal_plan import (
     certificate_validity,
 )
 from .timer_plan import MANUAL_COMMAND, TimerConfig, TimerPlan, plan_timer_run
-from .timer_report import FAILED, LATER, NOTHING, RENEWED, TimerReport
+from .timer_report import FAILED, LATER, NOTHING, RENEWED, ROTATING, TimerReport
 
 # Seconds between checks for whether another run has finished.
 POLL_SECONDS = 20.0
@@ -85,6 +85,8 @@ def _run(io: TimerIo, config: TimerConfig, clock: Callable[[], float], sleep: Ca
     facts = io.facts()
     if facts.stopped_pods and facts.marker == MARKER_ACTION:
         io.start_stopped_pods()
+    if facts.is_rotating:
+        return TimerReport(ROTATING)
     plan = _plan(io, config, VALIDITY)
     if not plan.steps:
         return TimerReport(NOTHING, manual_steps=plan.manual_steps)
@@ -135,6 +137,8 @@ def _wait_for_lock(
 
 def _renew(io: TimerIo, config: TimerConfig) -> TimerReport:
     """Renew while holding the lock. Plans again, because the previous holder may have renewed the certificates."""
+    if io.facts().is_rotating:
+        return TimerReport(ROTATING)
     documents = io.documents()
     plan = _plan(io, config, certificate_validity(documents))
     if not plan.steps:

@@ -75,6 +75,11 @@ def same_ca(one: str, other: str) -> bool:
     return bool(mine & theirs) if mine and theirs else one.split() == other.split()
 
 
+def has_several_cas(pem: str) -> bool:
+    """Whether a bundle has CAs with different keys, as during a rotation. An intermediate's chain does not count."""
+    return len(_signers(pem)) > 1
+
+
 def ca_hash(pem: str) -> str:
     """The first certificate's hash for kubeadm's --discovery-token-ca-cert-hash."""
     found = certificates(pem)

@@ -13,6 +13,7 @@ import copy
 import json
 import re
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
@@ -253,7 +254,13 @@ def remove_marker(io: KubeadmIo) -> None:
 
 
 def run_plan(
-    io: KubeadmIo, plan: KubeadmPlan, documents: list[dict[str, Any]], secrets: KubeadmSecrets, timeout: float
+    io: KubeadmIo,
+    plan: KubeadmPlan,
+    documents: list[dict[str, Any]],
+    secrets: KubeadmSecrets,
+    timeout: float,
+    *,
+    before_command: Callable[[], None] = lambda: None,
 ) -> list[str]:
     """Run the plan and return the redacted tail of kubeadm's output. Raises CommandError with recent logs."""
     output: list[str] = []
@@ -262,6 +269,7 @@ def run_plan(
             write_marker(io, plan.action, time.time())
         for path in command.delete_first:
             io.remove(path)
+        before_command()
         text = format_documents(add_secrets(documents, secrets, plan.ignored_checks))
         code, printed = io.kubeadm(["kubeadm", *command.arguments], text, timeout)
         lines = redact(printed).strip().splitlines()

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
+from ..certificates.chain import append_chain
 from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
 from ..common.unchecked import items
@@ -123,6 +124,8 @@ class MoveHost:
                     found=redact(printed)[-1000:],
                     next_step="Fix the problem that kubeadm reports, then run the same playbook again",
                 )
+            if phase == API_CERTIFICATE:
+                append_chain(self._host, f"{folder}/{name}.crt")
             return {f"{PKI}/{name}.{kind}": self._host.read(f"{folder}/{name}.{kind}") for kind in ("key", "crt")}
 
     def set_peer_urls(self, urls: Sequence[str], *, wait: bool) -> bool:

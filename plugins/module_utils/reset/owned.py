@@ -70,8 +70,10 @@ MARKED = (
     RULES_FILE,
     *LAST_FILES,
 )
+ROTATION_RECORD = "/etc/kubernetes/ca-rotation.json"
 # These need no marker, because their name or the binary that reads them identifies them.
 UNMARKED = (
+    ROTATION_RECORD,
     "/etc/quorum-kubeadm/certificate-renewal.json",
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
@@ -128,6 +130,7 @@ TREES = (
     f"{ETC}/audit",
     f"{ETC}/component-files",
     f"{ETC}/encryption",
+    # This includes pki/rotation.json, the private keys of an unfinished CA rotation.
     PKI,
 )
 # These are removed if they are empty.

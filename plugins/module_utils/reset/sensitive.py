@@ -71,7 +71,7 @@ def backups(host: Host) -> list[str]:
 
 def unknown_files(host: Host) -> list[str]:
     """Unrecognized files in the Kubernetes and etcd directories. They may be keys or copies of data."""
-    known = {*owned.TREES, *owned.CONFIGS}
+    known = {*owned.TREES, *owned.CONFIGS, owned.ROTATION_RECORD}
     paths = [path for name in host.names(owned.ETC) if (path := f"{owned.ETC}/{name}") not in known]
     found = [f"{path}: not from this collection, may contain credentials" for path in paths]
     return found + ([f"{owned.RESTORING}: {ETCD_DATA}"] if host.exists(owned.RESTORING) else [])

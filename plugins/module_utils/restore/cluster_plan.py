@@ -18,10 +18,16 @@ from .data_dir_plan import initial_cluster
 from .keys import HostKeys, KeyPlan, plan_keys
 from .restore_facts import RestoreHost, find_progress, is_readable, usable_progress
 from .revisions import revision_problems
+from .summary import OLD_TOKENS
 
 ARCHIVE = "the PKI archive"
 FIND_IN_BACKUPS = "Use the PKI archive that a control plane made at the time of the snapshot"
 NOT_RESTORED = "The cluster cannot be restored; nothing was changed"
+DURING_ROTATION = (
+    "The PKI archive was taken during a CA rotation. The restored control planes trust only the keys that were signing "
+    "then, and the rotation does not continue. Other nodes keep their files: remove and rejoin each of them, because "
+    "it may still trust the other CA or have a certificate from it."
+)
 
 
 @dataclass(frozen=True)
@@ -35,6 +41,8 @@ class BackupFiles:
     keys: HostKeys  # the keys in the archive
     is_same_ca: bool = True
     kube_version: str = ""  # empty if the backup does not record it
+    is_rotated: bool = False  # the archive has former CAs
+    is_rotating: bool = False  # it was taken during a CA rotation
 
 
 @dataclass(frozen=True)
@@ -54,6 +62,8 @@ class ClusterRestorePlan:
     prepare: tuple[str, ...] = ()  # members that have not restored the snapshot yet
     retired_keys: tuple[str, ...] = ()  # keys to add to the archive's encryption configuration
     warnings: tuple[str, ...] = ()
+    rotated: bool = False  # the snapshot may publish other CAs than the restored control planes have
+    ends_rotation: bool = False
 
 
 def etcd_machines(hosts: Sequence[RestoreHost]) -> list[RestoreHost]:
@@ -143,10 +153,14 @@ def plan_cluster_restore(
     _require_confirmation(hosts, request, version_warnings)
     _require_wiped(machines, progress.activated)
     foreign = "The snapshot contains a different CA than the PKI archive. Check that both belong to the same cluster."
+    rotated = backup.is_rotated or backup.is_rotating
+    rotation_warnings = [*([DURING_ROTATION] if backup.is_rotating else []), *([OLD_TOKENS] if rotated else [])]
     return ClusterRestorePlan(
         token=progress.token,
         members=urls,
         prepare=tuple(name for name in urls if name not in progress.restored),
         retired_keys=tuple(one.name for one in keys.additions.get(ARCHIVE, ())),
-        warnings=(*version_warnings, *keys.report, *([] if backup.is_same_ca else [foreign])),
+        warnings=(*version_warnings, *keys.report, *([] if backup.is_same_ca else [foreign]), *rotation_warnings),
+        rotated=rotated,
+        ends_rotation=backup.is_rotating,
     )

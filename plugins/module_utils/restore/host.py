@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from dataclasses import asdict
 from typing import Any
 
+from ..certificates.inventory import FORMER_CAS, ROTATION_RECORD
 from ..errors import KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.service import accepts_connections
@@ -27,7 +28,7 @@ from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods import API
 from ..kubeadm.static_pods_hold import read_status
 from ..snapshot import isolated_etcd
-from ..snapshot.cluster_ca import cluster_ca_fingerprints, fingerprint
+from ..snapshot.cluster_ca import cluster_ca_fingerprints, fingerprint, fingerprints
 from ..snapshot.directory import SnapshotStore
 from ..snapshot.etcdutl import SnapshotTools
 from ..snapshot.run import SnapshotIo
@@ -74,9 +75,17 @@ def restore_io(params: dict[str, Any]) -> RestoreIo:
 
 
 def cluster_facts(host: Host | None = None) -> dict[str, Any]:
-    """The fingerprint of the cluster's CA on this host, and whether etcd runs here as a service."""
+    """The fingerprints of the cluster's CAs on this host, and whether etcd runs here as a service."""
     host = host or Host()
-    return {"ca": fingerprint((host.read_text(CLUSTER_CA) or "").encode()), "service": host.exists(ETCD_UNIT)}
+    bundle, former = (host.read_bytes(path) or b"" for path in (CLUSTER_CA, FORMER_CAS))
+    is_rotating = host.exists(ROTATION_RECORD)
+    return {
+        "ca": fingerprint(bundle),
+        # At other times a second certificate can be a company's root, which other clusters share.
+        "other_cas": [*(fingerprints(bundle)[1:] if is_rotating else []), *fingerprints(former)],
+        "rotated": is_rotating or host.exists(FORMER_CAS),
+        "service": host.exists(ETCD_UNIT),
+    }
 
 
 @contextmanager

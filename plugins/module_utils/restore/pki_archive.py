@@ -24,6 +24,11 @@ KEY_PAIRS = tuple((f"pki/{name}.crt", f"pki/{name}.key") for name in ("ca", "fro
 CLUSTER_CA, ETCD_CA = KEY_PAIRS[0][0], KEY_PAIRS[2]
 SERVICE_ACCOUNT_KEYS = ("pki/sa.pub", "pki/sa.key")
 REQUIRED_FILES = (*(name for pair in KEY_PAIRS for name in pair), *SERVICE_ACCOUNT_KEYS)
+CA_CHAIN, FORMER_CAS = "pki/ca-chain.crt", "pki/ca-former.crt"
+# Only an archive that was taken during a CA rotation has this file. It is never restored.
+ROTATION_KEYS = "pki/rotation.json"
+OPTIONAL_FILES = (CA_CHAIN, FORMER_CAS, ROTATION_KEYS)
+PEM_BLOCK = re.compile(r"-----BEGIN [A-Z ]+-----[^-]+-----END [A-Z ]+-----")
 ENCRYPTION_CONFIG = "encryption/config.yaml"
 RETIRED_KEYS = re.compile(r"encryption/retired-[-\w.]+\.yaml", re.ASCII)
 # Far more than any of these files needs; protects against a manipulated archive.
@@ -53,7 +58,8 @@ def _relevant_path(name: str) -> str:
     below = next(
         (path.removeprefix(top) for top in (KUBERNETES_DIR, "/kubernetes") if path.startswith(f"{top}/")), path
     )
-    return below[1:] if below[1:] in (*REQUIRED_FILES, ENCRYPTION_CONFIG) or RETIRED_KEYS.fullmatch(below[1:]) else ""
+    names = (*REQUIRED_FILES, *OPTIONAL_FILES, ENCRYPTION_CONFIG)
+    return below[1:] if below[1:] in names or RETIRED_KEYS.fullmatch(below[1:]) else ""
 
 
 def read_archive(path: str, *, etcd_ca: bool = True) -> dict[str, str]:
@@ -76,6 +82,19 @@ def read_archive(path: str, *, etcd_ca: bool = True) -> dict[str, str]:
             next_step=f"{USE_MATCHING_ARCHIVE}. Decrypt it first if needed: openssl cms -decrypt -binary -inform DER",
         ) from exc
     return {name: text for name, text in files.items() if etcd_ca or name not in ETCD_CA}
+
+
+def without_rotation(files: Mapping[str, str]) -> dict[str, str]:
+    """End the CA rotation that the archive was taken in: only the keys that were signing stay trusted."""
+    if ROTATION_KEYS not in files:
+        return dict(files)
+    bundles = [name for name in (*(cert for cert, _key in KEY_PAIRS), SERVICE_ACCOUNT_KEYS[0]) if name in files]
+    blocks = {name: [f"{block}\n" for block in PEM_BLOCK.findall(files[name])] for name in bundles}
+    dropped = [block for cert, _key in KEY_PAIRS[:2] for block in blocks.get(cert, [])[1:]]
+    former = "".join([*(f"{block}\n" for block in PEM_BLOCK.findall(files.get(FORMER_CAS, ""))), *dropped])
+    kept = {name: text for name, text in files.items() if name != ROTATION_KEYS}
+    signers = {name: found[0] for name, found in blocks.items() if found}
+    return {**kept, **signers, **({FORMER_CAS: former} if former else {})}
 
 
 def _document(files: Mapping[str, str], name: str) -> Any:

@@ -28,6 +28,7 @@ class RestoreHost(EtcdHost):
     etcd_host: bool = False
     control_plane: bool = False
     ca: str = ""  # fingerprint of the cluster's CA
+    other_cas: tuple[str, ...] = ()  # its former CAs, and the second one of an unfinished rotation
     etcdutl: str = ""  # its version
     free: int = 0
     has_etcd_service: bool = False
@@ -126,7 +127,7 @@ def replaced_clusters(hosts: Sequence[RestoreHost], progress: RestoreProgress) -
 def foreign_reason(hosts: Sequence[RestoreHost], snapshot: Mapping[str, Any], request: RestoreRequest) -> str:
     """The evidence that the snapshot is from another cluster. Empty if there is none."""
     host_cas, snapshot_cas = {host.ca for host in hosts if host.ca}, set(snapshot.get("authorities") or ())
-    if host_cas & snapshot_cas:
+    if host_cas.union(*(host.other_cas for host in hosts)) & snapshot_cas:
         return ""
     if host_cas and snapshot_cas:
         return "it contains a different cluster CA than the hosts have"

@@ -12,6 +12,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 NEXT = "Next, run these commands in order:"
+OLD_TOKENS = (
+    "This cluster's keys have been rotated. If the snapshot is from before a rotation of the service account key, its "
+    "token Secrets are no longer valid and have to be reissued: delete and recreate them. To list them: "
+    "kubectl get secrets -A --field-selector type=kubernetes.io/service-account-token"
+)
 
 
 def _listed(names: Iterable[str]) -> str:

@@ -36,6 +36,11 @@ def fingerprint(pem: bytes) -> str:
     return _digest(found.group(1)) if found else ""
 
 
+def fingerprints(pem: bytes) -> list[str]:
+    """Like `fingerprint`, for every certificate in the file."""
+    return [digest for match in PEM.finditer(pem) if (digest := _digest(match.group(1)))]
+
+
 def _digest(body: bytes) -> str:
     try:
         return hashlib.sha256(base64.b64decode(b"".join(body.split()), validate=True)).hexdigest()

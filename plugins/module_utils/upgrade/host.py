@@ -13,6 +13,7 @@ import base64
 import os
 from typing import Any
 
+from ..certificates.inventory import CA_CHAIN, FORMER_CAS
 from ..host.containerd_settings import read_lost_settings
 from ..host.facts import read_disk
 from ..host.host import Host
@@ -71,7 +72,8 @@ def read_certificates(host: Host) -> dict[str, str]:
         paths = [f"{folder}/{name}" for name in host.names(folder) if name.endswith(".crt")]
         found.update({path: public_pem(host.read_text(path)) for path in paths})
     found[CLIENT_CERTIFICATE] = public_pem(host.read_text(CLIENT_CERTIFICATE))
-    return {path: pem for path, pem in found.items() if pem}
+    # Former CAs, and the certificates that they signed, expire without consequences.
+    return {path: pem for path, pem in found.items() if pem and path not in (CA_CHAIN, FORMER_CAS)}
 
 
 def read_disks(host: Host) -> dict[str, dict[str, Any]]:

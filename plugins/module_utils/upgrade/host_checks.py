@@ -25,6 +25,7 @@ CONTROL_PLANE_BYTES, WORKER_BYTES = 2 * GIB, GIB
 LEAF_WARNING, AUTHORITY_WARNING = timedelta(days=14), timedelta(days=30)
 IMAGES, NODE = "/var/lib/containerd", "/var/lib/kubelet"
 KUBELET_CLIENT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
+CLUSTER_CA, API_CERTIFICATE = "/etc/kubernetes/pki/ca.crt", "/etc/kubernetes/pki/apiserver.crt"
 # The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
 EVICTION = {
     "nodefs.available": "10%",
@@ -188,5 +189,13 @@ def certificates(node: HostUpgradeFacts, now: datetime) -> list[Finding]:
     return [one for path, pem in files for one in _certificate(node.host, path, pem, now)]
 
 
+def manual_rotation(node: HostUpgradeFacts) -> list[Finding]:
+    """The controller manager's signer refuses a bundle, and a regenerated manifest loses the flag that avoids this."""
+    if API_CERTIFICATE not in node.certificates or not pki.has_several_cas(node.certificates.get(CLUSTER_CA, "")):
+        return []
+    text = f"{CLUSTER_CA} holds CAs with different keys, and a regenerated controller manager could not start with it"
+    return [fatal(node.host, "certificate", text, "Finish the CA rotation first, so that only one CA is left")]
+
+
 def check_host(node: HostUpgradeFacts, now: datetime, needed_bytes: int | None = None) -> list[Finding]:
-    return [*certificates(node, now), *disks(node, needed_bytes)]
+    return [*certificates(node, now), *manual_rotation(node), *disks(node, needed_bytes)]

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import BackupFiles
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import open_database, snapshot_cas
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys
-from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint, fingerprints
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.directory import SnapshotStore
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.file import find_defect
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.backup_version import backup_version
@@ -60,6 +60,9 @@ def read_backup(
             "This is not a complete etcd snapshot", where=snapshot, found=defect, next_step="Use another snapshot"
         )
     cas = snapshot_cas(snapshot)
+    restored = pki_archive.without_rotation(pki)
+    former = fingerprints(restored.get(pki_archive.FORMER_CAS, "").encode())
+    own = {fingerprint(restored[pki_archive.CLUSTER_CA].encode()), *former}
     with open_database(snapshot) as database:
         return BackupFiles(
             sha256=contents.sha256,
@@ -67,6 +70,8 @@ def read_backup(
             etcd_version=database.storage_version(),
             needed_keys=database.encryption_keys(),
             keys=HostKeys(None) if custom_encryption else pki_archive.archive_keys(pki),
-            is_same_ca=not cas or fingerprint(pki[pki_archive.CLUSTER_CA].encode()) in cas,
+            is_same_ca=not cas or not own.isdisjoint(cas),
+            is_rotated=bool(former),
+            is_rotating=pki_archive.ROTATION_KEYS in pki,
             kube_version=_kube_version(snapshot, external_etcd=external_etcd),
         )

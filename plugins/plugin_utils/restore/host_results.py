@@ -88,6 +88,7 @@ def restore_host(
         etcd_host=name in options["hosts"],
         control_plane=name in options["control_planes"],
         ca=str(data.get("ca") or ""),
+        other_cas=tuple(data.get("other_cas") or ()),
         etcdutl=str(data.get("etcdutl") or ""),
         free=int(data.get("free_bytes") or 0),
         has_etcd_service=bool(data.get("service")),

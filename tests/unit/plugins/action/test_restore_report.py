@@ -9,10 +9,21 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.action.restore_report import report_lines
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ETCD_MAINTENANCE, RESTORE_ETCD
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    ETCD_MAINTENANCE,
+    RESTORE_ETCD,
+    RESTORE_HOST,
+)
 
 CLUSTER = {"nodes": [{"name": "cp1", "ready": True}, {"name": "old", "ready": False}], "silent_nodes": ["old"]}
-PLAN = {"start": ["cp1"], "members": {"cp1": ""}, "survivor": "cp1", "others": ["cp2"], "next": ["COMMAND"]}
+PLAN = {
+    "start": ["cp1"],
+    "serve": ["cp1"],
+    "members": {"cp1": ""},
+    "survivor": "cp1",
+    "others": ["cp2"],
+    "next": ["COMMAND"],
+}
 OPTIONS = {"operation": "restore", "plan": PLAN, "cluster": {"cluster": CLUSTER}, "nodes": ["cp1", "new"]}
 
 
@@ -37,3 +48,8 @@ def test_full_database_is_reported_first() -> None:
 def test_api_that_stays_down_is_an_error_with_the_next_commands() -> None:
     with pytest.raises(KubeadmError, match=r"API does not respond.*connection refused.*COMMAND"):
         report_lines({**OPTIONS, "cluster": {"failed": True, "msg": "connection refused"}}, {"cp1": {}})
+
+
+def test_rotated_cluster_is_told_about_old_token_secrets() -> None:
+    results = {RESTORE_ETCD: {"etcd": {"cluster_id": "feed"}}, RESTORE_HOST: {"rotated": True}}
+    assert "token Secrets are no longer valid and have to be reissued" in report_lines(OPTIONS, {"cp1": results})[0]

@@ -17,6 +17,8 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
+from tests.unit.lease_server import LeaseServer, lease_server
 from tests.unit.plugins.modules.support import run_module
 
 COLLECTIONS = Path(__file__).resolve().parents[4] / ".build" / "collections"
@@ -195,3 +197,39 @@ def test_invalid_calls_are_refused(controller: Controller, task: dict[str, Any],
 def test_the_module_alone_only_writes_lock_files() -> None:
     result = run_module("run_lock", {"state": "held"})
     assert "can only be used as a task" in result["msg"]
+
+
+def lock_of(server: LeaseServer, folder: Path, **options: Any) -> dict[str, Any]:
+    given = {"endpoints": [server.url], "kubeconfig": str(server.kubeconfig(folder / "admin.conf")), **options}
+    return {"name": "Lock", "quorum.kubeadm.run_lock": given}
+
+
+@pytest.mark.parametrize("words", [(), ("--check",)])
+@pytest.mark.parametrize("via", [[], ["localhost"]])
+def test_a_run_is_refused_during_a_ca_rotation(controller: Controller, words: tuple[str, ...], via: list[str]) -> None:
+    inventory = controller.home / "hosts"
+    inventory.write_text(f"localhost ansible_connection=local ansible_python_interpreter={sys.executable}\n")
+    with lease_server(controller.home) as server:
+        server.config_maps[ROTATION_CONFIG_MAP] = {"data": {"started": "2026-01-01T00:00:00Z", "stage": "sign"}}
+        lock = lock_of(server, controller.home, during_ca_rotation=False, via=via)
+        status, text = controller.run(lock, controller.change(), words=(*words, "-i", str(inventory)))
+        assert status == 2, text
+        assert server.holder == ""
+    for part in ("stage sign", "quorum.kubeadm.rotate_ca", "-e rotate_drop=true", "-e rotate_rollback=true"):
+        assert part in text
+    assert not controller.made.exists()
+
+
+@pytest.mark.parametrize("words", [(), ("--check",)])
+def test_playbooks_that_an_allowed_one_imports_are_not_refused(controller: Controller, words: tuple[str, ...]) -> None:
+    with lease_server(controller.home) as server:
+        server.config_maps[ROTATION_CONFIG_MAP] = {"data": {}}
+        imported = lock_of(server, controller.home, during_ca_rotation=False)
+        status, text = controller.run(lock_of(server, controller.home), imported, words=words)
+    assert status == 0, text
+
+
+def test_a_run_passes_the_check_without_a_ca_rotation(controller: Controller) -> None:
+    with lease_server(controller.home) as server:
+        status, text = controller.run(lock_of(server, controller.home, during_ca_rotation=False), controller.change())
+    assert status == 0, text

@@ -18,10 +18,13 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.action.certificate_info import parse
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import read as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import parse_certificate
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     CertificateLocation,
     certificate_locations,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.issue import KeyPair, cross_signed
 from tests.integration.certificates import Authority, Pair
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 
@@ -409,3 +412,20 @@ def test_closed_port(tmp_path: Path) -> None:
     statuses = subject.read_certificates(FakeHost(tmp_path), [CertificateLocation("x", "memory", port=port)], "", 0.5)
     assert statuses[0]["served"]["state"] == "silent"
     assert statuses[0]["served"]["found"] == "Connection refused"
+
+
+@pytest.mark.parametrize("other_life", [YEAR * 5, DECADE * 2])
+def test_bundles_and_chains_of_a_rotation_are_healthy(fake: FakeControlPlane, other_life: timedelta) -> None:
+    """The second CA is the older one after the signer has changed, and the newer one before."""
+    other = Authority(fake.pki / "other", life=other_life)
+    chain = cross_signed(fake.ca.pair.cert_pem, KeyPair(other.pair.cert_pem, other.pair.key_pem))
+    for ca in (fake.ca, fake.front, fake.etcd):
+        ca.pair.cert.write_text(ca.pair.cert_pem + other.pair.cert_pem)
+    fake.pairs["apiserver"].cert.write_text(fake.pairs["apiserver"].cert_pem + chain)
+    serving = fake.ca.issue("../spare/serving", NAME, names=NAMES, life=YEAR)
+    fake.private(f"{KUBELET}/kubelet-server-current.pem", serving.cert_pem + chain + serving.key_pem)
+    fake.memory["kubelet"], fake.served[10250] = serving.cert_pem, "kubelet"
+    found = [parse_certificate(one) for one in fake.read().values()]
+    rows = check_certificates([one for one in found if one.path], ExpiryLimits(datetime.now(timezone.utc)))
+    assert rows == []
+    assert {one.served for one in found if one.name in ("apiserver", "kubelet-serving")} == {"same"}

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -165,3 +165,14 @@ def test_pods_stopped_by_a_recovery_are_not_touched() -> None:
     report = host.run()
     assert (report.result, host.done) == ("failed", [])
     assert "stopped by an interrupted recovery" in report.reason
+
+
+@pytest.mark.parametrize("starts_while_waiting", [False, True])
+def test_renewal_is_postponed_during_a_ca_rotation(monkeypatch: pytest.MonkeyPatch, starts_while_waiting: bool) -> None:
+    host = FakeTimerHost(locked=1)
+    soon = NOW + timedelta(days=10)
+    due = replace(host.facts(), certificates=tuple(replace(one, expires=soon) for one in host.facts().certificates))
+    monkeypatch.setattr(host, "facts", lambda: replace(due, is_rotating=host.seconds > 0 or not starts_while_waiting))
+    report = host.run()
+    assert (report.result, report.failed) == ("rotating", False)
+    assert host.done == (["lock", "release"] if starts_while_waiting else [])
