@@ -38,19 +38,19 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.layout import program
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import connect, read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
-KUBEADM = "/usr/bin/kubeadm"
 KUBEADM_SECONDS = scaled(60.0)
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    generate = partial(StaticPodHost().generate_manifests, KUBEADM, timeout=KUBEADM_SECONDS)
+    generate = partial(StaticPodHost().generate_manifests, program(Host(), "kubeadm"), timeout=KUBEADM_SECONDS)
     try:
         files = read_node_files(Host(), partial(connect, Host()), generate)
     except KubeadmError as exc:

@@ -18,6 +18,7 @@ options:
   state:
     description:
       - V(started) saves the files that the adoption replaces, and puts O(packages) on hold.
+        It also gives a kubespray node kubeadm's paths.
       - V(taken) records that the node runs with the new files, and V(finished) that the whole cluster does.
       - V(reverting) records that a rollback has started.
       - V(stored) restores kubeadm's ConfigMaps, on a control plane.

@@ -18,6 +18,7 @@ HEADER = (
 PYTHON = sorted((ROOT / "plugins").rglob("*.py"))
 # Only these edge files do I/O. Every other module_utils file belongs to the pure core, which only makes decisions.
 EDGE = {
+    "adoption/layout",
     "adoption/record",
     "backup/create",
     "backup/destinations",

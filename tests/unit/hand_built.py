@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What adopt_info reads on the nodes of a cluster that was built with the kubeadm guide."""
+"""The results of adopt_info for a cluster that was built with the kubeadm guide."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ def pod(name: str, *flags: str) -> Document:
 
 
 def as_yaml(document: Mapping[str, Any]) -> str:
-    """In kubeadm's layout, because some readers match lines."""
+    """Format the document as kubeadm does, because some readers match lines."""
     return str(yaml.safe_dump(document))
 
 
 class HandBuiltNode:
-    """A test edits the documents, then asks for the survey."""
+    """One node's documents, which a test can edit before it calls survey()."""
 
     def __init__(self, name: str) -> None:
         self.name, self.is_control_plane = name, name.startswith("cp")

@@ -11,17 +11,19 @@ from typing import Any
 
 from ..common.commands import playbook_command
 from ..common.urls import host_port, split_endpoint, with_port
-from ..common.version import known_version
+from ..common.version import Version, known_version
 from ..host.etcd_manifest import flag
 from ..host.kubernetes import parse_version
 from ..host.software_origin import TOOLS
+from ..releases.version_skew import ETCD_UPGRADE_FROM
 from ..releases.versions import RELEASES, ComponentVersions
 from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
+from . import kubespray
 from .node_files import image_tag
 from .services import survey_containerd, survey_kubelet
 from .static_pods import survey_static_pods
-from .stored import LOCAL, document_of, survey_stored
+from .stored import LOCAL, LOCAL_PROXY, document_of, survey_stored
 from .survey import MANAGED, MIGRATE, NOT_A_NODE, Survey
 
 KUBE_VIP = "kube-vip"
@@ -36,13 +38,29 @@ def _check_static_pods(survey: Survey, paths: list[str]) -> None:
             survey.refuse(found, "Move a backup copy out of the directory. Run anything else as a DaemonSet or service")
 
 
+def _pin_older_etcd(survey: Survey, running: Version, wanted: Version) -> bool:
+    """Keep an etcd that is one minor version behind, as kubespray's is on 1.34. Returns whether it is."""
+    least = known_version(ETCD_UPGRADE_FROM.get(running.series, ""))
+    if least is None or (running.major, running.minor + 1) != (wanted.major, wanted.minor):
+        return False
+    pinned = max(running, least)
+    survey.cluster_variables["kube_control_plane_etcd_image_tag"] = f"{pinned}-0"
+    found = f"etcd is {running} instead of {wanted}, so the inventory pins {pinned}, which can be upgraded"
+    survey.differs(found, "rolling_restart, then remove the pin and run upgrade")
+    return True
+
+
 def _survey_etcd(survey: Survey, manifest: str, release: ComponentVersions) -> None:
     running, wanted = known_version(survey.versions["etcd"].partition("-")[0]), known_version(release.etcd)
+    if running and wanted and _pin_older_etcd(survey, running, wanted):
+        return
     if running is None or wanted is None or running.series != wanted.series:
         found = f"etcd is {survey.versions['etcd']}, but this Kubernetes version gets etcd {release.etcd}"
         survey.refuse(found, f"Change etcd to that minor version first. Or: {MIGRATE}")
     elif running > wanted:
-        survey.cluster_variables["kube_control_plane_etcd_image_tag"] = image_tag(manifest)
+        tag = image_tag(manifest)
+        # Only etcd's own registries have tags with a v.
+        survey.cluster_variables["kube_control_plane_etcd_image_tag"] = f"{running}-0" if tag[0] == "v" else tag
         survey.differs(f"etcd {running} is newer than {wanted}, so the inventory pins it", "remove the pin to upgrade")
     elif running < wanted:
         survey.differs(f"etcd is {running} instead of {wanted}", "rolling_restart")
@@ -64,7 +82,10 @@ def _endpoint(survey: Survey, data: Mapping[str, Any]) -> str:
 
 def _describe_cluster(survey: Survey, plane: Mapping[str, Any], stored: Mapping[str, Any]) -> None:
     api, etcd = (plane["running"].get(name, "") for name in (API, ETCD))
-    survey.versions |= {"kubernetes": parse_version(image_tag(api)) or "", "etcd": image_tag(etcd).removesuffix("-0")}
+    survey.versions |= {
+        "kubernetes": parse_version(image_tag(api)) or "",
+        "etcd": image_tag(etcd).removesuffix("-0").removeprefix("v"),
+    }
     now = document_of(plane["stored_now"].get("ClusterConfiguration"))
     survey.cluster = {
         "nodes": plane["nodes"],
@@ -95,8 +116,10 @@ def _survey_control_plane(survey: Survey, files: Mapping[str, Any], release: Com
     if plane["plain"]:
         survey_static_pods(survey, plane, cluster)
         _survey_serving_certificates(survey.cluster_variables)
+        if files["found"].get(kubespray.NAME):
+            kubespray.carry_scheduler_config(survey.cluster_variables, files["found"])
     else:
-        step = "Find the reason with: /usr/bin/kubeadm init phase control-plane all --dry-run"
+        step = "Find the reason with: kubeadm init phase control-plane all --dry-run"
         survey.refuse("kubeadm cannot generate manifests to compare the running ones with", step)
 
 
@@ -122,13 +145,15 @@ def _survey_node(survey: Survey, files: Mapping[str, Any]) -> None:
     survey.irreversible = list(_irreversible(survey, files))
     if survey.state == MANAGED:
         return
+    if found.get(kubespray.NAME):
+        survey.tool = kubespray.NAME
+        kubespray.check_node(survey, found)
+        files = kubespray.as_kubeadm(survey, files)
+        found = files["found"]
     survey_kubelet(survey, found)
     _check_static_pods(survey, files["static_pods"])
     if not survey.is_control_plane and split_endpoint(found["server"].removeprefix("https://"))[0] in LOCAL:
-        text = (
-            f"the kubelet reaches the API through a proxy on the node ({found['server']}), which new nodes would lack"
-        )
-        survey.refuse(text, "Set the cluster's endpoint in /etc/kubernetes/kubelet.conf, and restart the kubelet")
+        survey.differs(f"the kubelet {LOCAL_PROXY}", "change_endpoint")
     version = known_version(survey.versions.get("kubernetes") or survey.versions["kubelet"])
     # The plan reports a version that is not supported.
     release = RELEASES.get(version.series) if version else None

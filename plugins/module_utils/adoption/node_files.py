@@ -23,7 +23,7 @@ from ..host.facts import read_hardware
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS
-from ..host.kubernetes import manifest_image, node_name, parse_version, read_versions, yaml_scalar
+from ..host.kubernetes import PROGRAMS, manifest_image, node_name, parse_version, read_versions, yaml_scalar
 from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
@@ -32,7 +32,7 @@ from ..kube.node import read_node
 from ..kubeadm.config import API_VERSION
 from ..kubeadm.static_pods import API, ETCD
 from ..reset.owned import KUBELET_CONF, PKI
-from . import record
+from . import kubespray, layout, record
 from .survey import NOT_A_NODE
 
 Document = dict[str, Any]
@@ -51,7 +51,7 @@ def _texts(host: Host, paths: list[str]) -> dict[str, str]:
     return {path: text for path, text in texts.items() if text is not None}
 
 
-def _read_service(host: Host, name: str) -> Document:
+def _read_service(host: Host, name: str, reads: tuple[str, ...]) -> Document:
     """The service's unit files, the command line of its process, and a file that changed after it started."""
     unit = f"{name}.service"
     state = read_units(host, [unit])
@@ -60,21 +60,22 @@ def _read_service(host: Host, name: str) -> Document:
     return {
         "command": [word for word in (command or "").split("\0") if word],
         "unit_files": _texts(host, shown.split()),
-        "stale": stale_units(host, [DesiredUnit(unit, reads=SERVICES[name])], state, set()).get(unit, ""),
+        "stale": stale_units(host, [DesiredUnit(unit, reads=reads)], state, set()).get(unit, ""),
     }
 
 
 def _read_containerd(host: Host) -> Document:
     """The configuration may contain registry passwords, so only a few of its values leave the host."""
-    settings = read_settings(host.run(["/usr/bin/containerd", "config", "dump"]).out)
+    settings = read_settings(host.run([layout.program(host, "containerd"), "config", "dump"]).out)
     sandbox = settings.get((CRI, "pinned_images", "sandbox")) or settings.get((CRI, "sandbox_image"), "")
+    docker = host.run([layout.program(host, "ctr"), "-n", "moby", "containers", "list", "-q"])
     return {
-        **_read_service(host, "containerd"),
+        **_read_service(host, "containerd", SERVICES["containerd"]),
         "systemd_cgroup": settings.get((*RUNTIMES, "runc", "options", "SystemdCgroup")) == "true",
         "restricts_oom": settings.get((CRI, "restrict_oom_score_adj")) == "true",
         "sandbox": sandbox.strip('"'),
         "lost_settings": read_lost_settings(host),
-        "docker_containers": len(host.run(["/usr/bin/ctr", "-n", "moby", "containers", "list", "-q"]).out.split()),
+        "docker_containers": len(docker.out.split()),
     }
 
 
@@ -86,9 +87,12 @@ def _read_stored(api: KubeApi, *, is_control_plane: bool) -> Document:
 
 def read_found(host: Host, api: KubeApi) -> Document:
     """Everything that adopt changes. The record keeps it, so that a resumed run derives the same inventory."""
+    own = layout.read_kubespray(host)
+    reads = (kubespray.KUBELET_ENV, kubespray.KUBELET_FILE) if own else SERVICES["kubelet"]
     return {
+        kubespray.NAME: own,
         "versions": _versions(host),
-        "kubelet": {**_read_service(host, "kubelet"), "files": _texts(host, list(SERVICES["kubelet"]))},
+        "kubelet": {**_read_service(host, "kubelet", reads), "files": _texts(host, list(SERVICES["kubelet"]))},
         "containerd": _read_containerd(host),
         "stored": _read_stored(api, is_control_plane=is_control_plane(host)),
         "hostname": os.uname().nodename,
@@ -98,7 +102,11 @@ def read_found(host: Host, api: KubeApi) -> Document:
 
 
 def _versions(host: Host) -> dict[str, str]:
-    return {name.removesuffix("_version"): version or "" for name, version in read_versions(host).items()}
+    versions = {name.removesuffix("_version"): version or "" for name, version in read_versions(host).items()}
+    for name, (usual, *arguments) in PROGRAMS.items():
+        if (path := layout.program(host, name)) != usual:
+            versions[name] = parse_version(host.run([path, *arguments]).out) or ""
+    return versions
 
 
 def _server(host: Host) -> str:

@@ -15,6 +15,8 @@ from typing import Any
 from ..errors import CommandError, RefusedError
 from ..host import source_files as sources
 from ..host.atomic_write import copy_file, move, new_file, write_file
+from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
+from ..host.containerd_settings import selected_settings
 from ..host.etcd_manifest import has_uid, without_guard
 from ..host.etcd_start import MANIFEST as ETCD_MANIFEST
 from ..host.facts import read_held_packages, read_packages
@@ -25,12 +27,14 @@ from ..host.kubernetes import BUNDLE_STATE, read_versions
 from ..host.software_origin import ADOPTION, KUBELET_UNIT, UNFINISHED_ADOPTION
 from ..kubeadm.config import AUDIT_POLICY
 from ..reset import owned
-from ..software.bundle_files import CONTAINERD, RUNTIME
+from ..software.bundle_files import CONTAINERD
 from ..software.other_sources import SOURCES_DIRECTORY, SOURCES_FILE
+from . import kubespray, layout
+from .services import CARRIED_FILE, carried_settings
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN
 
 RECORD, TAKEN_FILE, COPIES = f"{ADOPTION}/record.json", f"{ADOPTION}/taken", f"{ADOPTION}/files"
-BINARIES = tuple(f"/usr/bin/{name}" for name in (*RUNTIME, "kubeadm", "kubectl", "kubelet", "etcdctl", "etcdutl"))
+BINARIES = tuple(f"/usr/bin/{name}" for name in layout.PROGRAMS)
 BACKUP_TIMER = "/etc/systemd/system/quorum-kubeadm-etcd-backup.timer"
 FILES = (
     *(path for path in owned.MARKED if path.startswith(KUBELET_UNIT)),
@@ -70,6 +74,10 @@ def _tree_files(host: Host) -> list[str]:
     ]
 
 
+def _files(found: Mapping[str, Any]) -> tuple[str, ...]:
+    return (*FILES, *(layout.FILES if found.get(kubespray.NAME) else ()))
+
+
 def _apt_sources(host: Host) -> list[str]:
     """The operator's definitions of the Kubernetes repository, which release_packages disables."""
     paths = [SOURCES_FILE, *(f"{SOURCES_DIRECTORY}/{name}" for name in host.names(SOURCES_DIRECTORY))]
@@ -100,7 +108,7 @@ def _keep_containerd(host: Host) -> None:
 def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
     """Copy the files, then write the record. found: what adopt_info has read. packages: those to put on hold."""
     os.makedirs(host.real(ADOPTION), mode=0o700, exist_ok=True)
-    paths = dict.fromkeys([*FILES, ETCD_MANIFEST, *_apt_sources(host), *_tree_files(host)])
+    paths = dict.fromkeys([*_files(found), ETCD_MANIFEST, *_apt_sources(host), *_tree_files(host)])
     saved = [path for path in paths if os.path.lexists(host.real(path))]
     try:
         for path in saved:
@@ -114,10 +122,26 @@ def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
     write_file(host.real(RECORD), json.dumps({"found": found, "saved": saved, "holds": holds}, sort_keys=True))
 
 
+def _convert(host: Host, found: Mapping[str, Any]) -> None:
+    """Put the other tool's settings where the collection's units will find them."""
+    try:
+        if found.get(kubespray.NAME):
+            layout.convert(host, found)
+        if names := carried_settings(found):
+            text = selected_settings(host.read_text(COPIES + CONTAINERD_CONFIG) or "", names)
+            layout.write(host, CARRIED_FILE, text, 0o644)
+    except OSError as exc:
+        step = "Check the free disk space, then run the same playbook again"
+        raise CommandError(
+            "The node's files cannot be converted", where=str(exc.filename), found=str(exc), next_step=step
+        ) from exc
+
+
 def begin(host: Host) -> None:
     """From here on, the other playbooks refuse the node until the adoption or its rollback has finished."""
     write_file(host.real(UNFINISHED_ADOPTION), "")
     if read_state(host) == STARTED:
+        _convert(host, read_record(host)["found"])
         _keep_containerd(host)
         _mark_packages(host, "hold")
 
@@ -131,6 +155,8 @@ def _mark_packages(host: Host, verb: str) -> None:
 
 
 def mark_taken(host: Host) -> None:
+    if read_record(host)["found"].get(kubespray.NAME):
+        layout.remove_unused(host)
     write_file(host.real(TAKEN_FILE), "")
 
 
@@ -163,10 +189,15 @@ def restore(host: Host) -> None:
         raise RefusedError("Saved files are missing", where=COPIES, found=", ".join(missing[:5]), next_step=step)
     if host.exists(BACKUP_TIMER) and BACKUP_TIMER not in saved:
         host.run(["systemctl", "disable", "--now", os.path.basename(BACKUP_TIMER)])
-    for path in (path for path in saved if path != ETCD_MANIFEST):
+    found = read_record(host)["found"]
+    # kubespray's binaries come first, because until then they are links to those in /usr/bin.
+    for path in sorted(set(saved) - {ETCD_MANIFEST}, key=lambda path: not path.startswith(kubespray.BIN)):
         _copy(host.real(COPIES + path), host.real(path))
-    for path in {*FILES, *_tree_files(host)} - set(saved):
+    kept = layout.still_needed(host) if found.get(kubespray.NAME) else set()
+    for path in {*_files(found), *_tree_files(host)} - set(saved) - kept:
         _remove(host.real(path))
+    if found.get(kubespray.NAME):
+        layout.revert(host, found)
     _restore_etcd_manifest(host)
     _mark_packages(host, "unhold")
 

@@ -61,14 +61,23 @@ def difference_lines(request: AdoptionRequest) -> Iterator[str]:
         yield f"  {host_list(names) or 'cluster'}: {found} [{resolved_by}]"
 
 
+def _has_older_etcd(request: AdoptionRequest) -> bool:
+    versions = request.seed.versions
+    return parse_version(versions["etcd"].partition("-")[0]) < parse_version(release_for(versions["kubernetes"]).etcd)
+
+
 def _later_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[tuple[str, str]]:
     command = partial(playbook_command, inventory=inventory)
-    needed = {resolved_by for one in request.nodes.values() for _found, resolved_by in one.differences}
+    needed = {
+        resolved_by.partition(",")[0] for one in request.nodes.values() for _found, resolved_by in one.differences
+    }
     if _has_own_endpoint(request):
         yield (
             "Move the endpoint to a VIP. First set kube_vip and fill kube_lb: see docs/endpoint.md",
             command("change_endpoint"),
         )
+    elif "change_endpoint" in needed:
+        yield "Point the kubelets and kube-proxy at the endpoint", command("change_endpoint")
     if len(request.control_planes) < QUORUM:
         yield "Grow to three control planes. First add them to kube_control_plane", command("add_nodes", nodes="NAMES")
     for playbook, text in (
@@ -78,6 +87,14 @@ def _later_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator
     ):
         if playbook in needed:
             yield text, command(playbook)
+    yield from _upgrade_steps(request, inventory)
+    yield "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true", command("enable_encryption")
+
+
+def _upgrade_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[tuple[str, str]]:
+    command = partial(playbook_command, inventory=inventory)
+    if "kube_control_plane_etcd_image_tag" in request.seed.cluster_variables and _has_older_etcd(request):
+        yield "Upgrade etcd. First remove kube_control_plane_etcd_image_tag", command("upgrade")
     running, target = parse_version(request.seed.versions["kubernetes"]), parse_version(DEFAULT_VERSION)
     containerd = release_for(running).containerd
     for version in upgrade_path(running, target) if running < target else ():
@@ -85,7 +102,6 @@ def _later_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator
         if release_for(version).containerd != containerd:
             containerd = release_for(version).containerd
             yield f"Upgrade containerd to {containerd}", command("upgrade_containerd")
-    yield "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true", command("enable_encryption")
 
 
 def path_lines(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[str]:

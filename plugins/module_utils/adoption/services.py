@@ -13,9 +13,11 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..common.kubelet_checks import CLUSTER_OWNED
 from ..common.secret_flags import shown_flag
 from ..common.version import known_version, parse_version
 from ..drift.kubelet import JOIN_FLAGS
+from ..host.containerd_runtimes import FOLDER
 from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import KUBELET_CONFIG, SECRET_FIELDS
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS, joined_flags, parse_environment
@@ -45,6 +47,15 @@ PATH_FLAGS = ("--bootstrap-kubeconfig", "--kubeconfig", "--config", "--config-di
 SOCKET = re.compile(r"(?:unix://)?(?:/var)?/run/containerd/containerd\.sock")
 # upgrade_containerd has no path from older versions.
 OLDEST_CONTAINERD = parse_version("1.7.0")
+# Settings of config.toml that are not secret and that no playbook depends on. kubespray and KubeOne set some of them.
+CARRIED_SETTING = re.compile(
+    r"oom_score|grpc\.max_(?:recv|send)_message_size|debug\.(?:level|format)|metrics\.(?:address|grpc_histogram)"
+    r"|cri\.(?:enable_(?:unprivileged_(?:ports|icmp)|selinux|cdi)|cdi_spec_dirs|disable_apparmor|\w+_hugetlb_controller"
+    r"|device_ownership_from_security_context|discard_unpacked_layers|image_pull_progress_timeout"
+    r"|max_container_log_line_size|containerd\.runtimes\.runc\.(?:base_runtime_spec|options\.BinaryName))"
+    r"|plugins\.io\.containerd\.nri\.v1\.nri\.disable"
+)
+CARRIED_FILE = f"{FOLDER}/adopted.toml"
 
 
 def _unit_problems(name: str, unit_files: Mapping[str, str]) -> Iterator[tuple[str, str]]:
@@ -112,6 +123,9 @@ def _kubelet_config(survey: Survey, own: Mapping[str, Any], stored: Mapping[str,
         survey.refuse(found, "Set it in both places or in neither, and restart the kubelet")
     for name in (name for name in SECRET_FIELDS if edited.pop(name, None)):
         survey.refuse(f"{KUBELET_CONFIG} has {name}, which may be secret", "Remove it, and restart the kubelet")
+    for name in sorted(set(edited) & set(CLUSTER_OWNED)):
+        found = f"the kubelet has another {name} than the ConfigMap kubelet-config, but all nodes share this field"
+        survey.refuse(found, "Give both the same value: kubectl -n kube-system edit configmap kubelet-config")
     return edited
 
 
@@ -137,13 +151,27 @@ def survey_kubelet(survey: Survey, found: Mapping[str, Any]) -> None:
         survey.host_variables["kube_host_set_hostname"] = False
 
 
-def _check_lost_settings(survey: Survey, names: list[str]) -> None:
-    for name in (name for name in names if name != OOM_SETTING):
+def _lost_settings(found: Mapping[str, Any]) -> list[str]:
+    """containerd 1.7 keeps its config.toml until upgrade_containerd, which checks the settings then."""
+    return [] if found["versions"]["containerd"].startswith("1.") else list(found["containerd"]["lost_settings"])
+
+
+def carried_settings(found: Mapping[str, Any]) -> list[str]:
+    """The names of the settings that move from config.toml to CARRIED_FILE."""
+    return [name for name in _lost_settings(found) if CARRIED_SETTING.fullmatch(name)]
+
+
+def _check_lost_settings(survey: Survey, found: Mapping[str, Any]) -> None:
+    carried = carried_settings(found)
+    if carried:
+        names = ", ".join(name.removeprefix("cri.").replace("containerd.runtimes.", "") for name in carried)
+        survey.differs(f"containerd's {names} move to {CARRIED_FILE}", "copy it to new nodes, with the files it names")
+    for name in (name for name in _lost_settings(found) if name not in (OOM_SETTING, *carried)):
         step = "Copy it with its table and the version line to a file in /etc/containerd/conf.d, or delete it"
         if name in REGISTRY_SETTINGS:
             step = "Set containerd_registry_mirrors and kube_source_logins instead, and delete it"
-        found = f"containerd has a custom {name}, and adopt replaces config.toml"
-        survey.refuse(found, f"{step}. Then restart containerd")
+        text = f"containerd has a custom {name}, and adopt replaces config.toml"
+        survey.refuse(text, f"{step}. Then restart containerd")
 
 
 def _containerd_variables(found: Mapping[str, Any]) -> dict[str, Any]:
@@ -171,8 +199,7 @@ def survey_containerd(survey: Survey, found: Mapping[str, Any], release: Compone
         step = "Drain the node, and upgrade containerd, for example with Docker's containerd.io package"
         survey.refuse(f"containerd is {version or 'unknown'}, but adopt needs {OLDEST_CONTAINERD} or newer", step)
         return
-    # containerd 1.7 keeps its config.toml until upgrade_containerd, which checks the settings then.
-    _check_lost_settings(survey, containerd["lost_settings"] if version.major > 1 else [])
+    _check_lost_settings(survey, found)
     if needs_upgrade(version, parse_version(release.containerd)):
         survey.differs(f"containerd is {version} instead of {release.containerd}", "upgrade_containerd")
     survey.host_variables |= _containerd_variables(found)

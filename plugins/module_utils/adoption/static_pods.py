@@ -8,6 +8,7 @@ Whatever a manifest has beyond kubeadm's defaults was configured or edited by ha
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from collections.abc import Mapping
 from typing import Any
@@ -30,6 +31,11 @@ from .survey import MIGRATE, Survey, non_empty
 REPLACED_BY = {"--authorization-mode": "--authorization-config"}
 # KubeOne sets these for etcdctl. etcd itself ignores them.
 ETCDCTL = f"{ENV}ETCDCTL_"
+# KubeOne gives the controller manager this variable. The file is in a directory that Go reads anyway.
+SYSTEM_CAS = {"name": "SSL_CERT_FILE", "value": "/etc/ssl/certs/ca-certificates.crt"}
+SYSTEM_CAS_VOLUME = f"{VOLUME}/etc/ssl/certs"
+# kubeadm derives this from --bind-address, except for the API server.
+PROBE_HOST = "Probe.httpGet.host"
 # kubeadm mounts the directory that this flag names.
 FLEX_FLAG, FLEX_DIRECTORY = "--flex-volume-plugin-dir", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec"
 # etcd's flags that have a dedicated variable, with the variable's unit. 0 stands for text.
@@ -107,8 +113,12 @@ def _volumes(survey: Survey, component: str, pod: Mapping[str, Any], paths: list
 
 
 def _refuse_others(survey: Survey, component: str, running: Mapping[str, str], plain: Mapping[str, str]) -> None:
-    for name in sorted({*running, *plain}):
-        if component == ETCD and name.startswith(ETCDCTL):
+    is_rebound = component != API and running.get("--bind-address") != plain.get("--bind-address")
+    has_system_cas = running.get(SYSTEM_CAS_VOLUME) == plain.get(SYSTEM_CAS_VOLUME)
+    for name in sorted(name for name in {*running, *plain} if not (is_rebound and name.endswith(PROBE_HOST))):
+        if has_system_cas and running.get(name) == json.dumps(SYSTEM_CAS, sort_keys=True):
+            survey.differs(f"{component} has {name}, which names the system's CAs", "rolling_restart removes it")
+        elif component == ETCD and name.startswith(ETCDCTL):
             survey.differs(f"etcd's manifest has {name}, which only kubectl exec uses", "rolling_restart removes it")
         elif name not in running and REPLACED_BY.get(name) not in running:
             found = f"{_path(component)} lacks kubeadm's {name}, and no variable removes it"

@@ -23,6 +23,7 @@ from .survey import MIGRATE, Survey, non_empty
 Document = dict[str, Any]
 EDIT = "kubectl -n kube-system edit configmap kubeadm-config"
 LOCAL = (*LOOPBACKS, "localhost")
+LOCAL_PROXY = "reaches the API through a proxy on the node, which new workers would lack"
 # The fields of a ClusterConfiguration that a variable sets, or whose effect is read from the manifests.
 CARRIED = (
     "apiVersion", "kind", "kubernetesVersion", "clusterName", "controlPlaneEndpoint", "imageRepository",
@@ -96,7 +97,11 @@ def beyond(document: Mapping[str, Any], defaults: Mapping[str, Any]) -> Document
 
 
 def _check_fields(survey: Survey, cluster: Mapping[str, Any]) -> None:
-    for path, value in flatten(beyond(cluster, {})).items():
+    # These have no effect: the cluster's own repository, and the image of a CoreDNS that kubeadm does not install.
+    repository = {"imageRepository": cluster.get("imageRepository")}
+    dns = mapping(cluster.get("dns"))
+    unused = {"etcd": {"local": repository}, "dns": dns if dns.get("disabled") else repository}
+    for path, value in flatten(beyond(cluster, unused)).items():
         if path in FIXED and value != FIXED[path]:
             step = MIGRATE if path.endswith("Dir") else f"Remove the field: {EDIT}"
             survey.refuse(f"kubeadm-config has {path}: {value}, but the playbooks need {FIXED[path]}", step)
@@ -129,8 +134,7 @@ def _kube_proxy(survey: Survey, cluster: Mapping[str, Any], data: Mapping[str, A
         survey.refuse(found, f"Set proxy.disabled to true in the ClusterConfiguration: {EDIT}")
     server = yaml_scalar(str(data.get("kubeconfig.conf", "")), "server") or ""
     if split_endpoint(server.removeprefix("https://"))[0] in LOCAL:
-        found = f"kube-proxy reaches the API through a proxy on each node ({server}), which new nodes would lack"
-        survey.refuse(found, "Set the cluster's endpoint there: kubectl -n kube-system edit configmap kube-proxy")
+        survey.differs(f"kube-proxy {LOCAL_PROXY}", "change_endpoint")
     config = beyond(document_of(data.get("config.conf")), {**KUBE_PROXY_DEFAULTS, "clusterCIDR": pod_cidr})
     return {"kube_proxy": True, **non_empty({"kube_control_plane_kube_proxy_config": config})}
 

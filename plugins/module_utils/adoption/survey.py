@@ -41,7 +41,8 @@ class Survey:
         self.refusals.append([found, next_step])
 
     def differs(self, found: str, resolved_by: str) -> None:
-        self.differences.append([found, resolved_by])
+        if [found, resolved_by] not in self.differences:
+            self.differences.append([found, resolved_by])
 
     def as_dict(self) -> dict[str, Any]:
         return asdict(self)

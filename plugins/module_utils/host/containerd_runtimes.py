@@ -163,7 +163,12 @@ def _others(host: Host, old: ContainerdRuntimes, desired: Sequence[FileSpec]) ->
             yield host.read_text(f"{FOLDER}/{name}") or ""
 
 
-def _file(old: ContainerdRuntimes, path: str, lines: Sequence[str]) -> FileSpec:
+def moved_text(old: ContainerdRuntimes, lines: Sequence[str]) -> str:
+    """A file for conf.d with these lines of the old configuration."""
     version = [] if old.version is None else [f"version = {min(old.version, HIGHEST_VERSION)}"]
     head = [f"# Moved here from {CONFIG} by quorum.kubeadm. This file is yours.", *version, ""]
-    return FileSpec(path, ("\n".join([*head, *lines]).rstrip() + "\n").encode(), 0o644)
+    return "\n".join([*head, *lines]).rstrip() + "\n"
+
+
+def _file(old: ContainerdRuntimes, path: str, lines: Sequence[str]) -> FileSpec:
+    return FileSpec(path, moved_text(old, lines).encode(), 0o644)

@@ -9,9 +9,19 @@ Only names leave the host, because the values may be registry passwords.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from .containerd_runtimes import CONFIG, FOLDER, MARK, OWN_FILE, OWN_RUNTIME, split_key, tables
+from .containerd_runtimes import (
+    CONFIG,
+    FOLDER,
+    MARK,
+    OWN_FILE,
+    OWN_RUNTIME,
+    moved_text,
+    read_runtimes,
+    split_key,
+    tables,
+)
 from .host import Host
 
 Key = tuple[str, ...]
@@ -69,6 +79,20 @@ def read_settings(text: str) -> dict[Key, str]:
                 key = (*table, *split_key("".join(words[:equals])))
                 found[_normalized(key)] = "".join(words[equals + 1 :]).replace(",]", "]")
     return found
+
+
+def selected_settings(config: str, names: Collection[str]) -> str:
+    """A file for conf.d with only these settings. names: as lost_settings returns them."""
+    selected = []
+    for table, lines in tables(config):
+        pairs = [("".join(words[: words.index("=")]), words) for words in _statements("\n".join(lines)) if "=" in words]
+        wanted = [
+            f"{key} = {''.join(words[words.index('=') + 1 :])}"
+            for key, words in pairs
+            if ".".join(_normalized((*table, *split_key(key)))) in names
+        ]
+        selected += [lines[0].strip(), *wanted] if table and wanted else wanted
+    return moved_text(read_runtimes(config), selected)
 
 
 def _is_lost(key: Key, value: str, defaults: Mapping[Key, str], kept: Mapping[Key, str]) -> bool:

@@ -29,6 +29,8 @@ class OtherTool:
     reset: str
     # Whether binaries, certificates and static pods are in the standard kubeadm locations.
     has_kubeadm_layout: bool = False
+    # Whether adopt can convert its nodes to that layout.
+    is_convertible: bool = False
     # Whether it runs an embedded kubelet instead of kubelet.service.
     has_own_kubelet: bool = False
 
@@ -40,7 +42,7 @@ def _units(*names: str) -> tuple[str, ...]:
 
 TOOLS = (
     OtherTool("kubespray", (f"{ETC}/kubelet.env", "/etc/modules-load.d/kubespray-br_netfilter.conf"),
-              "kubespray's playbook reset.yml"),
+              "kubespray's playbook reset.yml", is_convertible=True),
     OtherTool("kubekey", ("/etc/kubekey", "/usr/local/bin/kube-scripts"), "kk delete node"),
     OtherTool("KubeOne", ("/etc/kubeone",), "kubeadm reset --force", has_kubeadm_layout=True),
     OtherTool("k3s", _units("k3s", "k3s-agent"), "k3s-uninstall.sh or k3s-agent-uninstall.sh", has_own_kubelet=True),

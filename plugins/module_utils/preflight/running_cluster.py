@@ -9,13 +9,14 @@ from collections.abc import Iterator
 
 from ..common.addresses import is_address
 from ..common.commands import playbook_command
-from ..common.findings import Finding, fatal
+from ..common.findings import Finding, fatal, warning
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import same_ca
 from ..site import live_inputs
 from ..site.identity import check_identity
-from ..site.inputs import HostInputs
+from ..site.input_differences import is_local
+from ..site.inputs import CONTROL_PLANE, HostInputs
 from ..site.kubelet_edits import check_edits
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.node_address import check_address, settings_before_move
@@ -119,4 +120,24 @@ def join_endpoint(context: PreflightContext) -> Iterator[Finding]:
             yield fatal(host.name, "endpoint", found, step + later)
 
 
-CHECKS: tuple[Check, ...] = (identities, addresses, manual_changes, names, settings, join_endpoint)
+def local_proxies(context: PreflightContext) -> Iterator[Finding]:
+    """kubespray runs a proxy for the API on each worker. No playbook installs it or updates its backends."""
+    if context.inputs.rules.changes_endpoint:
+        return
+    step = (
+        f"Move the cluster to its endpoint: {playbook_command('change_endpoint', inventory=context.inputs.inventory)}"
+    )
+    planes = [node.settings for _host, node in context.joined_control_planes() if node.settings]
+    needs_proxy = any(is_local(one.running.kube_proxy_server) for one in planes)
+    for host, node in (one for one in context.kubernetes_hosts() if CONTROL_PLANE not in one[0].groups):
+        if needs_proxy and context.is_new(host.name):
+            found = "kube-proxy reaches the API through a proxy on each node, which this new worker lacks"
+            yield fatal(host.name, "endpoint", found, step)
+        elif context.is_joined(host.name) and is_local(node.kubernetes.kubelet_server):
+            found = (
+                "its kubelet reaches the API through a proxy on the node, which does not learn of new control planes"
+            )
+            yield warning(host.name, "endpoint", found, step)
+
+
+CHECKS: tuple[Check, ...] = (identities, addresses, manual_changes, names, settings, join_endpoint, local_proxies)

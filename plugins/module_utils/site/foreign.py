@@ -81,6 +81,8 @@ def _cluster_step(tool: OtherTool) -> str:
     if tool.has_kubeadm_layout:
         stay += ". verify, certificates, renew_certificates and backup_etcd also work on it"
         return f"{stay}: see {PAGE}. To take it over, start with {playbook_command('adopt')} --check"
+    if tool.is_convertible:
+        return f"{stay}: see {PAGE}. If kubeadm runs its etcd, take it over: {playbook_command('adopt')} --check"
     return f"{stay}. To move to quorum.kubeadm, build a new cluster with a different kube_vip: see {PAGE}"
 
 

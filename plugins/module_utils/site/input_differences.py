@@ -132,6 +132,17 @@ def unfinished_endpoint(settings: ControlPlaneSettings) -> Iterator[str]:
         yield "a change of the API endpoint was interrupted"
 
 
+def is_local(server: str) -> bool:
+    """Whether this URL points to the node itself."""
+    return split_endpoint(server.removeprefix("https://"))[0] in (*LOOPBACKS, "localhost")
+
+
+def local_proxy(settings: ControlPlaneSettings) -> Iterator[str]:
+    """An adopted kubespray cluster has such a proxy. An upgrade points kube-proxy at the stored endpoint."""
+    if is_local(server := settings.running.kube_proxy_server):
+        yield f"kube-proxy reaches the API through a proxy on each node ({server}) instead of the endpoint"
+
+
 def own_address(settings: ControlPlaneSettings) -> Iterator[str]:
     wanted = settings.desired.endpoint
     port, address = (_kubeadm_flag(settings, API, flag) for flag in ("secure-port", "advertise-address"))

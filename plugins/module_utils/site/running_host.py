@@ -17,6 +17,7 @@ from ..common.x509 import names_of
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.kubeadm_files import ENCRYPTION_MARKER, read_kubelet_config, read_static_pods
+from ..host.kubernetes import yaml_scalar
 from ..host.network_probes import API_TIMEOUT, BackgroundProbes
 from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load_yaml
@@ -39,7 +40,10 @@ NETWORK_KEYS = ("routing-mode", "calico_backend", "ipam", "cluster-pool-ipv4-cid
 
 def read_stored(api: KubeApi, names: tuple[str, ...] = tuple(STORED)) -> dict[str, Any]:
     """The cluster's stored configurations, without secrets. A missing or unreadable one is null."""
-    return {name: _configuration(api.find(STORED[name][0]), STORED[name][1]) for name in names}
+    found = {name: api.find(STORED[name][0]) for name in names}
+    stored: dict[str, Any] = {name: _configuration(found[name], STORED[name][1]) for name in names}
+    kubeconfig = ((found.get("kube_proxy") or {}).get("data") or {}).get("kubeconfig.conf")
+    return stored | ({"kube_proxy_server": yaml_scalar(kubeconfig, "server")} if kubeconfig else {})
 
 
 def _configuration(config_map: dict[str, Any] | None, key: str) -> dict[str, Any] | None:

@@ -71,6 +71,8 @@ class RunningSettings:
     # kubeadm's ClusterConfiguration, from which control planes join and are upgraded.
     cluster: Document = field(default_factory=dict)
     kube_proxy: Document = field(default_factory=dict)
+    # The URL at which kube-proxy reaches the API.
+    kube_proxy_server: str = ""
     # The running provider and its transport, empty for an unknown provider.
     pod_network: tuple[str, str] = ("", "")
     pod_pool: str = ""
@@ -170,6 +172,7 @@ def _parse_running(node: Document) -> RunningSettings:
         certificate_names=frozenset(map(str, raw.get("certificate_names") or ())),
         cluster=mapping(stored.get("cluster")),
         kube_proxy=mapping(stored.get("kube_proxy")),
+        kube_proxy_server=str(stored.get("kube_proxy_server") or ""),
         pod_network=_running_network(stored),
         pod_pool=_running_pool(mapping(stored.get("cilium"))),
         file_changes=mapping(files.get("changes")),

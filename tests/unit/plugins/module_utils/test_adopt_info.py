@@ -109,6 +109,8 @@ REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
     "--root-dir=/data": lambda node: node.kubelet["command"].append("--root-dir=/data"),
     "--storage-driver-password": lambda node: node.kubelet["command"].append(f"--storage-driver-password={SECRET}"),
     "has staticPodURLHeader": lambda node: node.kubelet_config.update(staticPodURLHeader={"a": [SECRET]}),
+    "another clusterDNS": lambda node: node.kubelet_config.update(clusterDNS=["10.0.0.53"]),
+    "custom root": lambda node: node.containerd.update(lost_settings=["root"]),
     "lacks maxPods": lambda node: node.stored_kubelet.update(maxPods=200),
     "changed after kubelet started": lambda node: node.kubelet.update(stale="/etc/default/kubelet"),
     "crio.sock": lambda node: node.kubelet_config.update(containerRuntimeEndpoint="unix:///run/crio/crio.sock"),
@@ -149,7 +151,7 @@ def test_containerd_1_7_keeps_its_configuration_until_its_upgrade() -> None:
     ]
 
 
-def test_kubeone_is_adopted_once_its_containerd_settings_are_in_conf_d() -> None:
+def test_a_default_kubeone_cluster_is_accepted() -> None:
     node = HandBuiltNode("cp1")
     node.add_flags(API, "--kubelet-certificate-authority=/etc/kubernetes/pki/ca.crt", "--profiling=false")
     node.add_flags(MANAGER, "--flex-volume-plugin-dir=/var/lib/kubelet/volumeplugins")
@@ -159,23 +161,27 @@ def test_kubeone_is_adopted_once_its_containerd_settings_are_in_conf_d() -> None
     ]
     for config in (node.stored_kubelet, node.kubelet_config):
         config |= {"serverTLSBootstrap": True, "clusterDNS": ["169.254.20.10"]}
-    node.containerd["lost_settings"] = ["metrics.address"]
-    assert refusals(node) == "containerd has a custom metrics.address, and adopt replaces config.toml"
-    node.containerd["lost_settings"] = []
+    node.container(MANAGER)["env"] = [{"name": "SSL_CERT_FILE", "value": "/etc/ssl/certs/ca-certificates.crt"}]
+    node.add_flags(ETCD, "--experimental-compact-hash-check-enabled=true", "--experimental-corrupt-check-time=240m")
+    node.kubelet["command"] += ["--volume-plugin-dir=/var/lib/kubelet/volumeplugins", "--pod-max-pids=-1"]
+    node.containerd["lost_settings"] = ["cri.device_ownership_from_security_context", "metrics.address"]
     survey = node.survey()
     assert survey.refusals == []
     assert survey.cluster_variables["kube_kubelet_serving_certificates"] is True
     assert survey.cluster_variables["kube_control_plane_kubelet_config"]["clusterDNS"] == ["169.254.20.10"]
     assert "kube_control_plane_volumes" not in survey.cluster_variables
-    assert "ETCDCTL_CACERT" in str(survey.differences)
+    for words in ("ETCDCTL_CACERT", "SSL_CERT_FILE", "metrics.address move to /etc/containerd/conf.d/adopted.toml"):
+        assert words in str(survey.differences)
+    # With a custom CA bundle, KubeOne mounts another directory there.
+    node.mount(MANAGER, "ca-certs", "/etc/ssl/certs")
+    assert "custom env=SSL_CERT_FILE" in refusals(node)
 
 
-def test_kubespray_is_refused_for_its_paths_and_local_proxies() -> None:
+def test_other_paths_than_kubeadms_and_kubesprays_are_refused() -> None:
     node = HandBuiltNode("cp1")
-    node.cluster["certificatesDir"] = "/etc/kubernetes/ssl"
-    node.kubelet["command"] = ["/usr/local/bin/kubelet", "--config=/etc/kubernetes/kubelet-config.yaml"]
-    node.kube_proxy["kubeconfig.conf"] = "    server: https://127.0.0.1:6443"
-    for words in ("certificatesDir: /etc/kubernetes/ssl", "/usr/local/bin/kubelet", "a proxy on each node"):
+    node.cluster["certificatesDir"] = "/srv/ssl"
+    node.kubelet["command"] = ["/opt/bin/kubelet", "--config=/etc/kubernetes/kubelet-config.yaml"]
+    for words in ("certificatesDir: /srv/ssl", "/opt/bin/kubelet"):
         assert words in refusals(node)
     assert "docs/other-clusters.md" in str(node.survey().refusals)
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from tests.unit.preflight_world import ADDRESSES, BALANCERS, VIP, World, blank
-from tests.unit.running_cluster import desired
+from tests.unit.preflight_world import ADDRESSES, BALANCERS, VIP, World, blank, existing
+from tests.unit.running_cluster import desired, running
 
 NAME = "k8s.example.com"
 
@@ -102,6 +102,18 @@ def test_a_name_that_leads_to_another_cluster() -> None:
     world.answers(NAME)
     finding = world.only_finding("endpoint")
     assert f"{NAME}:6443 points to another API server instead of kube_vip {VIP}" in finding.found
+
+
+def test_a_new_worker_needs_change_endpoint_while_kube_proxy_uses_local_proxies() -> None:
+    world = existing()
+    world.nodes["cp1"] |= {"desired": desired(), "running": running()}
+    world.nodes["cp1"]["running"]["stored"]["kube_proxy_server"] = "https://127.0.0.1:6443"
+    world.kubernetes("w1")["kubelet_conf"]["server"] = "https://localhost:6443"
+    assert fatal(world) == []
+    assert "change_endpoint" in world.only_finding("running-cluster", "warning").next_step
+    assert world.only_finding("endpoint", "warning").host == "w1"
+    world.add("w9", "worker", "10.0.0.49")
+    assert any("this new worker lacks" in text and "change_endpoint" in text for text in fatal(world))
 
 
 def test_a_damaged_address_is_no_name() -> None:

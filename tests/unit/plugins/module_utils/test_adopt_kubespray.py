@@ -1,0 +1,204 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A kubespray node gets kubeadm's layout with all its settings, and a rollback restores its own."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import kubespray, layout, plan, report
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.services import CARRIED_FILE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.containerd_settings import lost_settings
+from tests.unit.kubespray_node import (
+    BIN,
+    CONTAINERD_CONFIG,
+    CONTAINERD_DEFAULTS,
+    ETC,
+    SCHEDULER_CONFIG,
+    SCHEDULER_FILE,
+    SSL,
+    UNITS,
+    KubesprayNode,
+)
+
+PKI, SECRET = f"{ETC}/pki", "hunter2"
+ROLLBACK = ("reverting", "restored", "absent")
+
+
+class KilledError(Exception):
+    pass
+
+
+@pytest.fixture
+def plane(tmp_path: Path) -> KubesprayNode:
+    return KubesprayNode(tmp_path / "cp1", "cp1")
+
+
+def reach(node: KubesprayNode, *states: str) -> None:
+    for state in states:
+        node.steps.reach(state, effects=True)
+
+
+def files(node: KubesprayNode) -> dict[str, Any]:
+    """Links by target, and files by mode and content, without caches and temporary files."""
+    root = Path(node.host.root)
+    paths = [path for path in root.rglob("*") if not path.name.startswith(".") and root / "run" not in path.parents]
+    return {
+        str(path): path.readlink() if path.is_symlink() else (path.stat().st_mode, path.read_bytes())
+        for path in paths
+        if path.is_symlink() or path.is_file()
+    }
+
+
+def test_the_defaults_are_carried_over(plane: KubesprayNode) -> None:
+    survey = plane.survey()
+    assert (survey.refusals, survey.tool, survey.versions["containerd"]) == ([], "kubespray", "2.2.1")
+    assert survey.host_variables == {
+        "kubelet_extra_args": ["--v=2", "--runtime-cgroups=/system.slice/containerd.service"],
+        "kubelet_config": {"address": "10.0.0.21", "kubeReserved": {"cpu": "100m"}, "protectKernelDefaults": True},
+    }
+    expected = {
+        "kube_control_plane_coredns": False,
+        "kube_control_plane_kubelet_config": {"clusterDNS": ["169.254.25.10"]},
+        "kube_control_plane_kube_proxy_config": {"mode": "ipvs"},
+        "kube_control_plane_controller_manager_args": {"bind-address": "::", "allocate-node-cidrs": "false"},
+        "kube_control_plane_scheduler_args": {"bind-address": "::", "config": kubespray.SCHEDULER_COPY},
+        "kube_control_plane_files": {"kube-scheduler": {"kubescheduler-config.yaml": SCHEDULER_CONFIG}},
+        "kube_control_plane_volumes": None,
+        "kube_control_plane_etcd_image_tag": "3.5.32-0",
+        "etcd_election_ms": 5000,
+    }
+    assert {name: survey.cluster_variables.get(name) for name in expected} == expected
+    assert SSL not in str(survey.cluster_variables)
+
+
+def test_the_path_moves_off_the_local_proxies_and_upgrades_etcd(plane: KubesprayNode, tmp_path: Path) -> None:
+    request = plan.AdoptionRequest({"cp1": plane.survey(), "w1": KubesprayNode(tmp_path / "w1", "w1").survey()})
+    assert plan.plan_adoption(request).refusals == []
+    differences = "\n".join(report.difference_lines(request))
+    for words in ("w1: the kubelet reaches", "kube-proxy reaches", "nginx-proxy.yml stays", "quay.io/coreos"):
+        assert words in differences
+    path = "\n".join(report.path_lines(request, ["inventory"]))
+    assert (
+        path.index("change_endpoint") < path.index("add_nodes") < path.index("rolling_r") < path.index("Upgrade etcd")
+    )
+
+
+def separate_pki(node: KubesprayNode) -> None:
+    Path(node.host.real(PKI)).unlink()
+    node.host.write(f"{PKI}/ca.crt", "another")
+
+
+REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
+    "etcd does not run as kubeadm's static pod": lambda node: node.base.cluster.update(etcd={"external": {}}),
+    "etcd.local.imageRepository": lambda node: node.base.cluster["etcd"]["local"].update(imageRepository="mirror"),
+    "etcd.local.peerCertSANs": lambda node: node.base.cluster["etcd"]["local"].update(peerCertSANs=["db.example"]),
+    "dns.imageTag": lambda node: node.base.cluster["dns"].pop("disabled"),
+    "disable --now k8s-certs": lambda node: node.append(f"{UNITS}/timers.target.wants/k8s-certs-renew.timer", ""),
+    "kubelet.env sets HTTPS_PROXY": lambda node: node.append(f"{ETC}/kubelet.env", f"HTTPS_PROXY={SECRET}\n"),
+    "custom Slice": lambda node: node.append(f"{UNITS}/containerd.service", "Slice=kube.slice\n"),
+    "another serverTLSBootstrap": lambda node: node.append(f"{ETC}/kubelet-config.yaml", "serverTLSBootstrap: true\n"),
+    "custom cri.snapshotter": lambda node: node.append("/etc/containerd/config.toml", '[plugins.cri]\nsnapshotter="a"'),
+    "is not a link to it": separate_pki,
+}
+
+
+@pytest.mark.parametrize("words", REFUSED)
+def test_other_settings_are_refused_by_name(plane: KubesprayNode, words: str) -> None:
+    REFUSED[words](plane)
+    survey = plane.survey()
+    assert words in str(survey.refusals)
+    assert SECRET not in str(survey.as_dict())
+
+
+def test_scheduler_extenders_stay_out_of_the_inventory(plane: KubesprayNode) -> None:
+    plane.append(SCHEDULER_FILE, f"extenders:\n- tlsConfig: {{keyData: {SECRET}}}\n")
+    survey = plane.survey()
+    assert survey.cluster_variables["kube_control_plane_volumes"]["kube-scheduler"][0]["hostPath"] == SCHEDULER_FILE
+    assert SECRET not in str(survey.as_dict())
+
+
+def test_the_conversion_keeps_the_old_paths_working(plane: KubesprayNode) -> None:
+    host, variables = plane.host, plane.survey().cluster_variables
+    inode = Path(host.real(SSL)).stat().st_ino
+    reach(plane, "started")
+    # Running containers have mounted this inode.
+    assert Path(host.real(PKI)).lstat().st_ino == Path(host.real(SSL)).stat().st_ino == inode
+    assert Path(host.real(f"{BIN}/runc")).resolve() == Path(host.real("/usr/bin/runc"))
+    assert not Path(host.real(f"{BIN}/crictl")).is_symlink()
+    config = yaml.safe_load(host.read_text("/var/lib/kubelet/config.yaml") or "")
+    assert config["authentication"]["x509"]["clientCAFile"] == f"{PKI}/ca.crt"
+    assert config["resolvConf"] == "/run/systemd/resolve/resolv.conf"
+    assert "--node-ip=10.0.0.21 --hostname-override=cp1" in str(host.read_text("/var/lib/kubelet/kubeadm-flags.env"))
+    assert "LimitMEMLOCK=infinity" in str(host.read_text(kubespray.LIMITS_DROP_IN))
+    assert host.read_text(kubespray.SCHEDULER_COPY) == SCHEDULER_CONFIG
+    assert lost_settings(CONTAINERD_CONFIG, CONTAINERD_DEFAULTS, [host.read_text(CARRIED_FILE) or ""]) == []
+    assert host.exists(kubespray.KUBELET_ENV)
+    reach(plane, "taken")
+    assert not host.exists(kubespray.KUBELET_ENV)
+    resumed = plane.survey()
+    assert (resumed.refusals, resumed.irreversible, resumed.cluster_variables) == ([], [], variables)
+
+
+def test_a_rollback_restores_every_file(plane: KubesprayNode) -> None:
+    before = files(plane)
+    reach(plane, "started")
+    for path in (f"{UNITS}/kubelet.service", layout.DROP_IN, "/etc/containerd/config.toml"):
+        plane.host.write(path, "# Kept by quorum.kubeadm.\n")
+    reach(plane, "started", "taken", "finished", "reverting", "restored", *ROLLBACK)
+    assert files(plane) == before
+
+
+def test_a_rollback_keeps_what_a_package_or_a_new_manifest_needs(plane: KubesprayNode) -> None:
+    reach(plane, "started", "taken")
+    plane.host.write("/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf", "ExecStart=/usr/bin/kubelet")
+    plane.append(f"{ETC}/manifests/kube-scheduler.yaml", f"# {kubespray.SCHEDULER_COPY}\n")
+    reach(plane, *ROLLBACK)
+    assert plane.host.read_text(layout.DROP_IN) == ""
+    assert plane.host.exists(kubespray.SCHEDULER_COPY)
+
+
+def killed_at(number: int, node: KubesprayNode, states: tuple[str, ...]) -> bool:
+    """Stop before this rename. Returns whether there were that many."""
+    rename, remaining = os.rename, iter(range(number))
+
+    def counted(source: str, target: str) -> None:
+        if next(remaining, None) is None:
+            raise KilledError
+        rename(source, target)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(os, "rename", counted)
+        try:
+            reach(node, *states)
+        except KilledError:
+            return True
+    return False
+
+
+@pytest.mark.parametrize("resumes", [True, False])
+def test_an_interrupted_conversion_resumes_or_rolls_back(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, resumes: bool
+) -> None:
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    for number in range(100):
+        node = KubesprayNode(tmp_path / str(number), "w1")
+        before = files(node)
+        if not killed_at(number, node, ("started",)):
+            break
+        if not node.host.exists("/var/lib/quorum-kubeadm/adopted/record.json"):
+            continue
+        if resumes:
+            reach(node, "started", "taken")
+            assert node.host.read_text(f"{SSL}/ca.crt") == node.host.read_text(f"{PKI}/ca.crt") == "ca.crt"
+        assert node.survey().irreversible == []
+        reach(node, *ROLLBACK)
+        assert files(node) == before
+    assert 20 < number < 99
