@@ -15,6 +15,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import check_rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
@@ -78,6 +79,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
         rows.append(_failed_call("api", cluster, "Check the API servers and the load balancers"))
     if addons and "rows" not in addons and not addons.get("skipped"):
         rows.append(_failed_call("add-ons", addons, "Check kube_addons in the inventory"))
+    rows += check_rotation(hosts.results)
     rows += backup_status.check_backups(args.get("backups") or {}, time.time())
     listed = [row.result() for row in rows]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]

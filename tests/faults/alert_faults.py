@@ -141,6 +141,8 @@ mkdir -p {STOPPED}
 mv {MANIFESTS}/kube-scheduler.yaml {STOPPED}/
 """
 FINISHED = f"rm {MARKER}; mv {STOPPED}/kube-scheduler.yaml {MANIFESTS}/; rmdir {STOPPED} || true"
+ROTATION = "/etc/kubernetes/ca-rotation.json"
+OLD_ROTATION = f"""printf '{{"stage": "sign", "started": %s}}' "$(date -d '8 days ago' +%s)" >{ROTATION}"""
 MAINTENANCE = "echo 'set server kube_api/cp3 state {state}' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
 DROP_VRRP = "iptables -w -{verb} INPUT -p 112 -j DROP"
 
@@ -187,6 +189,8 @@ FAULTS = (
     AlertFault("the second monitor's Alertmanager stops", ("MonitoringBroken",),
                {"lb2": "systemctl stop quorum-kubeadm-alertmanager"},
                {"lb2": "systemctl start quorum-kubeadm-alertmanager"}),
+    AlertFault("a CA rotation is left unfinished", ("CaRotationUnfinished",),
+               {"cp3": OLD_ROTATION}, {"cp3": f"rm {ROTATION}"}, told_by="cp3"),
 )  # fmt: skip
 # No fault triggers these: Watchdog always fires, and ClockWrong fires if this machine's clock is not synchronized.
 WATCHDOG, CLOCK = "Watchdog", "ClockWrong"

@@ -20,6 +20,7 @@ REASONS = {
     'apiserver_request_total{code=~"5..': "no request has failed so far",
     "quorum_kubeadm_operation_started_timestamp_seconds": "no operation is unfinished",
     "quorum_kubeadm_static_pod_stopped": "no operation is unfinished",
+    "quorum_kubeadm_ca_rotation_started_timestamp_seconds": "no CA rotation is unfinished",
     "quorum_kubeadm_addon": "the cluster has no add-ons",
     "quorum_kubeadm_velero_": "the cluster has no Velero schedule",
     'up{job="kube-thanos"': "Thanos is off",

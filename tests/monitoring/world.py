@@ -137,6 +137,14 @@ LOST = "_x90"
 TWO_LOST = {of("etcd_server_has_leader", "kube-etcd", name): LOST for name in ("cp1", "cp2")}
 ONE_LOST = {of("etcd_server_has_leader", "kube-etcd", "cp1"): LOST, up("kube-etcd", "cp1"): "0x90"}
 LEADERS = [of(LEADER, "kube-scheduler", name, name="kube-scheduler") for name in PLANES]
+
+
+def rotation_since(days: int) -> World:
+    """A CA rotation that started this long before the world does."""
+    metric = "quorum_kubeadm_ca_rotation_started_timestamp_seconds"
+    return {of(metric, "kube-machines", name): f"{-days * 86400}x90" for name in PLANES}
+
+
 # For each alert, the series that differ from a healthy cluster.
 CASES: dict[str, World] = {
     "ApiUnavailable": off(VIP),
@@ -175,6 +183,7 @@ CASES: dict[str, World] = {
     "OperationUnfinished": {
         of("quorum_kubeadm_operation_started_timestamp_seconds", "kube-machines", "cp1", action="join"): "60x90"
     },
+    "CaRotationUnfinished": rotation_since(days=7),
     "MonitoringBroken": {of("prometheus_rule_evaluation_failures_total", "kube-monitor", "lb1"): "0+1x90"},
     "ThanosBroken": off(thanos("up", "store")),
     "ThanosUploadsFailing": {UPLOADS_FAILED: "0+2x90"},

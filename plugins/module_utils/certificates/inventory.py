@@ -11,13 +11,15 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 
+from ..common.paths import CA_ROTATION
+
 KUBERNETES_DIR = "/etc/kubernetes"
 PKI = f"{KUBERNETES_DIR}/pki"
 KUBELET_PKI = "/var/lib/kubelet/pki"
 # On control planes: the certificates that the API server sends after its own, and the cluster's earlier CAs.
 CA_CHAIN, FORMER_CAS = f"{PKI}/ca-chain.crt", f"{PKI}/ca-former.crt"
 # Every machine has the record, and the cluster has the ConfigMap, until a CA rotation is finished.
-ROTATION_RECORD = f"{KUBERNETES_DIR}/ca-rotation.json"
+ROTATION_RECORD = CA_ROTATION
 ROTATION_CONFIG_MAP = "/api/v1/namespaces/kube-system/configmaps/quorum-kubeadm-ca-rotation"
 
 # Roles of a host. With both CONTROL_PLANE and ETCD, etcd is stacked. With ETCD alone, it runs as a service.

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.commands import playbook_command
+from ..common.report_rows import Row, names
 from ..errors import RefusedError
 
 FINISH = (
@@ -25,3 +26,13 @@ def rotation_error(config_map: Mapping[str, Any]) -> RefusedError:
         found=f"a rotation started at {data.get('started', 'an unknown time')}, stage {data.get('stage', 'unknown')}",
         next_step=FINISH,
     )
+
+
+def check_rotation(results: Mapping[str, Mapping[str, Any] | None]) -> list[Row]:
+    """A warning for `verify`. results: the node_info result of each host."""
+    records = {name: ((result or {}).get("kubernetes") or {}).get("ca_rotation") for name, result in results.items()}
+    stages = {name: record["stage"] for name, record in records.items() if record}
+    if not stages:
+        return []
+    found = f"a CA rotation is unfinished, in stage {', '.join(sorted(set(stages.values())))}"
+    return [Row("CA rotation", names(list(stages)), "warn", found, FINISH)]

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ..certificates.unfinished_rotation import FINISH
 from ..common.secret_flags import HIDDEN, shown_value
 from ..common.unchecked import items, mapping, rows
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
@@ -31,6 +32,8 @@ ETCD_SERVERS = "--etcd-servers"
 IGNORED = ("--initial-cluster", "--initial-cluster-state", "metadata.uid")
 # kubeadm derives this from the timeouts of the run that wrote the manifest, and so from its kube_timeout_factor.
 IGNORED_TIMEOUT = "startupProbe.failureThreshold"
+# rotate_ca sets this while ca.crt holds two CAs, and resets it at the end.
+SIGNER_FLAG = "--cluster-signing-cert-file"
 # kubeadm mounts these directories only if they exist, so they come and go with OS packages.
 OPTIONAL_MOUNT = re.compile(r"/etc/pki(/ca-trust|/tls/certs)?|/(etc|usr/share|usr/local/share)/ca-certificates")
 # The values of all other fields are hidden, because users may put secrets anywhere.
@@ -151,5 +154,8 @@ def compare_manifests(host: str, manifests: Mapping[str, Any]) -> Iterator[Diffe
             yield Difference(host, component, path, "the manifest is not a valid pod", ROLLING_RESTART, origin=EDITED)
             continue
         before, after = (settings_of(component, one.get(component) or desired[component]) for one in (stored, desired))
+        if manifests.get("is_rotating") and running.get(SIGNER_FLAG) != after.get(SIGNER_FLAG):
+            yield Difference(host, component, SIGNER_FLAG, "set by an unfinished CA rotation", advice=FINISH)
+            running, before, after = (_without(one, SIGNER_FLAG) for one in (running, before, after))
         yield from _compare(host, component, running, before, after)
         yield from _compare_stored(component, running, before, after)

@@ -18,7 +18,7 @@ from ..host.etcd_manifest import flag
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import KUBEADM_FLAGS, read_flags
-from ..host.kubernetes import manifest_image, parse_version, read_versions
+from ..host.kubernetes import manifest_image, parse_version, read_ca_rotation, read_versions
 from ..kube.client import KubeApi
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.component_files import directory
@@ -128,5 +128,5 @@ def read_node_files(host: Host, config: list[Document], connect: Callable[[], Ku
     if not config:
         return files
     stored = read_stored(connect, "kubeadm-config", "ClusterConfiguration")
-    manifests = read_manifests(host, config, stored, generate)
+    manifests = {**read_manifests(host, config, stored, generate), "is_rotating": bool(read_ca_rotation(host))}
     return {**files, "manifests": manifests, "newer_files": read_newer_files(host)}

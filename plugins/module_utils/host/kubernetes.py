@@ -10,11 +10,12 @@ import json
 import re
 from typing import Any
 
+from ..common.paths import CA_ROTATION
 from ..common.x509 import certificates, common_name
 from ..errors import InputError
 from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
 from .etcd_start import read_etcd_start
-from .file_cache import FileCache
+from .file_cache import FileCache, json_object
 from .host import Host
 from .kubelet_facts import read_kubelet_facts
 
@@ -176,6 +177,19 @@ def read_versions(host: Host) -> dict[str, str | None]:
     return {f"{name}_version": version for name, version in versions.items()}
 
 
+def read_ca_rotation(host: Host) -> dict[str, Any] | None:
+    """The unfinished CA rotation, if any. A damaged record still counts, as one that started long ago."""
+    text = host.read_text(CA_ROTATION)
+    if text is None:
+        return None
+    record = json_object(text)
+    started = record.get("started")
+    return {
+        "started": started if isinstance(started, (int, float)) else 0,
+        "stage": str(record.get("stage", "unknown")),
+    }
+
+
 def read_kubernetes(host: Host) -> dict[str, Any]:
     etc = "/etc/kubernetes"
     kubelet_conf = host.read_text(f"{etc}/kubelet.conf")
@@ -193,6 +207,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
         "marker": marker,
         "endpoint_change": read_endpoint_change(host),
+        "ca_rotation": read_ca_rotation(host),
         "etcd_data": directory_state(host, "/var/lib/etcd"),
         "etcd_initial": initial,
         "etcd_start": read_etcd_start(host, marker["action"] if marker else "", initial),

@@ -19,6 +19,7 @@ from ..certificates.read import read_certificates
 from ..certificates.timer_report import REPORT_METRICS
 from ..common.http_client import probe
 from ..errors import KubeadmError
+from ..host.kubernetes import read_ca_rotation
 from ..host.systemd import read_units
 from ..kubeadm.host import KubeadmHost
 from ..kubeadm.run import read_marker
@@ -32,6 +33,7 @@ from .host_status import (
     host_metrics,
     parse_config,
     prometheus_metric,
+    rotation_metric,
 )
 from .jobs import PROMETHEUS_PORT
 
@@ -59,6 +61,7 @@ def collect(host: KubeadmHost, config: HostMetricsConfig) -> Mapping[str, str]:
     return {
         REPORT_METRICS: certificate_metrics(certificates),
         FILE: host_metrics(certificates, read_marker(host), stopped, units)
+        + rotation_metric(read_ca_rotation(host))
         + prometheus_metric(prometheus_ready(host, config.roles)),
         **({BACKUP_METRICS: backup_metrics(backups)} if backups else {}),
     }

@@ -151,6 +151,12 @@ def host_metrics(
     return "".join(gauge(f"{PREFIX}_{name}", text, samples) for name, text, samples in gauges)
 
 
+def rotation_metric(record: Mapping[str, Any] | None) -> str:
+    """record: the host's unfinished CA rotation, if any."""
+    name, text = f"{PREFIX}_ca_rotation_started_timestamp_seconds", "Start time of a CA rotation that has not finished."
+    return gauge(name, text, [({}, float(record["started"]))]) if record else ""
+
+
 def prometheus_metric(ready: bool | None) -> str:
     """Prometheus listens on loopback, so the other monitor reads its state from here. None if the host runs none."""
     samples: list[tuple[dict[str, str], float]] = [] if ready is None else [({}, float(ready))]

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 
+from ..common.paths import CA_ROTATION
 from ..firewall.nftables import DROP_IN, RULES_FILE
 
 # The roles write this marker into the first lines of every file that could also have existed before.
@@ -70,10 +71,9 @@ MARKED = (
     RULES_FILE,
     *LAST_FILES,
 )
-ROTATION_RECORD = "/etc/kubernetes/ca-rotation.json"
 # These need no marker, because their name or the binary that reads them identifies them.
 UNMARKED = (
-    ROTATION_RECORD,
+    CA_ROTATION,
     "/etc/quorum-kubeadm/certificate-renewal.json",
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ..common.paths import CA_ROTATION
 from ..host.file_cache import json_object
 from ..host.host import Host
 from . import owned
@@ -71,7 +72,7 @@ def backups(host: Host) -> list[str]:
 
 def unknown_files(host: Host) -> list[str]:
     """Unrecognized files in the Kubernetes and etcd directories. They may be keys or copies of data."""
-    known = {*owned.TREES, *owned.CONFIGS, owned.ROTATION_RECORD}
+    known = {*owned.TREES, *owned.CONFIGS, CA_ROTATION}
     paths = [path for name in host.names(owned.ETC) if (path := f"{owned.ETC}/{name}") not in known]
     found = [f"{path}: not from this collection, may contain credentials" for path in paths]
     return found + ([f"{owned.RESTORING}: {ETCD_DATA}"] if host.exists(owned.RESTORING) else [])

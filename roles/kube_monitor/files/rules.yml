@@ -449,6 +449,19 @@ groups:
           page: docs/alerts.md#operationunfinished
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#operationunfinished
 
+      # Every machine reports the rotation, and one ticket is enough.
+      - alert: CaRotationUnfinished
+        expr: time() - min by (cluster) (quorum_kubeadm_ca_rotation_started_timestamp_seconds) > 7 * 86400
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: A CA rotation has been unfinished for more than 7 days
+          cause: The old keys are still trusted, automatic renewal is postponed, and upgrades and joins are refused
+          next: Finish it with rotate_ca and -e rotate_drop=true, or roll it back with -e rotate_rollback=true
+          page: docs/alerts.md#carotationunfinished
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#carotationunfinished
+
       - alert: MonitoringBroken
         expr: >-
           increase(prometheus_rule_evaluation_failures_total[15m]) > 0

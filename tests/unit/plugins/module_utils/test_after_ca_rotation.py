@@ -24,10 +24,15 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     FORMER_CAS,
     ROTATION_RECORD,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import check_rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import has_several_cas
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference import EDITED, PENDING
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_ca_rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import KubeadmSecrets, plan_kubeadm, run_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.host_status import rotation_metric
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import cluster_facts
@@ -196,3 +201,31 @@ def test_archive_of_a_rotation_restores_only_the_signing_keys(tmp_path: Path, pe
     read = pki_archive.read_archive(archive(tmp_path / "archive", {**files, "pki/rotation.json": "{}"}))
     signing = {"pki/ca.crt": pems.new, "pki/sa.pub": first, "pki/ca-former.crt": pems.old}
     assert pki_archive.without_rotation(read) == files | signing
+
+
+@pytest.mark.parametrize(
+    ("text", "stage", "started"),
+    [('{"started": 1700000000, "stage": "sign"}', "sign", 1700000000), ("[", "unknown", 0)],
+)
+def test_record_becomes_a_warning_and_a_metric(tmp_path: Path, text: str, stage: str, started: int) -> None:
+    record = read_ca_rotation(host_with(tmp_path, {ROTATION_RECORD: text}))
+    (row,) = check_rotation({"cp1": {"kubernetes": {"ca_rotation": record}}, "down": None})
+    assert (row.subject, row.status, row.found) == ("cp1", "warn", f"a CA rotation is unfinished, in stage {stage}")
+    assert float(rotation_metric(record).split()[-1]) == started
+
+
+def test_nothing_is_reported_without_a_record(tmp_path: Path) -> None:
+    record = read_ca_rotation(host_with(tmp_path, {}))
+    assert (check_rotation({"cp1": {"kubernetes": {"ca_rotation": record}}}), rotation_metric(record)) == ([], "")
+
+
+@pytest.mark.parametrize(("is_rotating", "origin"), [(True, PENDING), (False, EDITED)])
+def test_signer_flag_is_no_manual_change_during_a_rotation(is_rotating: bool, origin: str) -> None:
+    name = "kube-controller-manager"
+    running, desired = (
+        {name: f"spec:\n  containers:\n  - command:\n    - {name}\n    - --cluster-signing-cert-file={file}\n"}
+        for file in ("ca-signer.crt", "ca.crt")
+    )
+    manifests = {"running": running, "stored": desired, "desired": desired, "is_rotating": is_rotating}
+    (found,) = compare_manifests("cp1", manifests)
+    assert (found.origin, "rotate_ca" in found.advice) == (origin, is_rotating)

@@ -68,6 +68,7 @@ EDGES: dict[str, tuple[World, str]] = {
     "the other Prometheus is down": ({wd.addon("prometheus_ready", "lb2"): DOWN}, "MonitoringBroken"),
     "the other Prometheus restarts": ({wd.addon("prometheus_ready", "lb2"): BRIEFLY}, ""),
     "a backup is late by less than an hour": (dict.fromkeys(map(wd.deadline, wd.PLANES), f"60x50 {wd.DAY}x39"), ""),
+    "a CA rotation has paused for six days": (wd.rotation_since(days=6), ""),
     "the compactor has halted": ({wd.thanos("thanos_compact_halted", "compact"): "1x90"}, "ThanosBroken"),
     "the compactor keeps failing": ({wd.thanos("thanos_compact_retries_total", "compact"): "0+1x90"}, "ThanosBroken"),
     "the store cannot list": ({wd.thanos("thanos_blocks_meta_sync_failures_total", "store"): "0+1x90"}, "ThanosBroken"),

@@ -100,7 +100,7 @@ def test_a_running_member_is_guarded_under_its_own_uid_once(
 def test_init_and_join_end_with_the_guard(
     host: FakeHost, monkeypatch: pytest.MonkeyPatch, action: str, flags: tuple[str, ...]
 ) -> None:
-    def run_kubeadm(*_args: object) -> list[str]:
+    def run_kubeadm(*_args: object, **_options: object) -> list[str]:
         run_member(host, flags)
         return []
 
