@@ -29,6 +29,7 @@ from tests.faults import (
     addons,
     adoption,
     adoption_cluster,
+    adoption_kubespray,
     alerts,
     anywhere,
     colocated,
@@ -255,6 +256,13 @@ def adopted(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
     yield from map(asdict, adoption.rows(Site(settings, adoption_cluster.MACHINES, work), args.points or ()))
 
 
+def adopted_kubespray(
+    settings: lab_settings.Settings, work: Path, args: argparse.Namespace
+) -> Iterator[dict[str, Any]]:
+    """Adopt a cluster with kubespray's layout."""
+    yield from map(asdict, adoption_kubespray.rows(Site(settings, adoption_cluster.MACHINES, work), args.points or ()))
+
+
 def validated_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Validate the add-ons that the lab cannot run against an API server."""
     yield from map(asdict, untested_addons.rows(settings.cache, work, args.points or args.point or ()))
@@ -310,6 +318,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "operations": operated,
     "endpoint": endpoint_changed,
     "adoption": adopted,
+    "adoption-kubespray": adopted_kubespray,
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()

@@ -36,6 +36,7 @@ NEW_PLANES = ("cp2", "cp3")
 KILL = Point("on the control plane", r"TASK \[.*Kubelet \| Configure the service", nth=2)
 FILES = """
 find /etc/apt /etc/containerd /etc/default /etc/kubernetes /etc/modules-load.d /etc/sysctl.d /etc/systemd/system \
+    $(test -e /etc/kubernetes/kubelet.env && echo /usr/local/bin /var/lib/kubelet/config.yaml /var/lib/kubelet/*.env) \
     /opt/cni/bin /usr/bin/kube* /usr/bin/c*t*r* /usr/bin/runc $(ls /usr/bin/etcd* 2>/dev/null) \
     \\( -type f -exec sha256sum {} + -printf '%m %u %p\\n' \\) -o -type l -printf '%p -> %l\\n'
 apt-mark showhold
@@ -95,8 +96,12 @@ def refuses(site: Site) -> str:
     return problem
 
 
-def check(site: Site) -> str:
+def record_baseline(site: Site) -> None:
     _baseline(site).write_text(json.dumps(_state(site)), encoding="utf-8")
+
+
+def check(site: Site) -> str:
+    record_baseline(site)
     run = play(site, "adopt", "--check")
     missing = [text for text in ("event-ttl: 2h0m0s", KUBELET_FLAG, "add_nodes") if text not in run.text]
     if (site.inventory / "adopted.yml").exists():

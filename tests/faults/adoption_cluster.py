@@ -44,7 +44,7 @@ def shell(site: Site, node: str, script: str, text: str = "") -> None:
     run(["podman", "exec", "-i", site.settings.container(node), *command], stdin=text.encode())
 
 
-def _init_documents(version: str) -> list[dict[str, Any]]:
+def init_documents(version: str) -> list[dict[str, Any]]:
     """The pod network's range, and what lab containers need."""
     lab = yaml.safe_load((CHECKOUT / "inventories/lab/group_vars/all.yml").read_text(encoding="utf-8"))
     return [
@@ -71,7 +71,7 @@ def _init_documents(version: str) -> list[dict[str, Any]]:
     ]
 
 
-def _flannel(version: str) -> str:
+def flannel(version: str) -> str:
     """Like upstream's manifest, it reaches the API through the `kubernetes` Service."""
     text = (CHECKOUT / "bench/baseline/flannel.yaml").read_text(encoding="utf-8")
     documents = list(yaml.safe_load_all(text.replace("@FLANNEL_VERSION@", release_for(version).flannel)))
@@ -81,7 +81,7 @@ def _flannel(version: str) -> str:
     return yaml.safe_dump_all(documents)
 
 
-def _workload(version: str) -> dict[str, Any]:
+def workload(version: str) -> dict[str, Any]:
     """A pod that appends a line to a file on the worker every second. A restart would start again at 1."""
     container = {
         "name": "ledger",
@@ -117,15 +117,18 @@ def build(site: Site) -> str:
         shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version}", script)
     shell(site, WORKER, f"echo KUBELET_EXTRA_ARGS={KUBELET_FLAG} >/etc/default/kubelet")
     init = f"cat >/run/kubeadm.yaml; kubeadm init --config /run/kubeadm.yaml --skip-token-print {PREFLIGHT}"
-    shell(site, PLANE, init, yaml.safe_dump_all(_init_documents(version)))
+    shell(site, PLANE, init, yaml.safe_dump_all(init_documents(version)))
     apply = f"kubectl --kubeconfig {ADMIN_CONF} apply -f -"
-    shell(site, PLANE, apply, _flannel(version))
+    shell(site, PLANE, apply, flannel(version))
     # A configuration file keeps the token out of the command line.
     shell(
-        site, WORKER, f"umask 077; cat >/run/join.yaml; kubeadm join --config /run/join.yaml {PREFLIGHT}", _join(site)
+        site,
+        WORKER,
+        f"umask 077; cat >/run/join.yaml; kubeadm join --config /run/join.yaml {PREFLIGHT}",
+        join_document(site),
     )
     shell(site, WORKER, "rm /run/join.yaml")
-    shell(site, PLANE, apply, json.dumps(_workload(version)))
+    shell(site, PLANE, apply, json.dumps(workload(version)))
     site.kubectl("rollout", "status", "deployment/ledger", f"--timeout={WAIT_SECONDS}s")
     shell(site, PLANE, f"sed -i '/^    - kube-apiserver$/a\\    - {EDITED_FLAG}' {API_MANIFEST}")
     wait_for("The API server with the edited flag", lambda: _has_edited_flag(site), WAIT_SECONDS, pause=2)
@@ -133,7 +136,7 @@ def build(site: Site) -> str:
     return ""
 
 
-def _join(site: Site) -> str:
+def join_document(site: Site) -> str:
     token = site.on(PLANE, "kubeadm", "token", "create", "--ttl", "10m").strip()
     digest = "openssl x509 -pubkey -noout -in /etc/kubernetes/pki/ca.crt | openssl pkey -pubin -outform der | sha256sum"
     discovery = {

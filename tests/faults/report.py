@@ -17,6 +17,7 @@ from lab.debian import SUITES
 from tests.faults import (
     addons,
     adoption,
+    adoption_kubespray,
     endpoint,
     move,
     operations,
@@ -465,6 +466,7 @@ SECTIONS: dict[str, Section] = {
     "operations": operations.section,
     "endpoint": endpoint.section,
     "adoption": adoption.section,
+    "adoption-kubespray": adoption_kubespray.section,
     "move": move.section,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,

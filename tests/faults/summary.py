@@ -63,6 +63,7 @@ SUBJECTS = {
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
     "adoption": "Adoption of a cluster that was built by hand",
+    "adoption-kubespray": "Adoption of an imitation of kubespray's layout",
     "move": "`move_node` on workers and control planes, with and without the old address",
     "networks": "flannel and Cilium with IPv4, IPv6 and dual-stack; migration",
     "conformance": "The Kubernetes conformance suite",

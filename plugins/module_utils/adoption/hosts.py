@@ -169,6 +169,9 @@ def survey_host(files: Mapping[str, Any]) -> Survey:
     survey.versions = dict(files.get("versions", {}))
     if any(tool.has_own_kubelet and tool.name == survey.tool for tool in TOOLS):
         survey.refuse(f"it runs {survey.tool}, which does not use kubeadm", MIGRATE)
+    elif files.get("is_machine"):
+        step = "Replace it with a static worker of KubeOne, and delete its MachineDeployment"
+        survey.refuse("its kubelet has the paths of a machine-controller worker, which does not use kubeadm", step)
     elif files.get("problem"):
         survey.is_partial = True
         step = f"Repair the API first. If certificates have expired: {playbook_command('renew_certificates')}"

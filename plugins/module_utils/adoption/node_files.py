@@ -43,6 +43,8 @@ SERVICES = {"kubelet": (KUBELET_CONFIG, KUBEADM_FLAGS, *EXTRA_FLAGS), "container
 # The ConfigMaps that adopt replaces.
 REPLACED = ("kubeadm-config", "kubelet-config")
 CA_KEYS = (f"{PKI}/ca.key", f"{PKI}/front-proxy-ca.key", f"{PKI}/etcd/ca.key")
+# The workers of KubeOne's machine-controller have these. Their kubelet.conf is not a kubeconfig.
+MACHINE_FILES = ("/opt/bin/kubelet", "/var/lib/kubelet/kubeconfig")
 POD_NETWORKS = ("antrea", "calico", "canal", "cilium", "flannel", "kube-ovn", "kube-router", "weave")
 
 
@@ -194,6 +196,8 @@ def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Genera
     files: Document = {"state": record.read_state(host), "tool": tool.name}
     if files["state"] == NOT_A_NODE or tool.has_own_kubelet:
         return files
+    if all(map(host.exists, MACHINE_FILES)):
+        return files | {"state": NOT_A_NODE, "is_machine": True}
     files |= {
         "node": node_name(host, host.read_text(KUBELET_CONF) or "") or "",
         "is_control_plane": is_control_plane(host),

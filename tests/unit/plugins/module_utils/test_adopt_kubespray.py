@@ -14,6 +14,7 @@ import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import kubespray, layout, plan, report
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import MACHINE_FILES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.services import CARRIED_FILE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.containerd_settings import lost_settings
 from tests.unit.kubespray_node import (
@@ -106,6 +107,7 @@ REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
     "custom Slice": lambda node: node.append(f"{UNITS}/containerd.service", "Slice=kube.slice\n"),
     "another serverTLSBootstrap": lambda node: node.append(f"{ETC}/kubelet-config.yaml", "serverTLSBootstrap: true\n"),
     "custom cri.snapshotter": lambda node: node.append("/etc/containerd/config.toml", '[plugins.cri]\nsnapshotter="a"'),
+    "machine-controller": lambda node: [node.append(path, "") for path in MACHINE_FILES],
     "is not a link to it": separate_pki,
 }
 
