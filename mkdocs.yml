@@ -72,6 +72,7 @@ nav:
       - checks.md
       - drift.md
       - certificates.md
+      - own-ca.md
       - encryption.md
       - backups.md
       - monitoring.md

@@ -162,6 +162,9 @@
   hosts: "{{ groups['kube_site_init'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+    kube_control_plane_restores: "{{ site_restores | default('') is truthy }}"
   tasks:
     # The lock file may have expired while the software was being copied.
     - name: First control plane | Lock the host again

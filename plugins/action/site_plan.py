@@ -8,12 +8,14 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Mapping
+from datetime import datetime, timezone
 from typing import Any
 
 from ansible import constants
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
@@ -23,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
@@ -159,8 +162,8 @@ def read_host(
 
 def read_hosts(
     task_vars: Mapping[str, Any], groups: Mapping[str, list[str]]
-) -> tuple[dict[str, dict[str, Any]], dict[str, Any]]:
-    """The inputs of all hosts, and the facts of those that have some."""
+) -> tuple[dict[str, dict[str, Any]], dict[str, Any], dict[str, dict[str, Any]]]:
+    """The inputs of all hosts, the facts of those that have some, and the role variables of those in the play."""
     found: dict[str, list[str]] = {}
     for group, names in groups.items():
         for name in names:
@@ -175,8 +178,10 @@ def read_hosts(
             nodes[name] = facts["node"]
     addresses = {name: address_of(name, host) for name, host in hosts.items()}
     shared = inputs_digest.shared_inputs(groups, addresses)
+    role_values = {name: host.pop("values") for name, host in hosts.items() if "values" in host}
     for name, host in hosts.items():
-        values = host.pop("values", {})
+        # Preparing a host does not depend on the CAs, and their keys would leave it without a digest.
+        values = {key: value for key, value in role_values.get(name, {}).items() if key not in CA_VARIABLES}
         host["firewall"] = {key: values[key] for key in FIREWALL_VARIABLES if key in values}
         host["unencrypted_backups"] = wanted_by_site(values)
         if values.get(ADDONS):
@@ -188,7 +193,7 @@ def read_hosts(
                 "os_family": (nodes[name].get("os") or {}).get("family"),
             }
             host["inputs"] = inputs_digest.inputs_digest(name, values, own, shared)
-    return hosts, nodes
+    return hosts, nodes, role_values
 
 
 def monitor_addresses(task_vars: Mapping[str, Any]) -> list[str]:
@@ -210,6 +215,25 @@ def with_kubeconfig_findings(
     return preflight.with_findings(check_destination(path, ca_pem, endpoints))
 
 
+def with_own_ca_findings(
+    preflight: PreflightResult,
+    cluster: Mapping[str, Any],
+    nodes: Mapping[str, Any],
+    role_values: Mapping[str, Mapping[str, Any]],
+    *,
+    pipelining: bool,
+) -> PreflightResult:
+    if not any(values.get(name) for values in role_values.values() for name in CA_VARIABLES):
+        return preflight
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import own_ca_checks  # noqa: PLC0415 - ansible-test imports plugins without cryptography
+
+    plan = preflight.plan
+    facts = {name: parse_node_info(name, nodes[name]) for name in (plan.seed, plan.etcd.ca_host) if name in nodes}
+    variables = {name: {**cluster, **values} for name, values in role_values.items()}
+    check = own_ca_checks.OwnCaCheck(preflight.inputs, plan, facts, variables, datetime.now(timezone.utc), pipelining)
+    return preflight.with_findings(check.findings())
+
+
 class ActionModule(ActionBase):
     """Prints the findings and the plan; fails when any finding is fatal."""
 
@@ -229,7 +253,7 @@ class ActionModule(ActionBase):
             }
         )
         variables = task_vars or {}
-        hosts, nodes = read_hosts(variables, options["members"])
+        hosts, nodes, role_values = read_hosts(variables, options["members"])
         cluster = options["cluster"]
         known: dict[str, Any] = {**read_kubeconfig(cluster, hosts, nodes)}
         if known.get("api_version"):
@@ -255,10 +279,12 @@ class ActionModule(ActionBase):
             nodes,
         )
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
+        pipelining = self._connection.transport != "ssh" or bool(self._connection.get_option("pipelining"))
+        preflight = with_own_ca_findings(preflight, cluster, nodes, role_values, pipelining=pipelining)
         # adopt has printed its own plan, which includes what site would warn about.
         if not options["report_only"] and not options["adopting"] and (preflight.fatal or not options["quiet"]):
             self._show(preflight, summary(known["pod_network"]))
-        if self._connection.transport == "ssh" and not self._connection.get_option("pipelining"):
+        if not pipelining:
             self._display.warning(NO_PIPELINING)
         result.update(changed=False, findings=[finding.as_dict() for finding in preflight.findings])
         if preflight.fatal and not options["report_only"]:

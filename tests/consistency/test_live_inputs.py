@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS, LiveInput
 from docs.reference.variables import is_for_users
 from tests.consistency.repo import ROOT, SHARED, options
@@ -46,4 +47,6 @@ def test_every_input_of_a_cluster_is_in_the_table() -> None:
         for name, option in options(role).items()
         if name == "kube_vip" or is_for_users(name, option)
     }
+    # plugin_utils/site/own_ca_checks.py compares the CAs.
+    known |= set(CA_VARIABLES)
     assert {name for name in users - known - OF_THE_NEXT if not OF_A_RUN.fullmatch(name)} == set()

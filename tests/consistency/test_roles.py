@@ -173,7 +173,7 @@ def test_names_that_a_role_reads_are_its_own_or_shared(role: str) -> None:
     # The shared variable kube_api_endpoint defaults to the control plane's endpoint.
     shared = {*options(SHARED), *(["kube_control_plane_endpoint"] if role == SHARED else [])}
     if role == "kube_control_plane":
-        shared |= ETCD_TUNING
+        shared |= {*ETCD_TUNING, "etcd_ca_cert"}
     for path, text in expressions(role):
         for name in undeclared(text):
             own = name.startswith((f"{role}_", f"__{role}_", "ansible_"))

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from .inventory import PKI
@@ -18,6 +19,9 @@ class CaVariables:
     key: str
     chain: str = ""
 
+    def is_set(self, variables: Mapping[str, object]) -> bool:
+        return any(variables.get(name) for name in (self.cert, self.key, self.chain))
+
 
 VARIABLES = {
     "ca": CaVariables("cluster CA", f"{PKI}/ca", "kube_ca_cert", "kube_ca_key", "kube_ca_chain"),
@@ -26,3 +30,4 @@ VARIABLES = {
     ),
     "etcd": CaVariables("etcd CA", f"{PKI}/etcd/ca", "etcd_ca_cert", "etcd_ca_key"),
 }
+NAMES = tuple(name for ca in VARIABLES.values() for name in (ca.cert, ca.key, ca.chain) if name)

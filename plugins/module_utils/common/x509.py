@@ -80,6 +80,11 @@ def has_several_cas(pem: str) -> bool:
     return len(_signers(pem)) > 1
 
 
+def has_intermediate(pem: str) -> bool:
+    """Whether a certificate in this bundle was issued by a CA with another name."""
+    return any(issuer != subject for issuer, subject in map(_issuer_and_subject, _wrapped(pem)))
+
+
 def ca_hash(pem: str) -> str:
     """The first certificate's hash for kubeadm's --discovery-token-ca-cert-hash."""
     found = certificates(pem)

@@ -198,6 +198,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         **read_versions(host),
         "ca_pem": public_pem(host.read_text(f"{etc}/pki/ca.crt")),
         "etcd_ca_pem": public_pem(host.read_text(f"{etc}/pki/etcd/ca.crt")),
+        "front_proxy_ca_pem": public_pem(host.read_text(f"{etc}/pki/front-proxy-ca.crt")),
         "kubelet_conf": parse_kubeconfig(kubelet_conf, host.read_text) if kubelet_conf else None,
         "node_name": node_name(host, kubelet_conf) if kubelet_conf else None,
         "admin_conf": host.exists(f"{etc}/admin.conf"),

@@ -9,11 +9,12 @@ from collections.abc import Iterator, Mapping
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.version import Version, image_version, known_version
+from ..common.x509 import has_intermediate
 from ..releases import version_skew as skew
 from ..releases.versions import DEFAULT_VERSION, OLDEST_NEW_CLUSTER, RELEASES, for_new_clusters, supported
 from ..site.etcd_plan import EXTERNAL
 from ..site.inputs import CONTROL_PLANE, ETCD, LB, WORKER
-from ..site.node_actions import JOIN_CONTROL_PLANE
+from ..site.node_actions import JOIN_CONTROL_PLANE, reset_step
 from ..site.plan import EXISTING, NEW
 from .context import Check, PreflightContext
 
@@ -222,6 +223,20 @@ def limited_control_planes(context: PreflightContext) -> Iterator[Finding]:
         yield warning(joining[0], "limit", found, "Run site without --limit afterwards")
 
 
+def placed_intermediate(context: PreflightContext) -> Iterator[Finding]:
+    """OpenSSL, and so HAProxy, trusts only a self-signed CA. A root in ca.crt would admit all of its clients."""
+    plan = context.plan
+    if plan.state == NEW and not context.inputs.rules.restores and has_intermediate(plan.ca_pem):
+        found = "/etc/kubernetes/pki/ca.crt has an intermediate CA, with which HAProxy cannot verify the API servers"
+        step = (
+            "Supply it in kube_ca_cert, kube_ca_key and kube_ca_chain instead, and delete ca.crt and ca.key on the host"
+        )
+        node = context.nodes.get(plan.seed)
+        yield fatal(
+            plan.seed, "own-ca", found, f"{step}. {reset_step(plan.seed)}" if node and node.kubernetes.marker else step
+        )
+
+
 def known_ca(context: PreflightContext) -> Iterator[Finding]:
     """A host may only join if the CA is known, so that it cannot join the wrong cluster."""
     joining = [name for name in context.plan.hosts if context.plan.joins(name)]
@@ -237,6 +252,7 @@ CHECKS: tuple[Check, ...] = (
     limited_balancers,
     limited_control_planes,
     known_ca,
+    placed_intermediate,
     duplicate_names,
     duplicate_addresses,
     duplicate_machine_ids,

@@ -90,6 +90,7 @@ class KubernetesFacts:
     containerd_version: str = ""
     ca_pem: str = ""
     etcd_ca_pem: str = ""
+    front_proxy_ca_pem: str = ""
     kubelet_server: str = ""
     kubelet_ca_pem: str = ""
     has_kubelet_conf: bool = False
@@ -250,6 +251,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         containerd_version=read.text(raw.get("containerd_version")),
         ca_pem=read.text(raw.get("ca_pem")),
         etcd_ca_pem=read.text(raw.get("etcd_ca_pem")),
+        front_proxy_ca_pem=read.text(raw.get("front_proxy_ca_pem")),
         kubelet_server=read.text(read.mapping(kubelet_conf).get("server")),
         kubelet_ca_pem=read.text(read.mapping(kubelet_conf).get("ca_pem")),
         has_kubelet_conf=bool(kubelet_conf),

@@ -105,6 +105,14 @@ def read_ca(purpose: str, variables: Mapping[str, Any]) -> SuppliedCa | None:
     return SuppliedCa(purpose, path, KeyPair(_pem(own), key))
 
 
+def is_supplied(purpose: str, variables: Mapping[str, Any], installed: str) -> bool:
+    """Whether the variables name this installed CA. If the certificate alone shows it, the key is not read."""
+    if same_ca(_text(variables, VARIABLES[purpose].cert), installed):
+        return True
+    ca = read_ca(purpose, variables)
+    return bool(ca and same_ca(ca.pair.cert, installed))
+
+
 def check_distinct(cas: Iterable[SuppliedCa]) -> None:
     for one, other in combinations(cas, 2):
         if same_ca(one.pair.cert, other.pair.cert):
@@ -118,21 +126,32 @@ def check_distinct(cas: Iterable[SuppliedCa]) -> None:
 
 def check_suitable(ca: SuppliedCa, now: datetime, names: Collection[str]) -> None:
     """Refuse a CA that cannot issue the cluster's certificates. `names` are the DNS names and addresses in them."""
-    variables = VARIABLES[ca.purpose]
     for depth, certificate in enumerate(ca.path):
         problem = (
             _authority_problem(certificate, depth, needs_key_usage=ca.purpose == "ca" and depth == 0)
             or _validity_problem(certificate, now, MINIMUM_LIFETIME if depth == 0 else timedelta(0))
             or _usage_problem(certificate, USAGES[ca.purpose])
-            or _constraint_problem(certificate, names)
         )
         if problem:
-            raise InputError(
-                f"The {variables.title} cannot be used",
-                where=f"the issuers of {variables.cert}" if depth else variables.cert,
-                found=f"{_subjects([certificate])} {problem[0]}",
-                next_step=problem[1],
-            )
+            raise _unsuitable(ca, depth, *problem)
+    check_names(ca, names)
+
+
+def check_names(ca: SuppliedCa, names: Collection[str]) -> None:
+    """Refuse name constraints that exclude one of these DNS names or addresses."""
+    for depth, certificate in enumerate(ca.path):
+        if problem := _constraint_problem(certificate, names):
+            raise _unsuitable(ca, depth, *problem)
+
+
+def _unsuitable(ca: SuppliedCa, depth: int, found: str, next_step: str) -> InputError:
+    variables = VARIABLES[ca.purpose]
+    return InputError(
+        f"The {variables.title} cannot be used",
+        where=f"the issuers of {variables.cert}" if depth else variables.cert,
+        found=f"{_subjects([ca.path[depth]])} {found}",
+        next_step=next_step,
+    )
 
 
 def required_names(purpose: str, variables: Mapping[str, Any]) -> list[str]:

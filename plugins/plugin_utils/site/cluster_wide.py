@@ -44,7 +44,11 @@ PER_HOST = re.compile(
     r"|kube_preflight_(?:arp_address|lb_health_port|vrrp_listen_seconds|packages|settle_seconds)"
 )
 # kubeadm stores these for all members of a stacked etcd. Each external member has its own configuration.
-STACKED_ETCD = re.compile(r"etcd_(?:profile|heartbeat_ms|election_ms|quota_mib|max_request_kib|compaction_.*)")
+STACKED_ETCD = re.compile(
+    r"etcd_(?:profile|heartbeat_ms|election_ms|quota_mib|max_request_kib|compaction_.*|ca_cert|ca_key)"
+)
+# Only control planes need these, so the keys can be kept in their group's variables.
+OWN_CA = re.compile(r"kube_(?:front_proxy_)?ca_(?:cert|key|chain)")
 # The playbooks give the other hosts' value to a host that lacks it.
 INHERITED = ("kube_version",)
 # These playbooks apply no settings, and may be needed in an emergency. They refuse only differences in IDENTITY.
@@ -63,7 +67,7 @@ def cluster_wide(*, stacked: bool) -> dict[str, tuple[str, ...]]:
     """The groups that use each cluster-wide variable."""
     found = {name: (PLANES,) for name in role_arguments.all_options() if stacked and STACKED_ETCD.fullmatch(name)}
     own = {
-        name: groups
+        name: (PLANES,) if OWN_CA.fullmatch(name) else groups
         for role, groups in SCOPES.items()
         for name in role_arguments.options_of(role, role_arguments.ROLES)
         if (role == "kube_inputs" or name.startswith(role)) and not PER_HOST.fullmatch(name)

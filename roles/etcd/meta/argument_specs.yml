@@ -70,7 +70,7 @@ argument_specs:
     description: Creates a CA, or installs the given one. Fails if the host already has a different CA.
     options: &ca
       etcd_ca_cert:
-        description: Certificate of the etcd CA, in PEM format. If empty, a CA is created on C(etcd_ca_host).
+        description: Certificate of the etcd CA, in PEM format, for external or stacked etcd. If empty, kubeadm creates a CA.
         type: str
         default: ""
       etcd_ca_key: &ca_key
@@ -95,7 +95,7 @@ argument_specs:
   pki:
     short_description: Create a member's certificates
     description:
-      - Unless the CA is given in variables, copies it from C(etcd_ca_host) without writing it to the controller's disk. Then
+      - Copies the CA from C(etcd_ca_host) without writing it to the controller's disk. Then
         creates the host's certificates, including C(healthcheck-client) and C(apiserver-etcd-client).
     options:
       <<: *ca

@@ -1,8 +1,11 @@
 ---
-- name: ca | Create or install the CA
+- name: ca | Install the CA from the variables
+  quorum.kubeadm.own_ca:
+    purposes: [etcd]
+  when: etcd_ca_cert is truthy or etcd_ca_key is truthy
+
+- name: ca | Create the CA
   quorum.kubeadm.kubeadm:
     action: etcd_ca
     config: "{{ __etcd_documents }}"
-    ca_cert: "{{ etcd_ca_cert or omit }}"
-    ca_key: "{{ etcd_ca_key or omit }}"
   register: __etcd_ca

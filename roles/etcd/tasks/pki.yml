@@ -1,5 +1,5 @@
 ---
-# The copy is skipped if this host is already a member, or if the CA is given in variables.
+# A CA from the variables is copied too, so that all members have the same file.
 - name: pki | Read the CA
   ansible.builtin.slurp:
     src: "/etc/kubernetes/pki/etcd/{{ __etcd_file }}"
@@ -8,8 +8,13 @@
     loop_var: __etcd_file
   register: __etcd_ca_files
   delegate_to: "{{ etcd_ca_host }}"
-  when: not (etcd_ca_key or etcd_started | bool or etcd_ca_host == inventory_hostname)
+  when: not (etcd_started | bool or etcd_ca_host == inventory_hostname)
   no_log: true
+
+- name: pki | Install the CA from the variables
+  quorum.kubeadm.own_ca:
+    purposes: [etcd]
+  when: __etcd_ca_files is skipped and etcd_ca_key is truthy
 
 - name: pki | Create the certificates of this member
   quorum.kubeadm.kubeadm:

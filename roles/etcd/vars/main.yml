@@ -43,10 +43,9 @@ __etcd_documents: >-
   {{ {'name': inventory_hostname, 'address': kube_node_address,
       'ignore_preflight_errors': kube_ignore_preflight_errors | quorum.kubeadm.as_list}
      | quorum.kubeadm.etcd_documents(kube_version, etcd_cert_sans | quorum.kubeadm.as_list, etcd_encryption_algorithm) }}
-# The CA from the variables or from etcd_ca_host. It is empty if this host already has it.
+# The CA from etcd_ca_host. It is empty if this host already has it.
 __etcd_ca_pair: >-
-  {{ [etcd_ca_cert, etcd_ca_key] if etcd_ca_key
-     else ['', ''] if __etcd_ca_files is skipped
+  {{ ['', ''] if __etcd_ca_files is skipped
      else __etcd_ca_files.results | map(attribute='content') | map('b64decode') | list }}
 __etcd_others: >-
   {{ etcd_initial_members | quorum.kubeadm.as_dict | dict2items | rejectattr('key', 'equalto', inventory_hostname) | map(attribute='value')

@@ -13,6 +13,11 @@ kube_kubelet_serving_certificates: false
 kube_pod_cidr: 10.244.0.0/16
 kube_service_cidr: 10.96.0.0/12
 kube_dns_domain: cluster.local
+kube_ca_cert: ""
+kube_ca_key: ""
+kube_ca_chain: ""
+kube_front_proxy_ca_cert: ""
+kube_front_proxy_ca_key: ""
 kube_image_repository: registry.k8s.io
 kube_cni: flannel
 kube_proxy: "{{ kube_cni != 'cilium' }}"

@@ -97,6 +97,32 @@ argument_specs:
         description: Cluster DNS domain.
         type: str
         default: cluster.local
+      kube_ca_cert:
+        description:
+          - Certificate of the cluster CA, in PEM format. It may be an intermediate CA. If empty, kubeadm creates a CA.
+          - C(site) installs it in a new cluster, and refuses to run if a running cluster has another CA.
+        type: str
+        default: ""
+      kube_ca_key:
+        description: Private key of O(kube_ca_cert), in PEM format and without a passphrase. Encrypt it with Ansible Vault.
+        type: str
+        default: ""
+        no_log: true
+      kube_ca_chain:
+        description:
+          - Certificates of the issuers above O(kube_ca_cert), in PEM format and in any order. The cluster does not trust them.
+            API servers send them, so that clients that trust only the root can verify the API.
+        type: str
+        default: ""
+      kube_front_proxy_ca_cert:
+        description: Certificate of the front-proxy CA, in PEM format. If empty, kubeadm creates a CA.
+        type: str
+        default: ""
+      kube_front_proxy_ca_key:
+        description: Private key of O(kube_front_proxy_ca_cert), in PEM format and without a passphrase.
+        type: str
+        default: ""
+        no_log: true
       kube_image_repository:
         description: Registry prefix of kubeadm's images.
         type: str
