@@ -27,8 +27,20 @@ class Issued:
 
     @property
     def key(self) -> str:
-        form = serialization.PrivateFormat.PKCS8
+        return self._key(serialization.PrivateFormat.PKCS8)
+
+    @property
+    def traditional_key(self) -> str:
+        return self._key(serialization.PrivateFormat.TraditionalOpenSSL)
+
+    def _key(self, form: serialization.PrivateFormat) -> str:
         return str(self.private.private_bytes(serialization.Encoding.PEM, form, serialization.NoEncryption()).decode())
+
+    @classmethod
+    def from_pem(cls, cert: str, key: str) -> Issued:
+        return cls(
+            x509.load_pem_x509_certificate(cert.encode()), serialization.load_pem_private_key(key.encode(), None)
+        )
 
 
 def issued(

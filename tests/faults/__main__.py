@@ -46,6 +46,7 @@ from tests.faults import (
     operations,
     ordinary,
     ordinary_cases,
+    own_ca,
     pairs,
     partition,
     previews,
@@ -251,6 +252,12 @@ def endpoint_changed(settings: lab_settings.Settings, work: Path, args: argparse
     yield from map(asdict, endpoint.rows(site, args.points or ()))
 
 
+def under_own_ca(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Create a cluster under a company's intermediate CAs."""
+    site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), own_ca.MACHINES, work)
+    yield from map(asdict, own_ca.rows(site, args.points or ()))
+
+
 def adopted(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Adopt a cluster that kubeadm has built."""
     yield from map(asdict, adoption.rows(Site(settings, adoption_cluster.MACHINES, work), args.points or ()))
@@ -317,6 +324,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "untested-addons": validated_addons,
     "operations": operated,
     "endpoint": endpoint_changed,
+    "own_ca": under_own_ca,
     "adoption": adopted,
     "adoption-kubespray": adopted_kubespray,
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),

@@ -21,6 +21,7 @@ from tests.faults import (
     endpoint,
     move,
     operations,
+    own_ca,
     report_alerts,
     report_conformance,
     report_networks,
@@ -46,6 +47,7 @@ LONG = (
     "move",
     "networks",
     "operations",
+    "own_ca",
     "queries",
     "untested-addons",
 )
@@ -465,6 +467,7 @@ SECTIONS: dict[str, Section] = {
     "untested-addons": untested_addons.section,
     "operations": operations.section,
     "endpoint": endpoint.section,
+    "own_ca": own_ca.section,
     "adoption": adoption.section,
     "adoption-kubespray": adoption_kubespray.section,
     "move": move.section,

@@ -62,6 +62,7 @@ SUBJECTS = {
     "untested-addons": "The add-ons that the lab cannot run, applied to an API server without nodes",
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
+    "own_ca": "A new cluster under a company's intermediate CAs",
     "adoption": "Adoption of a cluster that was built by hand",
     "adoption-kubespray": "Adoption of an imitation of kubespray's layout",
     "move": "`move_node` on workers and control planes, with and without the old address",

@@ -30,9 +30,9 @@ def variables(prefix: str, ca: Issued) -> dict[str, str]:
     return {f"{prefix}_cert": ca.cert, f"{prefix}_key": ca.key}
 
 
-def findings(world: World, values: dict[str, Any], *, pipelining: bool = True, **rules: str) -> list[Finding]:
+def findings(world: World, values: dict[str, Any], *, pipelining: bool = True, **rules: Any) -> list[Finding]:
     result = world.ask()
-    result = replace(result, inputs=replace(result.inputs, rules=replace(result.inputs.rules, **rules)))  # type: ignore[arg-type] # all are strings
+    result = replace(result, inputs=replace(result.inputs, rules=replace(result.inputs.rules, **rules)))
     hosts = dict.fromkeys(world.hosts, values)
     result = with_own_ca_findings(result, world.cluster, world.nodes, hosts, pipelining=pipelining)
     return [finding for finding in result.findings if finding.check == "own-ca"]
