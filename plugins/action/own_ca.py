@@ -21,18 +21,15 @@ MODULE = "quorum.kubeadm.own_ca"
 def cas_to_send(
     values: Mapping[str, Any], purposes: list[str], installed: Mapping[str, str], *, restores: bool
 ) -> list[dict[str, str]]:
-    """An installed cluster CA is sent again, because its chain may be missing."""
+    """The CAs that the host lacks. One that it has is only compared, so its key is not sent again."""
     from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import own_ca  # noqa: PLC0415 - ansible-test imports plugins without cryptography
 
     cas = []
     for purpose in (one for one in purposes if VARIABLES[one].is_set(values)):
         if purpose in installed:
-            is_same = own_ca.is_supplied(purpose, values, installed[purpose])
-            if not (is_same or restores):
+            if not (restores or own_ca.is_supplied(purpose, values, installed[purpose])):
                 raise different_ca(purpose)
-            if not (is_same and purpose == "ca"):
-                continue
-        if supplied := own_ca.read_ca(purpose, values):
+        elif supplied := own_ca.read_ca(purpose, values):
             ca = supplied.installed()
             cas.append({"purpose": purpose, "cert": ca.pair.cert, "key": ca.pair.key, "chain": ca.chain})
     return cas
