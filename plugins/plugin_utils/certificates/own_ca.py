@@ -274,7 +274,7 @@ def _path(
             where=", ".join(filter(None, (names.cert, names.chain))),
             found=f'{_subjects(path[-1:])} has the issuer "{path[-1].issuer.rfc4514_string()}", '
             f"and is not signed by {_subjects(left)}",
-            next_step="Supply every issuer between the CA and the root, and no other certificate. SHA-1 is not accepted",
+            next_step="Supply every issuer up to the root, and no other certificate. SHA-1 is not accepted",
         )
     return tuple(path)
 
