@@ -162,6 +162,8 @@ class KubesprayNode:
     def survey(self) -> Any:
         plain = {name: as_yaml(pod) for name, pod in self.base.plain.items()}
         files = read_node_files(self.host, self.steps.connect, lambda _documents: plain)
+        if "found" not in files:
+            return survey_host(files)
         # The node's name comes from a certificate, and the hostname from the kernel.
         files["node"] = files["found"]["hostname"] = self.name
         if self.base.is_control_plane:
