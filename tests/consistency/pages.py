@@ -23,6 +23,9 @@ VARIABLE = re.compile(r"(?:kube|etcd|kubelet|containerd|upgrade|verify|drain|rem
 METRIC = re.compile(r"etcd_(?:cluster|debugging|disk|mvcc|network|server)_"
                     r"|kubelet_(?:certificate|node|pleg|running|runtime|server|volume)_"
                     r"|kube_(?:apiserver|pod|deployment|daemonset)_")  # fmt: skip
+# kubespray's variables, which the pages about adoption name.
+KUBESPRAY = {"etcd_cert_alt_names", "etcd_deployment_type", "etcd_image_repo", "kube_reserved",
+             "kubelet_rotate_server_certificates", "kubelet_systemd_hardening"}  # fmt: skip
 GROUPS = {"kube_control_plane", "kube_node", "kube_lb"}
 MEASURED = re.compile(r"\b(?:measured|in the lab|median|took|lasted|slower day)\b", re.IGNORECASE)
 SECONDS = re.compile(r"\d (?:ms|s|seconds|min|minutes)\b")
@@ -91,7 +94,7 @@ def unknown_names(text: str) -> set[str]:
     """Names in code spans that look like the collection's variables but do not exist."""
     code = " ".join(CODE.findall(text))
     words = {word for word in re.findall(r"(?<![\w./:-])[a-z]\w+(?![\w/*]|\.\w)", code) if VARIABLE.fullmatch(word)}
-    known = {*defaults(), *ROLES, *MODULES, *GROUPS, *(path.stem for path in playbook_files())}
+    known = {*defaults(), *ROLES, *MODULES, *GROUPS, *KUBESPRAY, *(path.stem for path in playbook_files())}
     known |= {entry for role in ROLES for entry in variables.specs(role)} | set(OLD_VARIABLES)
     return {word for word in words - known if not METRIC.match(word)}
 
