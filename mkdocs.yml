@@ -73,6 +73,7 @@ nav:
       - drift.md
       - certificates.md
       - own-ca.md
+      - ca-rotation.md
       - encryption.md
       - backups.md
       - monitoring.md

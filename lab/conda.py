@@ -85,6 +85,9 @@ KUBERNETES = {
     "1.34.3": CondaKubernetes(
         "1.34.3", "h6950dcc_0", "46938b3d2af0bdfc5d728039dc07bbff1751b9e5ce77948947dec74609275d39"
     ),
+    "1.34.0": CondaKubernetes(
+        "1.34.0", "h6950dcc_0", "5e57296b3d56db56f46c9a803f6edc03d326e2a7ee2eb6e4988eeeea9b32839c"
+    ),
     "1.33.4": CondaKubernetes(
         "1.33.4", "hc050d84_0", "42c22be15c050c9d180016aee8a724a71807be1f4d01ef9ba35682f98b4914b0"
     ),

@@ -28,6 +28,7 @@ TOPICS = {
     "Reboot and power off": ("reboot", "shutdown", "startup"),
     "Certificates and keys": (
         "renew_certificates",
+        "rotate_ca",
         "approve_serving_certificates",
         "enable_encryption",
         "rotate_encryption_key",

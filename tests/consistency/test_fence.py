@@ -14,6 +14,7 @@ from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
     "playbook_options", "run_credentials",
+    "ca_rotation_info", "ca_rotation_keys", "ca_rotation_plan",
     "component_files_info",
     "adopt_info", "adopt_plan",
     "addon_verify", "web_request",
@@ -34,6 +35,8 @@ LOOKS = {
 WITHOUT = {"bundle", "certificates", "diff", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
 # This touches no machine, and must be able to revoke access while another run holds the lock.
 WITHOUT |= {"kubeconfig"}
+# Only rotate_ca imports this.
+WITHOUT |= {"rotate_ca_stage"}
 PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in WITHOUT)
 TAKES = "tasks/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"

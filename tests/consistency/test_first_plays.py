@@ -8,7 +8,7 @@ import pytest
 
 from tests.consistency.repo import load, playbook_files
 
-PARTS = {"layout", "removal", "roll_nodes", "site_prepare", "start"}
+PARTS = {"layout", "removal", "roll_nodes", "rotate_ca_stage", "site_prepare", "start"}
 PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in PARTS)
 
 

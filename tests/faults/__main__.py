@@ -59,6 +59,7 @@ from tests.faults import (
     reset,
     reset_keys,
     restore,
+    rotate_ca,
     rotate_key,
     secret_search,
     snapshot_flips,
@@ -246,6 +247,12 @@ def operated(settings: lab_settings.Settings, work: Path, args: argparse.Namespa
     yield from map(asdict, operations.rows(site, args.points or (), reuse=kept(settings, args)))
 
 
+def cas_rotated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Rotate the CAs and the service account key, roll that back, extend the CAs, and shut out a leaked admin.conf."""
+    site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), rotate_ca.MACHINES, work)
+    yield from map(asdict, rotate_ca.rows(site, args.points or ()))
+
+
 def endpoint_changed(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Move a cluster to another VIP, port and name."""
     site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), endpoint.MACHINES, work)
@@ -325,6 +332,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "operations": operated,
     "endpoint": endpoint_changed,
     "own_ca": under_own_ca,
+    "rotate_ca": cas_rotated,
     "adoption": adopted,
     "adoption-kubespray": adopted_kubespray,
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),

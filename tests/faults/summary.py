@@ -63,6 +63,7 @@ SUBJECTS = {
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
     "own_ca": "A new cluster under a company's intermediate CAs",
+    "rotate_ca": "All CAs and the service account key rotated, rolled back, extended, and replaced after a leak",
     "adoption": "Adoption of a cluster that was built by hand",
     "adoption-kubespray": "Adoption of an imitation of kubespray's layout",
     "move": "`move_node` on workers and control planes, with and without the old address",

@@ -31,6 +31,8 @@ WAITS: dict[str, dict[str, int]] = {
     "addon_gate": KUBE_API,
     "addon_verify": {"timeout": 5, "wait_seconds": 120},
     "bootstrap_token": KUBE_API,
+    "ca_rotation_host": {"timeout": 120},
+    "ca_rotation_info": {"timeout": 300},
     "certificate_info": {"timeout": 3},
     "certificate_key": KUBE_API,
     "certificate_renewal": {"timeout": 120},

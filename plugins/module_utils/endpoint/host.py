@@ -12,8 +12,6 @@ import ssl
 import stat
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
-from datetime import datetime, timezone
 from functools import partial
 from typing import Any
 
@@ -25,10 +23,9 @@ from ..common.urls import split_endpoint
 from ..errors import CommandError, KubeadmError, UnreachableError
 from ..host.atomic_write import write_file
 from ..host.host import Host
-from ..host.kubernetes import node_name, parse_kubeconfig, read_endpoint_change
-from ..kube.client import open_api
-from ..kube.node_heartbeat import LEASES, lease_age
+from ..host.kubernetes import parse_kubeconfig, read_endpoint_change
 from ..kubeadm.kubelet import KubeletService
+from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_change import RECORD
 from ..site.facts import READY_STATUS
 from .balancer import read_served
@@ -185,11 +182,4 @@ class EndpointHost:
         return self._wait(lambda: self.lease_problem(started))
 
     def lease_problem(self, since: float) -> str:
-        """The kubelet writes its own clock into the Lease, so clock skew does not matter."""
-        name = node_name(self._host, self._text(KUBELET_CONF))
-        parameters = {"kubeconfig": self._host.real(f"{KUBERNETES}/{KUBELET_CONF}"), "endpoints": [], "timeout": 0}
-        with suppress(KubeadmError):
-            lease, now = open_api(parameters, dry_run=True).find(f"{LEASES}/{name}"), time.time()
-            age = lease_age(lease, datetime.fromtimestamp(now, timezone.utc))
-            return "" if age is not None and now - age > since else "it has not renewed its Lease"
-        return "its Lease cannot be read through that endpoint"
+        return lease_problem(self._host, since)

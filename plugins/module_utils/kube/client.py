@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime, timezone
 from email.utils import parsedate_to_datetime
@@ -30,6 +30,7 @@ APPLY = "application/apply-patch+yaml"
 # These mean that the API server is starting or overloaded, or that etcd has just changed leader.
 TRANSIENT = frozenset({429, 500, 502, 503, 504})
 TOKEN_TYPE = "bootstrap.kubernetes.io/token"  # noqa: S105 - a type name, not a secret
+PAGE_SIZE = "500"
 FIRST_PAUSE, LONGEST_PAUSE = 0.2, 2.0
 ARGUMENTS: dict[str, dict[str, Any]] = {
     "kubeconfig": {"type": "path", "required": True},
@@ -147,6 +148,15 @@ class KubeApi:
         """List a collection with a single request."""
         items: list[Object] = self.get(path, query).get("items") or []
         return items
+
+    def pages(self, path: str, query: Mapping[str, str] | None = None) -> Iterator[Object]:
+        """List a collection that may be large, one page at a time."""
+        token = ""
+        while True:
+            page = self.get(path, {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})})
+            yield from page.get("items") or ()
+            if not (token := (page.get("metadata") or {}).get("continue")):
+                return
 
     def create(self, path: str, body: Object) -> Object:
         """Create an object. An identical existing object is taken to be the result of an earlier attempt."""

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any, cast
@@ -92,7 +92,10 @@ def _signed(builder: x509.CertificateBuilder, ca: KeyPair) -> x509.Certificate:
 
 
 def _copy_of_ca(ca: x509.Certificate, start: datetime, end: datetime) -> x509.CertificateBuilder:
-    builder = _with_copied(_builder(ca.subject, ca.public_key(), start, end), ca.extensions)
+    """The copy has no path length limit, which would keep it from cross-signing its successor."""
+    others = [one for one in ca.extensions if not isinstance(one.value, x509.BasicConstraints)]
+    builder = _with_copied(_builder(ca.subject, ca.public_key(), start, end), others)
+    builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
     return builder.add_extension(_key_identifier(ca), critical=False)
 
 
@@ -128,24 +131,27 @@ def cross_signed(new: str, old: KeyPair) -> str:
 
 def new_signing_key(previous: str) -> KeyPair:
     """A service account key of the same type as this private key."""
-    return signing_key(_key_pem(_key_like(_load_key(previous).public_key())))
+    key = _key_like(_load_key(previous).public_key())
+    public = key.public_key().public_bytes(PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
+    return KeyPair(public.decode(), _key_pem(key))
 
 
-def signing_key(key: str) -> KeyPair:
-    public = _load_key(key).public_key().public_bytes(PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
-    return KeyPair(public.decode(), key)
+def is_pair(pair: KeyPair) -> bool:
+    try:
+        is_key = "PUBLIC KEY-----" in pair.cert
+        public = serialization.load_pem_public_key(pair.cert.encode()) if is_key else load(pair.cert).public_key()
+        return bool(public == _load_key(pair.key).public_key())
+    except (ValueError, TypeError):
+        return False
 
 
-def reissued(
-    pem: str, ca: KeyPair, now: datetime, edit_groups: Callable[[Sequence[str]], Sequence[str]] | None = None
-) -> KeyPair:
+def reissued(pem: str, ca: KeyPair, now: datetime, groups: Sequence[str] | None = None) -> KeyPair:
     """A certificate with the same subject, names and usages, and a new key. It is valid for at least a year."""
     old = load(pem)
     key, subject = _key_like(old.public_key()), old.subject
-    if edit_groups:
-        names = map(str, edit_groups(groups_of(pem)))
+    if groups is not None:
         others = [one for one in subject if one.oid != NameOID.ORGANIZATION_NAME]
-        subject = x509.Name([*(x509.NameAttribute(NameOID.ORGANIZATION_NAME, name) for name in names), *others])
+        subject = x509.Name([*(x509.NameAttribute(NameOID.ORGANIZATION_NAME, name) for name in groups), *others])
     end = min(max(now + LEAF_LIFETIME, old.not_valid_after_utc), load(ca.cert).not_valid_after_utc)
     builder = _with_copied(_builder(subject, key.public_key(), now - CLOCK_SKEW, end), old.extensions)
     return _pair(_signed(builder, ca), key)

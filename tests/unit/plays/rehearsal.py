@@ -32,6 +32,8 @@ REAL = (
     "adopt_plan",
     "api_host",
     "backup_plan",
+    "ca_rotation_keys",
+    "ca_rotation_plan",
     "cluster_layout",
     "cluster_version",
     "diff_report",

@@ -48,6 +48,8 @@ OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
 OTHERS |= {"adopt"}
 # This also repairs a single control plane whose API is down. test_move_plan has its refusals without quorum.
 OTHERS |= {"move_node"}
+# This also extends an expired CA while the API is down. test_ca_rotation_plan has its refusal without an API.
+OTHERS |= {"rotate_ca", "rotate_ca_stage"}
 NOBODY = "no API server answers: etcd has no leader"
 
 

@@ -1,0 +1,273 @@
+---
+# Replaces the cluster CA, the front-proxy CA, the etcd CA and the service account key without restarting a workload. The old keys
+# keep working until a second run drops them.
+# Changes: The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
+# restart one at a time in each stage, and so do the kubelets. No node is drained.
+#   --check                        Print the plan, and what still depends on the old keys
+#   -e rotate=NAMES                What to rotate, separated by commas, from ca, front-proxy, etcd and service-account (all)
+#   -e rotate_mode=MODE            extend reissues the CAs with their keys (rotate)
+#   -e rotate_drop=true            Stop trusting the old keys, unless something still depends on them (false)
+#   -e rotate_force=true           Drop the old keys even if something depends on them (false)
+#   -e rotate_rollback=true        Return to the old keys (false)
+#   -e rotate_token_secrets=true   Reissue the tokens in service account token Secrets (false)
+#   -e rotate_leak_days=DAYS       After a leak, list the objects that were written in this many days (30)
+#   -e rotate_allow_downtime=true  Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
+#   -e rotate_batch=N              Number or percentage of kubelets that restart at a time, after the first one (20%)
+# It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
+# `make docs` generates this comment from rotate_ca.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: start.yml
+  vars:
+    start_playbook: rotate_ca
+
+- name: Plan | Read the keys' state on every machine
+  hosts: >-
+    {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: &host
+    quorum.kubeadm.ca_rotation_host:
+      roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+  tasks:
+    - name: Plan | Take the run lock
+      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      vars:
+        __during_ca_rotation: true
+
+    - name: Plan | Load the cluster's inputs
+      ansible.builtin.import_role: &inputs
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Plan | Read the hosts and the cluster
+      quorum.kubeadm.ca_rotation_info:
+        roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+        scope: "{{ 'cluster' if inventory_hostname == __cluster.control_planes[0] else 'host' }}"
+      register: __rotation_host
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play
+      failed_when: false # the plan reports this with everything else
+
+    - name: Plan | Plan the run
+      quorum.kubeadm.ca_rotation_plan:
+        roles: "{{ __cluster.host_roles }}"
+        subjects: "{{ rotate | default([]) | quorum.kubeadm.as_list }}"
+        mode: "{{ rotate_mode | default(omit) }}"
+        drop: "{{ rotate_drop | default(false) }}"
+        rollback: "{{ rotate_rollback | default(false) }}"
+        force: "{{ rotate_force | default(false) }}"
+        reissue_secrets: "{{ rotate_token_secrets | default(false) }}"
+      register: __rotation
+      run_once: true
+
+    - name: Plan | Undo an interrupted run's drain in HAProxy
+      quorum.kubeadm.lb_backend:
+        state: ready
+        server: "{{ inventory_hostname }}"
+        wait_seconds: 0
+      loop: "{{ __cluster.load_balancers if inventory_hostname in __rotation.plan.undrained else [] }}"
+      loop_control:
+        loop_var: __rotation_balancer
+      delegate_to: "{{ __rotation_balancer }}"
+
+    - name: Plan | Check that it is safe to stop each control plane
+      ansible.builtin.include_tasks: tasks/rotate_ca_safety_check.yml
+      when: inventory_hostname in __rotation.plan.checked_planes
+
+    - name: Plan | Check that it is safe to restart each external etcd member
+      quorum.kubeadm.etcd_gate:
+        action: restart
+        name: "{{ inventory_hostname }}"
+        endpoints: "{{ __cluster.etcd_urls }}"
+        allow_downtime: "{{ rotate_allow_downtime | default(false) }}"
+        moves_leader: true
+        wait_seconds: 30
+      when: inventory_hostname in __rotation.plan.checked_members
+
+    - name: Plan | Read the private keys
+      quorum.kubeadm.ca_rotation_info:
+        roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+        scope: keys
+      register: __rotation_host_keys
+      when: inventory_hostname in __rotation.plan.holders
+      no_log: true
+
+    - name: Plan | Generate the new keys in memory, or collect them
+      quorum.kubeadm.ca_rotation_keys:
+        roles: "{{ __cluster.host_roles }}"
+        plan: "{{ __rotation.plan }}"
+      register: __rotation_keys
+      when: __rotation.plan.holders is truthy
+      run_once: true
+      no_log: true
+
+    - name: Plan | Group the hosts by the plan
+      ansible.builtin.add_host:
+        name: "{{ __member.name }}"
+        groups: "{{ __member.groups }}"
+      loop: "{{ __rotation.members }}"
+      loop_control:
+        loop_var: __member
+        label: "{{ __member.name }}"
+      changed_when: false # changes only the in-memory inventory
+      run_once: true
+
+- name: Back up the cluster with its old keys
+  ansible.builtin.import_playbook: backup_etcd.yml
+  when: groups['kube_rotate_backup_first'] is defined
+  vars:
+    __imported: true
+
+- name: Prepare | Store the new keys and the record
+  hosts: "{{ groups['kube_rotate_prepare'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Prepare | Lock the host, because the API is down or will be
+      quorum.kubeadm.run_lock:
+        state: host_locked
+      when: inventory_hostname in __rotation.plan.locked
+
+    - name: Prepare | Store them
+      quorum.kubeadm.ca_rotation_host:
+        step: prepare
+
+    - name: Prepare | Record the rotation in the cluster
+      quorum.kubeadm.ca_rotation_host:
+        step: publish
+      when: __rotation.plan.starts and not __rotation.plan.outage and inventory_hostname == __cluster.control_planes[0]
+
+- name: Leak | Shut out the leaked admin.conf
+  hosts: "{{ groups['kube_rotate_leak'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Leak | Load the cluster's inputs
+      ansible.builtin.import_role: *inputs
+
+    - name: Leak | Reissue admin.conf with a temporary group
+      quorum.kubeadm.ca_rotation_host:
+        step: admit
+      throttle: 1
+
+    - name: Leak | Update the kubeconfig on the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ kube_kubeconfig }}"
+      run_once: true
+      no_log: true
+
+    - name: Leak | Unbind the leaked group
+      quorum.kubeadm.ca_rotation_host:
+        step: shut_out
+      run_once: true
+
+- name: Revive | Replace the expired certificates of the kubelets
+  hosts: "{{ groups['kube_rotate_revive'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Revive | Replace them, and restart the kubelet
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        stage: extend
+        part: kubelet
+        api_down: true
+
+- name: Trust both keys
+  ansible.builtin.import_playbook: rotate_ca_stage.yml
+  vars:
+    rotate_ca_pass: trust
+
+- name: Sign with the new keys
+  ansible.builtin.import_playbook: rotate_ca_stage.yml
+  vars:
+    rotate_ca_pass: sign
+
+- name: Trust only one key
+  ansible.builtin.import_playbook: rotate_ca_stage.yml
+  vars:
+    rotate_ca_pass: drop
+
+- name: Leak | Restore the usual group of admin.conf
+  hosts: "{{ groups['kube_rotate_leak'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Leak | Load the cluster's inputs
+      ansible.builtin.import_role: *inputs
+
+    - name: Leak | Bind the usual group, and reissue admin.conf
+      quorum.kubeadm.ca_rotation_host:
+        step: readmit
+      throttle: 1
+
+    - name: Leak | Update the kubeconfig on the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ kube_kubeconfig }}"
+      run_once: true
+      no_log: true
+
+    - name: Leak | Unbind the temporary group
+      quorum.kubeadm.ca_rotation_host:
+        step: dismiss
+      run_once: true
+
+    - name: Leak | Find the objects that were written recently
+      quorum.kubeadm.ca_rotation_host:
+        step: report
+        days: "{{ rotate_leak_days | default(30) }}"
+      register: __rotation_written
+      run_once: true
+
+    - name: Leak | Show the objects to review
+      ansible.builtin.debug:
+        msg: "{{ ['Review these objects, which were created or changed recently:'] + __rotation_written.notes }}"
+      run_once: true
+
+- name: Finish | Delete the record and the keys that are no longer trusted
+  hosts: "{{ groups['kube_rotate_finish'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Finish | Mark the rotation as finished
+      quorum.kubeadm.ca_rotation_host:
+        step: finish
+
+    - name: Finish | Delete the record in the cluster
+      quorum.kubeadm.ca_rotation_host:
+        step: publish
+      when: inventory_hostname == __cluster.control_planes[0]
+
+    - name: Finish | Delete the files
+      quorum.kubeadm.ca_rotation_host:
+        step: forget
+
+- name: Back up the cluster with its new keys
+  ansible.builtin.import_playbook: backup_etcd.yml
+  when: groups['kube_rotate_backup_last'] is defined
+  vars:
+    __imported: true
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  when: groups['kube_rotate_all'] is defined
+  vars:
+    __imported: true
+    verify_running_version: true
+
+- name: End | Show the result
+  hosts: "{{ groups['kube_rotate_all'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: End | Show the result
+      ansible.builtin.debug:
+        msg: "{{ __rotation.plan.summary }}"
+      run_once: true

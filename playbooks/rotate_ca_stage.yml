@@ -1,0 +1,153 @@
+---
+# Internal: one pass of rotate_ca over the hosts. It brings each part to the stage that the plan has chosen, and proves it.
+#   rotate_ca_pass   trust, sign or drop. The plays have hosts only if the plan uses this pass
+
+- name: Load balancers | Update the CA of HAProxy
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_load_balancer'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  module_defaults: &host
+    quorum.kubeadm.ca_rotation_host:
+      roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+      stage: "{{ __rotation.plan.stages[rotate_ca_pass] }}"
+  tasks:
+    - name: Load balancers | Replace the file, and reload HAProxy
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        part: load_balancer
+
+- name: Monitors | Update the certificates of the monitors
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_monitor'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Monitors | Replace the files
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        part: monitor
+
+- name: Etcd | Restart one external member at a time
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_etcd'] | default([]) }}"
+  gather_facts: false
+  # With an expired CA, no member can rejoin the others until they have all restarted.
+  serial: &pace "{{ '100%' if 'kube_rotate_outage' in groups else 1 }}"
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Etcd | Prepare the restart
+      ansible.builtin.include_tasks: tasks/rotate_ca_etcd.yml
+      when: not __rotation.plan.outage
+
+    - name: Etcd | Replace the files, and restart the member
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        part: etcd
+
+- name: Control planes | Restart one at a time
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_control_plane'] | default([]) }}"
+  gather_facts: false
+  serial: *pace
+  any_errors_fatal: true
+  module_defaults: *host
+  vars:
+    kube_lb_server: "{{ inventory_hostname }}"
+  tasks:
+    - name: Control planes | Load the cluster's inputs
+      ansible.builtin.import_role: &inputs
+        name: quorum.kubeadm.kube
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: Control planes | Take the control plane out of service
+      when: inventory_hostname not in __rotation.plan.down[rotate_ca_pass]
+      block:
+        - name: Control planes | Check that it is safe to stop the control plane
+          ansible.builtin.include_tasks: tasks/rotate_ca_safety_check.yml
+
+        - name: Control planes | Drain the control plane in HAProxy
+          ansible.builtin.include_role:
+            name: quorum.kubeadm.kube_lb
+            tasks_from: drain
+            apply:
+              delegate_to: "{{ __rotation_balancer }}"
+            rolespec_validate: false
+          loop: "{{ __cluster.load_balancers }}"
+          loop_control:
+            loop_var: __rotation_balancer
+
+        - name: Control planes | Prepare the restart of its etcd member
+          ansible.builtin.include_tasks: tasks/rotate_ca_etcd.yml
+          when: __rotation.plan.restarts_etcd
+
+    - name: Control planes | Replace the files, and restart the static pods
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        part: control_plane
+
+    - name: Control planes | Re-enable the control plane in HAProxy
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_lb
+        tasks_from: restore
+        apply:
+          delegate_to: "{{ __rotation_balancer }}"
+        rolespec_validate: false
+      loop: "{{ __cluster.load_balancers }}"
+      loop_control:
+        loop_var: __rotation_balancer
+
+# The kubelets come after all control planes, so that the tokens that they request for their pods have the right signer.
+- name: Kubelets | Restart the kubelets
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_kubelet'] | default([]) }}"
+  gather_facts: false
+  serial:
+    - 1
+    - "{{ rotate_batch | default('20%') }}"
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Kubelets | Replace the files, and restart the kubelet
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        part: kubelet
+
+- name: Cluster | Update the CAs and tokens in the cluster
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_api'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Cluster | Load the cluster's inputs
+      ansible.builtin.import_role: *inputs
+
+    - name: Cluster | Update the kubeconfig on the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ kube_kubeconfig }}"
+      no_log: true
+
+    - name: Cluster | Update the objects
+      quorum.kubeadm.ca_rotation_host:
+        step: cluster
+        reissue_secrets: "{{ __rotation.plan.token_secrets }}"
+      register: __rotation_cluster
+
+    - name: Cluster | Show what was reissued
+      ansible.builtin.debug:
+        msg: "{{ __rotation_cluster.notes }}"
+      when: __rotation_cluster.notes is truthy
+
+- name: Proof | Check which keys every server accepts
+  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_all'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Proof | Load the cluster's inputs
+      ansible.builtin.import_role: *inputs
+
+    - name: Proof | Try the old and the new keys
+      quorum.kubeadm.ca_rotation_host:
+        step: prove
+        address: "{{ kube_node_address }}"

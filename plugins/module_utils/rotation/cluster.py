@@ -1,0 +1,176 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read and change the objects in the Kubernetes API that hold a CA, or something that one of the keys has signed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection, Iterator, Mapping
+from datetime import datetime, timezone
+from typing import Any
+
+from ..certificates.inventory import ROTATION_CONFIG_MAP
+from ..common import x509
+from ..common.unchecked import mapping, rows
+from ..core_addons.rollout import wait_for_rollout
+from ..errors import CommandError, KubeadmError
+from ..kube.client import KubeApi, Object, node_path
+from ..kube.node import read_node
+from . import pem
+from .record import HostRecord
+from .waiting import RUN_AGAIN, wait
+
+CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
+EXTENSION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
+ADMISSION = "/apis/admissionregistration.k8s.io/v1"
+CA_BUNDLES = {
+    "ValidatingWebhookConfiguration": f"{ADMISSION}/validatingwebhookconfigurations",
+    "MutatingWebhookConfiguration": f"{ADMISSION}/mutatingwebhookconfigurations",
+    "APIService": "/apis/apiregistration.k8s.io/v1/apiservices",
+    "CustomResourceDefinition": "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+}
+REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+ISSUED_ACCOUNTS = "/api/v1/namespaces/quorum-kubeadm-users/serviceaccounts"
+TOKEN_SECRET, TLS_SECRET = "kubernetes.io/service-account-token", "kubernetes.io/tls"
+# These pod networks write a token to every node for their CNI plugin, and replace it when they start.
+TOKEN_WRITERS = ("calico-node", "canal")
+RESTARTED_FOR = "quorum.kubeadm/service-account-key"
+
+
+def name_of(obj: Mapping[str, Any]) -> str:
+    metadata = obj["metadata"]
+    return "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))
+
+
+def _secrets(api: KubeApi, kind: str) -> Iterator[Object]:
+    return api.pages("/api/v1/secrets", {"fieldSelector": f"type={kind}"})
+
+
+def _data(obj: Object, key: str) -> str:
+    return str(mapping(obj.get("data")).get(key) or "")
+
+
+def _signer_of(secret: Object) -> str:
+    return str(pem.token_part(pem.decoded(_data(secret, "token")), 0).get("kid") or "")
+
+
+def _bundled(obj: Object) -> list[str]:
+    spec = mapping(obj.get("spec"))
+    clients = [*rows(obj.get("webhooks")), mapping(mapping(spec.get("conversion")).get("webhook"))]
+    holders = [spec, *(mapping(one.get("clientConfig")) for one in clients)]
+    return [found for one in holders for found in _tolerant(pem.fingerprints, pem.decoded(one.get("caBundle"))) or ()]
+
+
+def _authority_of(secret: Object) -> str:
+    chain = _tolerant(x509.certificates, pem.decoded(_data(secret, "tls.crt")))
+    identifiers = _tolerant(x509.key_identifiers, chain[0]) if chain else None
+    return identifiers[1].hex() if identifiers else ""
+
+
+def _tolerant(parse: Any, value: Any) -> Any:
+    """A damaged certificate in a user's object cannot depend on a CA."""
+    try:
+        return parse(value)
+    except KubeadmError:
+        return None
+
+
+def read_cluster(api: KubeApi) -> dict[str, Any]:
+    """Only names, key IDs and fingerprints. The fields are those of ClusterFacts."""
+    bundles = {f"{kind} {name_of(one)}": _bundled(one) for kind, path in CA_BUNDLES.items() for one in api.pages(path)}
+    issued = (pem.decoded(mapping(one.get("status")).get("certificate")) for one in api.pages(REQUESTS))
+    return {
+        "nodes": {node.name: node.ready for node in map(read_node, api.pages(node_path()))},
+        "token_secrets": {name_of(one): _signer_of(one) for one in _secrets(api, TOKEN_SECRET)},
+        "tls_secrets": {name_of(one): _authority_of(one) for one in _secrets(api, TLS_SECRET)},
+        "bundles": {name: found for name, found in bundles.items() if found},
+        "signed": [block for text in issued for block in pem.blocks(text)[:1]],
+        "credentials": [_credential(one["metadata"]) for one in api.pages(ISSUED_ACCOUNTS)],
+    }
+
+
+def _credential(metadata: Mapping[str, Any]) -> dict[str, str]:
+    notes = mapping(metadata.get("annotations"))
+    found = {key: str(notes.get(f"quorum.kubeadm/{key}") or "") for key in ("user", "expires")}
+    return {**found, "created": metadata["creationTimestamp"]}
+
+
+def _update(api: KubeApi, path: str, current: Object, data: Mapping[str, str]) -> bool:
+    if data:
+        api.patch(path, {"metadata": {"resourceVersion": current["metadata"]["resourceVersion"]}, "data": dict(data)})
+    return bool(data)
+
+
+def publish_cas(api: KubeApi, cluster_ca: str, front_proxy_ca: str, former: str) -> bool:
+    """Update the CA for joining nodes, and remove former CAs from the list that API servers only ever add to."""
+    info, extension = api.get(CLUSTER_INFO), api.get(EXTENSION)
+    text = _data(info, "kubeconfig")
+    is_current = pem.fingerprints(pem.kubeconfig_field(text, "trust", CLUSTER_INFO)) == pem.fingerprints(cluster_ca)
+    edited = {} if is_current else {"kubeconfig": pem.with_kubeconfig_field(text, "trust", cluster_ca)}
+    bundles = {}
+    for key, own in (("client-ca-file", cluster_ca), ("requestheader-client-ca-file", front_proxy_ca)):
+        current, dropped = _data(extension, key), set(pem.fingerprints(former))
+        wanted = pem.joined([*(one for one in pem.blocks(current) if dropped.isdisjoint(pem.fingerprints(one))), own])
+        if set(pem.fingerprints(wanted)) != set(pem.fingerprints(current)):
+            bundles[key] = wanted
+    return any([_update(api, CLUSTER_INFO, info, edited), _update(api, EXTENSION, extension, bundles)])
+
+
+def publish_progress(api: KubeApi, record: HostRecord | None) -> bool:
+    """While this ConfigMap exists, the playbooks that would disturb a rotation are refused."""
+    if record is None:
+        return api.delete(ROTATION_CONFIG_MAP)
+    started = datetime.fromtimestamp(record.rotation.started, timezone.utc)
+    data = {"started": f"{started:%Y-%m-%dT%H:%M:%SZ}", "stage": record.stage}
+    if current := api.find(ROTATION_CONFIG_MAP):
+        return _update(api, ROTATION_CONFIG_MAP, current, {} if current.get("data") == data else data)
+    collection, _slash, name = ROTATION_CONFIG_MAP.rpartition("/")
+    api.create(collection, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data})
+    return True
+
+
+def _require(problem: str, what: str) -> None:
+    if problem:
+        raise CommandError(what, found=problem, next_step=RUN_AGAIN)
+
+
+def wait_for_root_cas(api: KubeApi, cluster_ca: str, seconds: float) -> None:
+    """kube-controller-manager copies the bundle into every namespace, where pods mount it."""
+
+    def outdated() -> str:
+        active = {name_of(one) for one in api.pages("/api/v1/namespaces") if one["status"]["phase"] == "Active"}
+        copies = api.pages("/api/v1/configmaps", {"fieldSelector": "metadata.name=kube-root-ca.crt"})
+        wanted = set(pem.fingerprints(cluster_ca))
+        current = {
+            one["metadata"]["namespace"] for one in copies if wanted <= set(pem.fingerprints(_data(one, "ca.crt")))
+        }
+        return ", ".join(sorted(active - current)[:20])
+
+    _require(wait(outdated, seconds), "kube-controller-manager has not updated kube-root-ca.crt in these namespaces")
+
+
+def reissue_token_secrets(api: KubeApi, key_ids: Collection[str], seconds: float) -> list[str]:
+    """kube-controller-manager fills in a new token when the old one is removed."""
+    names = [name_of(one) for one in _secrets(api, TOKEN_SECRET) if _signer_of(one) in key_ids]
+    for name in names:
+        api.patch("/api/v1/namespaces/{}/secrets/{}".format(*name.split("/")), {"data": {"token": None}})
+
+    def pending() -> str:
+        signers = {name_of(one): _signer_of(one) for one in _secrets(api, TOKEN_SECRET)}
+        return ", ".join(name for name in names if signers.get(name) in ("", *key_ids))
+
+    _require(wait(pending, seconds), "kube-controller-manager has not issued new tokens for these Secrets")
+    return names
+
+
+def restart_token_writers(api: KubeApi, key_id: str, seconds: float) -> list[str]:
+    restarted = []
+    for name in TOKEN_WRITERS:
+        for found in api.pages("/apis/apps/v1/daemonsets", {"fieldSelector": f"metadata.name={name}"}):
+            path = f"/apis/apps/v1/namespaces/{found['metadata']['namespace']}/daemonsets/{name}"
+            if mapping(found["spec"]["template"]["metadata"].get("annotations")).get(RESTARTED_FOR) != key_id:
+                api.patch(path, {"spec": {"template": {"metadata": {"annotations": {RESTARTED_FOR: key_id}}}}})
+                restarted.append(name_of(found))
+            _require(wait_for_rollout(api, path, seconds, time.sleep), f"{name} has not restarted")
+    return restarted

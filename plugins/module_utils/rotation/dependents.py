@@ -1,0 +1,114 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find what would stop working, or stay exposed, if the outgoing keys were dropped now. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime, timezone
+
+from ..certificates.inventory import CONTROL_PLANE
+from ..common import x509
+from ..common.findings import Finding, warning
+from . import pem
+from .checks import CHECK
+from .facts import RotationFacts, RotationRequest
+from .record import CLUSTER_CA, SERVICE_ACCOUNT
+
+MAX_NAMES = 20
+Dependent = tuple[str, str]  # what was found, and the next step
+
+
+def _names(names: Sequence[str]) -> str:
+    more = f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else ""
+    return ", ".join(sorted(names)[:MAX_NAMES]) + more
+
+
+def _time(seconds: float) -> str:
+    return f"{datetime.fromtimestamp(seconds, timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+
+
+def _authority(certificate: str) -> bytes:
+    return x509.key_identifiers(pem.der(certificate))[1]
+
+
+def in_objects(facts: RotationFacts, outgoing: Mapping[str, str]) -> Iterator[Dependent]:
+    """outgoing: by subject, the certificate or public key that is about to be dropped."""
+    cas = [text for subject, text in outgoing.items() if subject != SERVICE_ACCOUNT]
+    prints = {found for text in cas for found in pem.fingerprints(text)}
+    if names := [name for name, bundle in facts.cluster.bundles.items() if prints.intersection(bundle)]:
+        yield (
+            f"the caBundle of {_names(names)} has an outgoing CA",
+            "Reissue its serving certificate and update caBundle",
+        )
+    keys = {x509.key_identifiers(pem.der(text))[0].hex() for text in cas} - {""}
+    if names := [name for name, authority in facts.cluster.tls_secrets.items() if authority in keys]:
+        yield f"an outgoing CA signed the certificate in the Secrets {_names(names)}", "Reissue these certificates"
+
+
+def issued_kubeconfigs(facts: RotationFacts, request: RotationRequest, start: float, end: float) -> Iterator[Dependent]:
+    """The unexpired credentials that the kubeconfig playbook issued between two times."""
+    found = [one for one in facts.cluster.credentials if one["expires"] > _time(facts.now)]
+    if users := sorted({one["user"] for one in found if _time(start) <= one["created"] <= _time(end)}):
+        revoke = request.command("kubeconfig", kubeconfig_action="revoke", kubeconfig_user="USER")
+        found_text = f"the kubeconfigs of {_names(users)} have a token of the outgoing service account key"
+        yield found_text, f"Revoke each one, and issue a new one: {revoke}"
+
+
+def signed_at(facts: RotationFacts) -> float:
+    """When the last API server began to sign with the new key."""
+    return max((one.record.done.get(CONTROL_PLANE, 0) for one in facts.machines if one.record), default=0)
+
+
+def _tokens(facts: RotationFacts, request: RotationRequest, key_id: str) -> Iterator[Dependent]:
+    secrets = [name for name, signer in facts.cluster.token_secrets.items() if signer == key_id]
+    if secrets and not request.token_secrets:
+        step = f"Reissue them, then update every copy: {request.command(rotate_token_secrets=True)}"
+        yield f"the old service account key signed the token Secrets {_names(secrets)}", step
+    if pods := [pod for one in facts.machines for pod, signer in one.pod_tokens.items() if signer == key_id]:
+        yield f"the pods {_names(pods)} still have a token of the old key", "Restart these pods"
+    stale = {client["user"] for one in facts.machines for client in one.clients if not client["certificate"]}
+    if stale:
+        yield f"the pods of {_names(list(stale))} do not reload their token", "Restart these pods"
+    yield from issued_kubeconfigs(facts, request, 0, signed_at(facts))
+
+
+def _clients(facts: RotationFacts, outgoing: str) -> Iterator[Dependent]:
+    """The audit log has a certificate's fingerprint but not its issuer, so only known certificates pass."""
+    on_hosts = [content.get("cert", "") for one in facts.machines for content in one.files.values()]
+    old = x509.key_identifiers(pem.der(outgoing))[0]
+    known = {
+        pem.fingerprints(text)[0] for text in (*on_hosts, *facts.cluster.signed) if text and _authority(text) != old
+    }
+    seen = sorted((client for one in facts.machines for client in one.clients), key=lambda client: client["time"])
+    # A client that has moved on to a new certificate no longer counts, even if it now comes through another host.
+    latest = {client["user"]: client for client in seen if client["certificate"]}
+    names = [
+        f"{user} (from {one['address']} at {one['time'][:19]}Z)"
+        for user, one in latest.items()
+        if one["certificate"].lower() not in known
+    ]
+    if names:
+        yield (
+            f"the audit log shows clients whose certificate the rotation has not issued: {_names(names)}",
+            "Give them new credentials. If the new CA has already signed theirs, add -e rotate_force=true",
+        )
+
+
+def before_drop(facts: RotationFacts, request: RotationRequest, outgoing: Mapping[str, str]) -> Iterator[Dependent]:
+    for machine in facts.machines:
+        if machine.outdated:
+            found = f"{machine.name} has outdated files: {_names(list(machine.outdated))}"
+            yield found, f"Replace them: {request.command()}"
+    yield from in_objects(facts, outgoing)
+    if SERVICE_ACCOUNT in outgoing:
+        yield from _tokens(facts, request, pem.key_id(outgoing[SERVICE_ACCOUNT]))
+    if CLUSTER_CA in outgoing:
+        yield from _clients(facts, outgoing[CLUSTER_CA])
+
+
+def blind_spots(facts: RotationFacts) -> Iterator[Finding]:
+    if hosts := [one.name for one in facts.machines if CONTROL_PLANE in one.roles and not one.has_audit_log]:
+        found = f"clients with old credentials cannot be found, because there is no audit log on {_names(hosts)}"
+        yield warning("", CHECK, found, "Make sure that every user and pipeline has new credentials")

@@ -1,0 +1,103 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The stages of a CA rotation, and the public record that every machine keeps of it. Pure.
+
+Each stage defines what the hosts trust and which key signs. Neighboring stages are compatible, so the cluster keeps
+working as long as no host enters a stage before all hosts have completed the previous one.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any
+
+from ..certificates.inventory import CONTROL_PLANE, ETCD, ROTATION_RECORD
+from ..errors import RefusedError
+
+FORMAT = 1
+CLUSTER_CA, FRONT_PROXY, ETCD_CA, SERVICE_ACCOUNT = "ca", "front-proxy", "etcd", "service-account"
+# The role of the hosts that have each private key.
+KEY_HOLDERS = {CLUSTER_CA: CONTROL_PLANE, FRONT_PROXY: CONTROL_PLANE, ETCD_CA: ETCD, SERVICE_ACCOUNT: CONTROL_PLANE}
+SUBJECTS = tuple(KEY_HOLDERS)
+ROTATE, EXTEND, LEAK = "rotate", "extend", "leak"
+OLD, NEW = "old", "new"
+PREPARE, TRUST, SIGN, DROP, UNSIGN, UNTRUST, FINISH = "prepare", "trust", "sign", "drop", "unsign", "untrust", "finish"
+# The keys that each stage trusts. The first one signs. The stages are in order, and a rotation passes some of them.
+TRUSTED: dict[str, tuple[str, ...]] = {
+    PREPARE: (OLD,),
+    TRUST: (OLD, NEW),
+    SIGN: (NEW, OLD),
+    DROP: (NEW,),
+    EXTEND: (NEW,),
+    UNSIGN: (OLD, NEW),
+    UNTRUST: (OLD,),
+    FINISH: (),
+}
+STAGES = tuple(TRUSTED)
+ROLLBACK_STAGES = (UNSIGN, UNTRUST)
+
+
+@dataclass(frozen=True)
+class Rotation:
+    """What is being rotated. It is the same on all machines."""
+
+    mode: str
+    started: int  # epoch seconds
+    # By subject, the OLD and the NEW certificate. The service account has public keys instead.
+    certificates: Mapping[str, Mapping[str, str]]
+    # The certificates that servers send after their own, if the OLD or the NEW cluster CA has signed it.
+    chains: Mapping[str, str] = field(default_factory=dict)
+    # After a leak, this group replaces the one of the leaked certificate until the drop.
+    admin_group: str = ""
+
+    @property
+    def subjects(self) -> tuple[str, ...]:
+        return tuple(subject for subject in SUBJECTS if subject in self.certificates)
+
+    def trusted(self, subject: str, stage: str) -> list[str]:
+        return [self.certificates[subject][age] for age in TRUSTED[stage]]
+
+
+@dataclass(frozen=True)
+class HostRecord:
+    """A host writes its stage before it changes a file, and notes each part when that runs with the new files."""
+
+    rotation: Rotation
+    stage: str = PREPARE
+    done: Mapping[str, int] = field(default_factory=dict)  # part to epoch seconds
+
+    def entering(self, stage: str, part: str = "") -> HostRecord:
+        done = {name: time for name, time in self.done.items() if name != part} if stage == self.stage else {}
+        return replace(self, stage=stage, done=done)
+
+    def completed(self, part: str, now: float) -> HostRecord:
+        return replace(self, done={**self.done, part: int(now)})
+
+    def has_completed(self, stage: str, part: str) -> bool:
+        return self.stage == stage and part in self.done
+
+    def as_dict(self) -> dict[str, Any]:
+        return {"format": FORMAT, **asdict(self.rotation), "stage": self.stage, "done": dict(self.done)}
+
+    def as_text(self) -> str:
+        return json.dumps(self.as_dict(), indent=2, sort_keys=True) + "\n"
+
+
+def parse_record(text: str) -> HostRecord:
+    try:
+        values = dict(json.loads(text))
+        version, stage, done = values.pop("format"), values.pop("stage"), dict(values.pop("done"))
+        if version == FORMAT and stage in STAGES:
+            return HostRecord(Rotation(**values), stage, done)
+        found = f"format {version}, stage {stage}"
+    except (ValueError, TypeError, KeyError) as exc:
+        found = f"it is damaged ({exc})"
+    raise RefusedError(
+        "The record of a CA rotation cannot be read",
+        where=ROTATION_RECORD,
+        found=found,
+        next_step="Use the release that started the rotation. If the file is damaged, delete it on this host only",
+    )

@@ -1,0 +1,111 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Bring one part of a host to a stage: replace its files and restart it. If it does not come back, both are undone."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Callable, Mapping
+from functools import partial
+
+from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, ETCD, LOAD_BALANCER, MONITOR
+from ..errors import CommandError
+from ..host.host import Host
+from ..host.kubernetes import MARKER
+from ..kubeadm.kubelet import KubeletService
+from ..kubeadm.run import redact
+from ..kubeadm.static_pods import SAVED_MANIFESTS, StaticPodIo, StaticPodRunner, plan_static_pods
+from . import pem
+from .files import CertificateFiles
+from .record import CLUSTER_CA, TRUSTED, HostRecord
+from .slots import AUTHORITIES, KUBELET, SIGNER, restarted_pods
+from .waiting import RUN_AGAIN, wait
+
+MARKER_ACTION = "rotate_ca"
+# Stored with the saved manifests, so that one rename discards both.
+SAVED_FILES = f"{SAVED_MANIFESTS}/certificates.json"
+# Prometheus and Alertmanager read their files for every connection, and Thanos reads its CA once.
+COMMANDS = {
+    LOAD_BALANCER: ("reload", "haproxy.service"),
+    MONITOR: ("try-restart", "quorum-kubeadm-thanos-*.service"),
+    ETCD: ("restart", "etcd.service"),
+}
+Texts = Mapping[str, "str | None"]
+
+
+class PartRunner:
+    """has_joined: why the kubelet has not renewed its Lease since a time. None if the API is down."""
+
+    def __init__(
+        self,
+        host: Host,
+        files: CertificateFiles,
+        pods: StaticPodIo,
+        timeout: float,
+        has_joined: Callable[[float], str] | None,
+    ) -> None:
+        self._host, self._files, self._pods, self._timeout, self._has_joined = host, files, pods, timeout, has_joined
+
+    def run(self, record: HostRecord, part: str, texts: Texts) -> None:
+        if part == CONTROL_PLANE:
+            self._restart_pods(record, texts)
+        else:
+            self._restart_service(texts, self._restart_kubelet if part == KUBELET else partial(self._systemctl, part))
+
+    def _restart_pods(self, record: HostRecord, texts: Texts) -> None:
+        current, subjects = self._pods.manifests(), record.rotation.subjects
+        # This includes the pods that an interrupted run has stopped.
+        desired = {**self._pods.saved_manifests(), **current}
+        if CLUSTER_CA in subjects:
+            signer = os.path.basename(SIGNER if len(TRUSTED[record.stage]) > 1 else AUTHORITIES[CLUSTER_CA])
+            desired[CONTROLLER_MANAGER] = pem.with_signing_file(desired[CONTROLLER_MANAGER], signer)
+        self._files.write(MARKER, json.dumps({"action": MARKER_ACTION, "started": int(time.time())}) + "\n", 0o600)
+        plan = plan_static_pods(current, desired, restarted_pods(subjects))
+        StaticPodRunner(self._pods, self._timeout).run(plan, partial(self._replace, texts), self._restore)
+        self._files.write(MARKER, None)
+
+    def _replace(self, texts: Texts) -> None:
+        # The files that an interrupted run saved are known to work, and the current ones are not.
+        saved = {**self._files.snapshot(texts), **self._saved()}
+        self._files.write(SAVED_FILES, json.dumps(saved), 0o600)
+        self._files.write_all(texts)
+
+    def _saved(self) -> dict[str, str | None]:
+        return dict(json.loads(self._host.read_text(SAVED_FILES) or "{}"))
+
+    def _restore(self) -> None:
+        self._files.write_all(self._saved())
+
+    def _restart_service(self, texts: Texts, restart: Callable[[], str]) -> None:
+        saved = self._files.snapshot(texts)
+        try:
+            self._files.write_all(texts)
+        except CommandError:
+            self._files.write_all({path: old for path, old in saved.items() if self._host.read_text(path) != old})
+            raise
+        if problem := restart():
+            self._files.write_all(saved)
+            result = "The rollback also failed" if restart() else "Its previous files were restored"
+            raise CommandError(
+                f"A service did not start with its new certificates. {result}",
+                where=", ".join(texts),
+                found=redact(problem),
+                next_step=RUN_AGAIN,
+            )
+
+    def _systemctl(self, part: str) -> str:
+        verb, unit = COMMANDS[part]
+        result = self._host.run(["systemctl", verb, unit], self._timeout)
+        return f"{result.text}\n{self._host.journal(unit, 20)}" if result.code else ""
+
+    def _restart_kubelet(self) -> str:
+        kubelet = KubeletService(self._host)
+        try:
+            kubelet.restart()
+        except CommandError as exc:
+            return exc.found
+        problem = wait(partial(self._has_joined, time.time()), self._timeout) if self._has_joined else ""
+        return problem and f"kubelet: {problem}\n{kubelet.recent_log()}"

@@ -1,0 +1,163 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of a CA rotation on one host, as the ca_rotation_info and ca_rotation_host modules run them."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Mapping, Sequence
+from functools import cached_property, partial
+from typing import Any
+
+from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, FORMER_CAS, ROTATION_RECORD
+from ..common.urls import https_url
+from ..errors import CommandError, KubeadmError, RefusedError
+from ..host.etcd_manifest import flag
+from ..host.host import Host
+from ..host.kubernetes import read_endpoint_change, read_marker
+from ..kube.client import KubeApi, open_api
+from ..kube.kubeconfig import load
+from ..kubeadm.kubelet_lease import lease_problem
+from ..kubeadm.static_pods import API, StaticPodIo
+from . import cluster, leak, pem, probes, usage
+from .files import CertificateFiles, Contents
+from .record import CLUSTER_CA, FINISH, FRONT_PROXY, NEW, OLD, SERVICE_ACCOUNT, SIGN, TRUSTED, UNSIGN, HostRecord
+from .restart import PartRunner
+from .slots import ADMIN_CONF, AUTHORITIES, KUBELET, SIGNER, key_file
+from .waiting import RUN_AGAIN, wait
+
+# client-go reads a pod's token again once a minute.
+TOKEN_RELOAD_SECONDS = 70
+# The flags that must name kubeadm's files, because no others are replaced.
+FILE_FLAGS = {
+    (API, "client-ca-file"): (AUTHORITIES[CLUSTER_CA],),
+    (API, "requestheader-client-ca-file"): (AUTHORITIES[FRONT_PROXY],),
+    (API, "service-account-key-file"): (AUTHORITIES[SERVICE_ACCOUNT],),
+    (API, "service-account-signing-key-file"): (key_file(AUTHORITIES[SERVICE_ACCOUNT]),),
+    (CONTROLLER_MANAGER, "root-ca-file"): (AUTHORITIES[CLUSTER_CA],),
+    (CONTROLLER_MANAGER, pem.SIGNING_FLAG): (AUTHORITIES[CLUSTER_CA], SIGNER),
+}
+
+
+class RotationHost:
+    def __init__(self, host: Host, pods: StaticPodIo, roles: Sequence[str], timeout: float) -> None:
+        self.host, self.pods, self.timeout = host, pods, timeout
+        self.files, self._roles = CertificateFiles(host, roles), roles
+
+    @cached_property
+    def _manifests(self) -> dict[str, str]:
+        return {**self.pods.saved_manifests(), **self.pods.manifests()}
+
+    def api(self, *, local_only: bool = False, timeout: float = 30) -> KubeApi:
+        """This host's API server comes first, because it works without the load balancers."""
+        manifest, path = self._manifests.get(API, ""), self.host.real(ADMIN_CONF)
+        local = https_url(flag(manifest, "advertise-address"), int(flag(manifest, "secure-port") or 6443))
+        endpoints = [local] if local_only else [local, load(path).server]
+        return open_api({"kubeconfig": path, "endpoints": endpoints, "timeout": timeout}, dry_run=False)
+
+    def read(self, *, with_cluster: bool) -> dict[str, Any]:
+        """The fields of RotationMachine, and of ClusterFacts under `cluster`."""
+        record, audit_log = self.files.record(), flag(self._manifests.get(API, ""), "audit-log-path")
+        signed = record.done.get(CONTROL_PLANE) if record and record.stage == SIGN else None
+        has_audit_log = audit_log not in ("", "-")
+        facts: dict[str, Any] = {
+            "record": record.as_text() if record else "",
+            "files": self.files.read(),
+            "missing_keys": self.files.missing_keys(),
+            "stored_keys": sorted(self.files.stored_keys()),
+            "custom_flags": self._custom_flags(),
+            "marker": (read_marker(self.host) or {}).get("action", ""),
+            "changes_endpoint": read_endpoint_change(self.host) is not None,
+            "stopped": bool(self.pods.saved_manifests()),
+            "pod_tokens": usage.pod_tokens(self.host),
+            "has_audit_log": has_audit_log,
+            "clients": usage.audited_clients(self.host, audit_log, signed) if signed and has_audit_log else [],
+        }
+        if with_cluster:
+            try:
+                facts["cluster"] = cluster.read_cluster(self.api(timeout=10))
+            except KubeadmError as exc:
+                facts["cluster"] = {"problem": f"{exc.what}: {exc.found}"}
+        return facts
+
+    def _custom_flags(self) -> list[str]:
+        def real(path: str) -> str:
+            return os.path.realpath(self.host.real(path))
+
+        values = {(name, key): flag(self._manifests[name], key) for name, key in FILE_FLAGS if name in self._manifests}
+        return [
+            f"{name} --{key}={value}"
+            for (name, key), value in values.items()
+            if real(value) not in map(real, FILE_FLAGS[name, key])
+        ]
+
+    def _text(self, path: str) -> str:
+        return pem.joined([self.host.read_text(path)])
+
+    def record(self) -> HostRecord:
+        if record := self.files.record():
+            return record
+        raise RefusedError("This host has no record of a CA rotation", where=ROTATION_RECORD, next_step=RUN_AGAIN)
+
+    def apply(self, stage: str, part: str, changes: Contents, *, api_down: bool) -> bool:
+        record, texts = self.record().entering(stage, part), self.files.rendered(changes)
+        self.files.write_record(record)
+        has_joined = None if api_down else partial(lease_problem, self.host)
+        PartRunner(self.host, self.files, self.pods, self.timeout, has_joined).run(record, part, texts)
+        self.files.write_record(record.completed(part, time.time()))
+        return True
+
+    def finish(self) -> bool:
+        """Once one host has this stage, the next run knows that a missing record was deleted on purpose."""
+        record = self.files.record()
+        if record and record.stage != FINISH:
+            self.files.write_record(record.entering(FINISH))
+        return bool(record and record.stage != FINISH)
+
+    def switch_admin(self, group: str, changes: Contents) -> bool:
+        """Bind a group, and then install the admin.conf that relies on it."""
+        bound = leak.set_admin_group(self.api(), group, bound=True)
+        self.files.write_all(self.files.rendered(changes))
+        return bound or bool(changes)
+
+    def publish(self) -> bool:
+        """Make the cluster's objects match this control plane's files."""
+        api, record = self.api(), self.files.record()
+        bundles = (self._text(path) for path in (AUTHORITIES[CLUSTER_CA], AUTHORITIES[FRONT_PROXY], FORMER_CAS))
+        changed = cluster.publish_cas(api, *bundles)
+        return cluster.publish_progress(api, record if record and record.stage != FINISH else None) or changed
+
+    def update_cluster(self, *, token_secrets: bool) -> dict[str, Any]:
+        """Complete a stage that all hosts have completed."""
+        changed, api, record, notes = self.publish(), self.api(), self.record(), []
+        cluster.wait_for_root_cas(api, self._text(AUTHORITIES[CLUSTER_CA]), self.timeout)
+        if SERVICE_ACCOUNT in record.rotation.subjects and record.stage in (SIGN, UNSIGN):
+            signer, other = map(pem.key_id, record.rotation.trusted(SERVICE_ACCOUNT, record.stage))
+            names = cluster.reissue_token_secrets(api, [other], self.timeout) if token_secrets else []
+            notes += [f"reissued the token in the Secret {name}" for name in names]
+            notes += [f"restarted {name}" for name in cluster.restart_token_writers(api, signer, self.timeout)]
+        return {"changed": changed or bool(notes), "notes": notes}
+
+    def prove(self, stage: str, address: str, given: Sequence[Mapping[str, Any]]) -> None:
+        record = self.record()
+        rotation, servers = record.rotation, list(probes.servers_of(self._roles, address, self._manifests))
+        clients, cas = [probes.Probe(**one) for one in given], {}
+        if CLUSTER_CA in rotation.subjects:
+            # The cross-signed certificate keeps the clients working that have only the old CA.
+            signer, certificates = TRUSTED[stage][0], rotation.certificates[CLUSTER_CA]
+            is_crossed = stage == SIGN and pem.is_crossed(rotation.chains[NEW], certificates[OLD])
+            cas = {age: certificates[age] for age in (signer, *([OLD] if is_crossed else []))}
+
+        def problem() -> str:
+            found = probes.client_problem(servers, clients) or probes.serving_problem(servers, cas)
+            if found or SERVICE_ACCOUNT not in rotation.subjects or CONTROL_PLANE not in self._roles:
+                return found
+            return probes.token_problem(self.api(local_only=True), rotation.trusted(SERVICE_ACCOUNT, stage))
+
+        if found := wait(problem, self.timeout):
+            raise CommandError(f"The stage {stage} is not in effect on this host", found=found, next_step=RUN_AGAIN)
+        if SERVICE_ACCOUNT in rotation.subjects and stage in (SIGN, UNSIGN) and KUBELET in record.done:
+            # The restarted kubelet has replaced the pods' tokens, and the next stage may invalidate the previous ones.
+            time.sleep(max(0.0, min(record.done[KUBELET] - time.time(), 0.0) + TOKEN_RELOAD_SECONDS))

@@ -1,0 +1,87 @@
+#!/usr/bin/python
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the state of a CA rotation on a host."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: ca_rotation_info
+short_description: (Internal) Read the state of a CA rotation on a host
+version_added: 0.1.0
+author:
+  - quorum.kubeadm contributors (@quorum-kubeadm)
+description:
+  - First waits for a restart that a killed run has started.
+options:
+  roles:
+    description: The host's roles, as in the cluster's layout.
+    type: list
+    elements: str
+    required: true
+  scope:
+    description:
+      - V(files) reads only the public content of the certificate files, and the record.
+      - V(host) adds the pods' tokens and the audit log. V(cluster) also queries the API from this control plane.
+      - V(keys) reads the private keys of the CAs and the service account instead, so the task needs C(no_log).
+    type: str
+    choices: [files, host, cluster, keys]
+    default: host
+  timeout:
+    description: Seconds to wait for a running operation.
+    type: int
+    default: 300
+extends_documentation_fragment:
+  - quorum.kubeadm.attributes
+"""
+
+EXAMPLES = r"""
+- name: Read a worker
+  quorum.kubeadm.ca_rotation_info:
+    roles: [worker]
+"""
+
+RETURN = r"""
+rotation:
+  description: The state, for M(quorum.kubeadm.ca_rotation_plan) or M(quorum.kubeadm.ca_rotation_keys).
+  returned: success
+  type: dict
+"""
+
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, still_busy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.steps import RotationHost
+
+SPEC: dict[str, Any] = {
+    "roles": {"type": "list", "elements": "str", "required": True},
+    "scope": {"type": "str", "choices": ["files", "host", "cluster", "keys"], "default": "host"},
+    "timeout": {"type": "int", "default": 300},
+}
+
+
+def read(host: RotationHost, scope: str) -> dict[str, Any]:
+    if still_busy(host.timeout, host.host.real(LOCK)):
+        raise KubeadmError("Another operation is still running on this host", next_step="Wait until it has finished")
+    if scope == "keys":
+        return {"current": host.files.current_keys(), "stored": host.files.stored_keys()}
+    return {"files": host.files.read()} if scope == "files" else host.read(with_cluster=scope == "cluster")
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
+    host = RotationHost(Host(), StaticPodHost(), module.params["roles"], module.params["timeout"])
+    try:
+        module.exit_json(changed=False, rotation=read(host, module.params["scope"]))
+    except KubeadmError as exc:
+        module.fail_json(**exc.result())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,281 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`rotate_ca`: all four keys under the prober, a rollback, an extension, a leak, an intermediate CA and external etcd.
+
+With --keep, it can resume at any step:
+
+    python3 -m tests.faults rotate_ca --keep --points 1-3
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+import time
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from functools import partial
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import pem
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
+from bench.faults import probing, report
+from lab import addons, inventory, nodes
+from lab.shell import wait_for
+from tests.e2e.support import Run, Site
+from tests.e2e.upgrading import ASKED, GENTLY
+from tests.faults import numbered_steps, operations, report_rows
+from tests.faults import rotate_ca_clients as clients
+from tests.faults.cases import save_output
+from tests.faults.killing import Point, kill_at
+from tests.faults.numbered_steps import NumberedStep, Steps
+from tests.faults.operations_reboot import GAP_SECONDS, RATE, on_each
+from tests.faults.rotate_ca_clients import SavedCredentials
+from tests.faults.steps import Passed, problem_of, refused
+from tests.lanes import KUBE_VERSION
+
+MACHINES, SINGLE = ("lb1", "cp1", "cp2", "cp3", "w1"), ("lb1", "cp2", "w1")
+EXTERNAL, NEW_WORKER = ("lb1", "cp1", "cp2", "etcd1", "etcd2", "etcd3"), "w2"
+# These kubelets do not reload their client CA, and these releases need no build from source.
+BEFORE, AFTER = "1.34.0", "1.34.3"
+# From this step on, the clusters are smaller and run the default version.
+FIRST_SINGLE = 20
+PKI, SNAPSHOT = "/etc/kubernetes/pki", "/var/backups/before-the-rotation.db"
+CAS = ("ca.crt", "front-proxy-ca.crt", "etcd/ca.crt")
+DROP, ROLLBACK = ("-e", "rotate_drop=true"), ("-e", "rotate_rollback=true")
+DOWNTIME = ("-e", "rotate_allow_downtime=true")
+SIGNING = Point("the second control plane signs", r"TASK \[Control planes \| Replace the files", 6, nth=5)
+ETCDCTL = f"etcdctl --cacert {PKI}/etcd/ca.crt --cert {PKI}/etcd/peer.crt --key {PKI}/etcd/peer.key"
+
+
+def play(site: Site, playbook: str, *arguments: str) -> Run:
+    run = site.play(f"playbooks/{playbook}.yml", *arguments)
+    save_output(f"rotate-{playbook}", run)
+    return run
+
+
+def rotate(site: Site, *arguments: str) -> str:
+    run = play(site, "rotate_ca", *arguments)
+    return "a private key was printed" if "PRIVATE KEY" in run.text else problem_of(run)
+
+
+def keys(site: Site) -> list[list[str]]:
+    """The fingerprints in each CA file, and in sa.pub."""
+    return [pem.fingerprints(site.on(site.admin, "cat", f"{PKI}/{name}")) for name in (*CAS, "sa.pub")]
+
+
+def expect(credentials: SavedCredentials, status: int) -> str:
+    found = credentials.statuses()
+    return "" if found == {status} else f"the {credentials.name} credentials get {sorted(found)} instead of {status}"
+
+
+def no_remains(site: Site) -> str:
+    found = on_each(
+        site, f"ls /etc/kubernetes/ca-rotation.json {PKI}/rotation.json {PKI}/ca-signer.crt 2>/dev/null || :"
+    )
+    problems = [f"{node} has {' '.join(names.split())}" for node, names in found.items() if names]
+    lists = ("get", "configmap", "-n", "kube-system", "extension-apiserver-authentication", "-o", "json")
+    data = json.loads(site.kubectl(*lists))["data"]
+    published = [pem.fingerprints(data[key]) for key in ("client-ca-file", "requestheader-client-ca-file")]
+    problems += [] if published == keys(site)[:2] else ["extension-apiserver-authentication has other CAs"]
+    return "; ".join(problems)
+
+
+def under_prober(site: Site, work: Callable[[], str]) -> str:
+    """The prober uses the current admin.conf throughout."""
+    out, credentials = site.cluster.work / "probes" / "rotate-ca", SavedCredentials(site, "prober")
+    credentials.save()
+    before = clients.pod_outcomes(site)
+    with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(credentials.kubeconfig))):
+        problem = work()
+    seen, outcomes = report(out), clients.pod_outcomes(site) - before
+    passed = outcomes.pop("200", 0)
+    problems = [problem, *seen["ledger"]["problems"]]
+    problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
+    problems += [f"the pod saw {dict(outcomes)} and {passed} successes"] if outcomes or not passed else []
+    note = f"gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept; {passed} pod connections"
+    return "; ".join(filter(None, problems)) or Passed(note)
+
+
+def install(site: Site, version: str = KUBE_VERSION) -> str:
+    operations.blank(site, version)
+    (site.inventory / addons.INVENTORY_FILE).unlink(missing_ok=True)
+    if version == BEFORE:
+        addons.prepare(site.settings, ["metrics-server"], [BEFORE, AFTER], site.inventory)
+    if problem := problem_of(play(site, "site")):
+        return problem
+    clients.start_pod(site)
+    clients.apply(site, clients.TOKEN_SECRET)
+    SavedCredentials(site, "old").save()
+    return ""
+
+
+def preview(site: Site) -> str:
+    before = keys(site)
+    site.on("cp1", "sh", "-c", f"{ETCDCTL} snapshot save {SNAPSHOT}")
+    run = play(site, "rotate_ca", "--check")
+    if problem := run.problem() or ("" if "sign: Sign with the new keys" in run.text else "no plan was printed"):
+        return problem
+    return "--check has changed the cluster" if keys(site) != before or run.changed() else no_remains(site)
+
+
+def killed_and_resumed(site: Site) -> str:
+    def work() -> str:
+        killed = kill_at(site, "playbooks/rotate_ca.yml", SIGNING, *GENTLY)
+        save_output("rotate-killed", killed)
+        if not killed.reached:
+            return f"the run ended before {SIGNING.name}: {killed.text[-900:]}"
+        return refused(play(site, "rotate_ca", *DROP), "not every host signs") or rotate(site, *GENTLY)
+
+    return under_prober(site, work)
+
+
+def paused(site: Site, *options: str) -> str:
+    """The old admin.conf and the token Secret block the drop until they are dealt with."""
+    old = SavedCredentials(site, "old")
+    if problem := expect(old, 200) or refused(play(site, "site"), "rotate_ca"):
+        return problem
+    old.status(site.admin, "/api/v1/namespaces/default/secrets")
+    problem = refused(play(site, "rotate_ca", *DROP, *options), f"default/{clients.ACCOUNT}", "kubernetes-admin")
+    return problem or rotate(site, "-e", "rotate_token_secrets=true", *options)
+
+
+def dropped(site: Site, *options: str) -> str:
+    again = play(site, "rotate_ca", *DROP, *options)
+    problem = again.problem() or (f"a second drop changed {again.changed()}" if again.changed() else "")
+    problem = problem or expect(SavedCredentials(site, "old"), 401) or no_remains(site)
+    return (
+        problem
+        or problem_of(play(site, "site"), unchanged=True)
+        or play(site, "diff", "-e", "diff_fail=true").problem()
+    )
+
+
+def has_metrics(site: Site) -> str:
+    wait_for("the nodes' metrics", lambda: "<unknown>" not in site.on(site.admin, "sh", "-c", TOP), 180)
+    return ""
+
+
+TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
+
+
+def join_worker(site: Site) -> str:
+    nodes.up(site.settings, [NEW_WORKER])
+    inventory.write(site.settings, site.inventory)
+    return problem_of(play(site, "add_nodes", "-e", f"nodes={NEW_WORKER}"))
+
+
+def restore(site: Site) -> str:
+    given = ("-e", f"snapshot={SNAPSHOT}", "-e", "snapshot_host=cp1")
+    plan = play(site, "restore_etcd", *given)
+    found = re.search(r"restore_acknowledge=\S+", plan.text)
+    if not found:
+        return plan.problem() or "the plan asks for no acknowledgement"
+    problem = play(site, "restore_etcd", *given, "-e", found[0]).problem()
+    return problem or no_remains(site) or expect(SavedCredentials(site, "old"), 401) or has_metrics(site)
+
+
+def upgrade(site: Site) -> str:
+    site.version = AFTER
+    problem = problem_of(play(site, "upgrade", "-e", "drain_unmanaged=delete"))
+    # A client with only the first CA must still reach every API server.
+    return problem or expect(SavedCredentials(site, "old"), 401)
+
+
+def roll_back(site: Site) -> str:
+    before, new = [found[:1] for found in keys(site)], SavedCredentials(site, "new")
+    if problem := rotate(site, *DOWNTIME):
+        return problem
+    new.save()
+    problem = rotate(site, *ROLLBACK, *DOWNTIME) or expect(new, 401) or expect(SavedCredentials(site, "old"), 200)
+    return problem or no_remains(site) or ("" if keys(site) == before else "the old keys are not back")
+
+
+def expire(site: Site) -> None:
+    """Replace every copy of the CAs with one that has the same key and expired yesterday."""
+    long_ago = datetime.now(UTC) - issue.CA_LIFETIME - timedelta(days=1)
+    for name in CAS:
+        path = f"{PKI}/{name}"
+        pair = issue.KeyPair(*(site.on(site.admin, "cat", one) + "\n" for one in (path, path[:-3] + "key")))
+        text = issue.self_signed(pair, long_ago).cert
+        copies = f"{path} /etc/haproxy/kube-ca.crt" if name == CAS[0] else path
+        on_each(site, f"for f in {copies}; do [ ! -f $f ] || printf %s '{text}' >$f; done")
+        if name == CAS[0]:
+            edit = f"s|\\(authority-data: \\).*|\\1{base64.b64encode(text.encode()).decode()}|"
+            on_each(site, f"sed -i '{edit}' /etc/kubernetes/*.conf 2>/dev/null || :")
+    on_each(site, "pkill -x 'kube-apiserver|etcd'; systemctl try-restart kubelet haproxy 2>/dev/null || :")
+    time.sleep(20)
+
+
+def extend(site: Site, *, expired: bool) -> str:
+    before = keys(site)
+    if expired:
+        expire(site)
+        if problem := refused(play(site, "rotate_ca", *DOWNTIME), "rotate_mode=extend"):
+            return problem
+    problem = rotate(site, "-e", "rotate_mode=extend", *DOWNTIME) or expect(SavedCredentials(site, "old"), 200)
+    changed = [old != new for old, new in zip(before, keys(site), strict=True)]
+    return problem or no_remains(site) or ("" if changed == [True, True, True, False] else f"changed: {changed}")
+
+
+def leak(site: Site) -> str:
+    """The run is killed after the shut-out, so that the leaked certificate can be tried while its CA is trusted."""
+    old, options = SavedCredentials(site, "old"), ("-e", "rotate_mode=leak", *DOWNTIME)
+    site.kubectl("create", "clusterrolebinding", "planted", "--clusterrole=view", "--user=planted")
+    killed = kill_at(site, "playbooks/rotate_ca.yml", Point("the shut-out", r"TASK \[Load balancers"), *options)
+    save_output("rotate-killed", killed)
+    if not killed.reached or (status := old.status(site.admin, "/api/v1/secrets")) != 403:
+        return f"the leaked certificate gets {status}" if killed.reached else f"not killed: {killed.text[-900:]}"
+    run = play(site, "rotate_ca", *options)
+    groups = site.kubectl("get", "clusterrolebinding", "kubeadm:cluster-admins", "-o", "jsonpath={.subjects[*].name}")
+    problem = problem_of(run) or expect(old, 401) or no_remains(site)
+    problem = problem or ("" if groups == "kubeadm:cluster-admins" else f"the binding has {groups}")
+    return problem or ("" if "ClusterRoleBinding planted" in run.text else "the planted binding was not listed")
+
+
+def whole_rotation(site: Site, *options: str) -> str:
+    problem = rotate(site, "-e", "rotate_token_secrets=true", *options) or rotate(site, *DROP, *options)
+    return problem or dropped(site, *options)
+
+
+def groups(site: Site) -> dict[int, Steps]:
+    single, external = Site(site.settings, SINGLE, site.work), Site(site.settings, EXTERNAL, site.work)
+    single.minutes = external.minutes = site.minutes
+    return {
+        1: [
+            ("`site` installs the cluster with metrics-server", partial(install, site, BEFORE)),
+            ("`--check` prints the plan and changes nothing", partial(preview, site)),
+            ("all four keys are rotated, killed in the signing stage and resumed", partial(killed_and_resumed, site)),
+            ("`site` is refused, and an old admin.conf and a token Secret block the drop", partial(paused, site)),
+            ("the old keys are dropped", partial(under_prober, site, partial(rotate, site, *DROP, *GENTLY))),
+            ("old credentials get 401, and `site` and `diff` find nothing", lambda: dropped(site) or has_metrics(site)),
+            ("a snapshot from before the rotation is restored", partial(restore, site)),
+            ("a worker joins", partial(join_worker, site)),
+            ("the cluster is upgraded", partial(upgrade, site)),
+        ],
+        FIRST_SINGLE: [
+            ("`site` installs one control plane", partial(install, single)),
+            ("a rotation is rolled back before the drop", partial(roll_back, single)),
+            ("the CAs are extended", partial(extend, single, expired=False)),
+            ("expired CAs are extended", partial(extend, single, expired=True)),
+            ("a leaked admin.conf is shut out, killed and resumed", partial(leak, single)),
+        ],
+        30: [
+            ("`site` installs a cluster with external etcd", partial(install, external)),
+            ("all four keys are rotated and dropped", partial(whole_rotation, external)),
+        ],
+    }
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    site.minutes, site.version = operations.MINUTES, BEFORE
+    for row in numbered_steps.run(site, groups(site), only):
+        yield row if row.number < FIRST_SINGLE else replace(row, kubernetes=KUBE_VERSION)
+
+
+def section(data: report_rows.Run) -> list[str]:
+    """The campaign's section of results/details.md."""
+    setup = f"Steps 1 to 9 have three control planes, and clients send {RATE:g} requests a second."
+    return numbered_steps.section("Rotating the CAs", setup, data)
