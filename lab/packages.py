@@ -33,12 +33,12 @@ echo 'deb [trusted=yes] file:{PLACE} ./' >{SOURCE}
 """
 
 
-def repository(settings: Settings, suite: str) -> Path:
+def repository(settings: Settings, suite: str, names: Sequence[str] = PACKAGES) -> Path:
     """Download or reuse the packages, including all their dependencies."""
     if suite not in SUITES:
         raise LabError(f"There are no Prometheus packages for {suite}.", f"Use one of {', '.join(SUITES)}")
-    key = content_key(suite, PACKAGES, Path(__file__))
-    return cached(settings.cache, "packages", suite, key, lambda work: _make(suite, work))
+    key = content_key(suite, names, Path(__file__))
+    return cached(settings.cache, "packages", suite, key, lambda work: _make(suite, work, names))
 
 
 def offer(settings: Settings, names: Sequence[str]) -> None:
@@ -46,7 +46,7 @@ def offer(settings: Settings, names: Sequence[str]) -> None:
     parallel(lambda name: inside(settings, name, OFFER), names)
 
 
-def _make(suite: str, work: Path) -> None:
+def _make(suite: str, work: Path, names: Sequence[str]) -> None:
     apt = work / "apt"
     for folder in ("lists/partial", "archives/partial"):
         (apt / folder).mkdir(parents=True)
@@ -56,7 +56,7 @@ def _make(suite: str, work: Path) -> None:
     # This machine's own configuration may add a proxy.
     env = {"APT_CONFIG": str(apt / "apt.conf"), "DEBIAN_FRONTEND": "noninteractive"}
     run(["apt-get", "-q", "update"], env=env)
-    run(["apt-get", "-qy", "install", "--download-only", "--no-install-recommends", *PACKAGES], env=env)
+    run(["apt-get", "-qy", "install", "--download-only", "--no-install-recommends", *names], env=env)
     for package in sorted((apt / "archives").glob("*.deb")):
         os.chmod(package, 0o644)
         # apt would decode %3a in the file's URL to a colon, and then not find the file.

@@ -1,18 +1,20 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adopt a cluster that was built by hand, roll that back, adopt it again, and make it highly available.
+"""Adopt a cluster that was built by hand, make it highly available, upgrade it, and destroy its first control plane.
 
-With --keep, it can resume at any step:
+It needs the lab's bundles of 1.32.3, 1.33.4 and 1.34.3. With --keep, it can resume at any step. The steps before the
+upgrades also accept a newer release, which gets the bundle's etcd and containerd:
 
     python3 -m tests.faults adoption --keep --points 1-3
-    ADOPTION_KUBE_VERSION=1.36.3 python3 -m tests.faults adoption
+    ADOPTION_KUBE_VERSION=1.37.3 python3 -m tests.faults adoption --points 1-11
 """
 
 from __future__ import annotations
 
 import json
 import os
+import time
 from collections.abc import Callable, Collection, Iterator
 from functools import partial
 from pathlib import Path
@@ -20,18 +22,28 @@ from typing import Any
 
 import yaml
 
-from lab import nodes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import release_for
+from bench.faults import WARM_UP, probing, report
+from lab import faults, nodes
+from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Run, Site
-from tests.faults import adoption_cluster, numbered_steps, report_rows
-from tests.faults.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, LEDGER, MACHINES, PLANE, WORKER
+from tests.e2e.upgrading import ASKED, GENTLY
+from tests.faults import adoption_client, adoption_cluster, numbered_steps, report_rows
+from tests.faults.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
+from tests.faults.adoption_workload import LEDGER, SHOP, traffic
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
-from tests.faults.steps import Passed, problem_of, refused
-from tests.lanes import KUBE_VERSION
+from tests.faults.operations_reboot import RATE
+from tests.faults.steps import Passed, StepAction, problem_of, refused
 
 MINUTES = 40
 NEW_PLANES = ("cp2", "cp3")
+UPGRADES = ("1.33.4", "1.34.3")
+VIP_PORT = 8443
+WATCH_SECONDS = 90
+# This limit finds outages. The benchmarks measure short gaps, on an idle host.
+GAP_SECONDS = 5.0
 # The worker is done, and the control plane has containerd's new files but not yet the kubelet's.
 KILL = Point("on the control plane", r"TASK \[.*Kubelet \| Configure the service", nth=2)
 FILES = """
@@ -46,7 +58,7 @@ RUNNING = "ctr -n k8s.io tasks list 2>/dev/null | awk '$3 == \"RUNNING\" {print 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
     run = site.play(f"playbooks/{playbook}.yml", *arguments, callback="default")
-    save_output(f"adoption-{playbook}", run)
+    save_output(f"adoption-{playbook}{'-check' * ('--check' in arguments)}-{site.version}", run)
     return run
 
 
@@ -70,9 +82,6 @@ def unchanged(site: Site, *parts: str) -> str:
     # The probe pods of verify are new, and may still be terminating.
     now["containers"] = [line for line in now["containers"] if line in before["containers"]]
     differing = [line for part in parts for line in sorted(set(before[part]) ^ set(now[part]))]
-    written = site.on(WORKER, "cat", f"{LEDGER}/lines").split()
-    if written != [str(number + 1) for number in range(len(written))]:
-        return "the workload's file has a gap, or started again"
     return (
         f"changed: {'; '.join(differing)[:900]}" if differing else Passed(f"{len(now['containers'])} containers kept")
     )
@@ -131,17 +140,25 @@ def roll_back(site: Site) -> str:
     return play(site, "adopt", "-e", "adopt_rollback=true").problem() or unchanged(site, "containers", "files")
 
 
-def converge(site: Site) -> str:
-    """After the two playbooks that the path names, the cluster equals its inventory and still has the manual edits."""
-    downtime = ("-e", "upgrade_allow_downtime=true", "-e", "renew_allow_downtime=true")
-    for playbook, arguments in (("renew_certificates", downtime), ("rolling_restart", downtime)):
-        if problem := play(site, playbook, *arguments).problem():
-            return f"{playbook}: {problem}"
-    if EDITED_FLAG not in site.on(PLANE, "cat", API_MANIFEST):
-        return f"{EDITED_FLAG} is lost"
-    if site.kubectl("get", "node", WORKER, "-o", "jsonpath={.status.capacity.pods}") != KUBELET_FLAG.partition("=")[2]:
-        return f"{KUBELET_FLAG} is lost"
-    return play(site, "diff", "-e", "diff_fail=true").problem()
+def under_prober(site: Site, endpoint: str, work: Callable[[], str], *, drains: bool = False) -> str:
+    """No acknowledged write may be lost, and the API and the workloads must keep answering.
+
+    drains: the worker is drained, which stops the pod with the local volume.
+    """
+    out, kubeconfig = site.cluster.work / "probes" / "adoption", site.work / "probes-adoption.conf"
+    site.save(kubeconfig, site.admin, f"cat {ADMIN_CONF}")
+    words = ("--kubeconfig", str(kubeconfig), "--server", f"https://{endpoint}")
+    with probing(site.cluster, out, RATE, ASKED, words), traffic(site, WORKER) as seen:
+        result = work()
+    api = report(out)
+    gaps = {"the API": api["longest_gap"], SHOP: seen.gap[SHOP], **({} if drains else {LEDGER: seen.gap[LEDGER]})}
+    problems = [result, *api["ledger"]["problems"], f"{seen.lost} uploads are lost" if seen.lost else ""]
+    problems += [f"{name} did not answer for {gap} s" for name, gap in gaps.items() if gap > GAP_SECONDS]
+    problems += [f"{LEDGER} never answered"] if seen.failed[LEDGER] == seen.asked[LEDGER] else []
+    notes = [result.note] if isinstance(result, Passed) else []
+    notes += [f"API gap {api['longest_gap']} s, {api['ledger']['acknowledged']} writes kept", seen.note()]
+    note = "; ".join([*notes, f"load {os.getloadavg()[1]:.0f}"])
+    return f"{'; '.join(filter(None, problems))} ({note})" if any(problems) else Passed(note)
 
 
 def _edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> None:
@@ -152,46 +169,134 @@ def _edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> N
 
 
 def first_vip(site: Site) -> str:
-    """The control plane becomes its own load balancer."""
-    _edit_inventory(site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=8443))
-    _edit_inventory(site, lambda every: every["children"].update(kube_lb={"hosts": {PLANE: {}}}))
+    """Every control plane is also a load balancer, so that the VIP outlives the first one."""
+    _edit_inventory(site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=VIP_PORT))
+    _edit_inventory(site, lambda every: every["children"].update(kube_lb={"children": {"kube_control_plane": {}}}))
     return problem_of(play(site, "change_endpoint")) or refused(
-        play(site, "adopt", "-e", "adopt_rollback=true"), f"is now {site.settings.vip}:8443"
+        play(site, "adopt", "-e", "adopt_rollback=true"), f"is now {site.settings.vip}:{VIP_PORT}"
     )
+
+
+def edits_kept(site: Site, planes: Collection[str] = (PLANE, *NEW_PLANES)) -> str:
+    lacking = [name for name in planes if EDITED_FLAG not in site.on(name, "cat", API_MANIFEST)]
+    if site.kubectl("get", "node", WORKER, "-o", "jsonpath={.status.capacity.pods}") != KUBELET_FLAG.partition("=")[2]:
+        return f"{KUBELET_FLAG} is lost"
+    return f"{EDITED_FLAG} is missing on {lacking}" if lacking else ""
 
 
 def grow(site: Site) -> str:
     nodes.up(site.settings, list(NEW_PLANES))
     hosts = {name: {"ansible_host": site.settings.node(name).address} for name in NEW_PLANES}
     _edit_inventory(site, lambda every: every["children"]["kube_control_plane"]["hosts"].update(hosts))
-    problem = problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}"))
-    lacking = [] if problem else [name for name in NEW_PLANES if EDITED_FLAG not in site.on(name, "cat", API_MANIFEST)]
-    return problem or (f"{EDITED_FLAG} is missing on {lacking}" if lacking else "")
+    return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}", *GENTLY)) or edits_kept(site)
+
+
+def runs_release(site: Site, *components: str) -> str:
+    """Whether all nodes run the versions that the collection pins for site.version."""
+    release = release_for(site.version)
+    etcd = ("pods", "-n", "kube-system", "-l", "component=etcd")
+    queries = {
+        "kubelet": (("nodes",), "status.nodeInfo.kubeletVersion", site.version),
+        "containerd": (("nodes",), "status.nodeInfo.containerRuntimeVersion", release.containerd),
+        "etcd": (etcd, "spec.containers[0].image", f"{release.etcd}-0"),
+    }
+    for objects, path, wanted in map(queries.__getitem__, components):
+        found = site.kubectl("get", *objects, "-o", f"jsonpath={{.items[*].{path}}}").split()
+        if not found or not all(one.endswith(wanted) for one in found):
+            return f"found {found} instead of {wanted}"
+    return ""
+
+
+def roll(site: Site, playbook: str, *components: str) -> str:
+    """components: those that must have their pinned version afterwards."""
+    return play(site, playbook, *GENTLY).problem() or edits_kept(site) or runs_release(site, *components)
+
+
+def upgrade(site: Site, version: str) -> str:
+    site.version = version
+    problem = roll(site, "upgrade", "kubelet", "etcd")
+    if not problem:
+        _edit_inventory(site, lambda every: every["vars"].update(kube_version=version))
+    return problem
+
+
+def is_ordinary(site: Site) -> str:
+    drift = play(site, "diff", "-e", "diff_fail=true").problem()
+    return drift or problem_of(play(site, "site", *GENTLY), unchanged=True)
+
+
+def destroy(site: Site) -> str:
+    """Kill the original control plane and delete its disks. Its Node is NotReady well before the watch ends."""
+    holders = site.cluster.vip_holders([PLANE, *NEW_PLANES])
+    replicas = site.kubectl("get", "pods", "-l", f"app={SHOP}", "-o", "jsonpath={.items[*].spec.nodeName}").split()
+    site.admin = NEW_PLANES[0]
+    time.sleep(WARM_UP)
+    faults.kill(site.settings, [PLANE])
+    nodes.remove(site.settings, [PLANE])
+    time.sleep(WATCH_SECONDS)
+    return Passed(f"the VIP was on {', '.join(holders)}, and {SHOP} on {', '.join(sorted(replicas))}")
+
+
+def replace(site: Site) -> str:
+    site.admin = NEW_PLANES[0]
+    nodes.up(site.settings, [PLANE])
+    return problem_of(play(site, "replace_node", "-e", f"node={PLANE}", *GENTLY)) or edits_kept(site)
 
 
 def steps(site: Site) -> Steps:
+    direct = partial(under_prober, site, f"{site.settings.node(PLANE).address}:6443")
+    at_vip = partial(under_prober, site, f"{site.settings.vip}:{VIP_PORT}")
+
+    def draining(work: Callable[..., str], *arguments: str) -> StepAction:
+        return partial(at_vip, partial(work, site, *arguments), drains=True)
+
     return [
         ("kubeadm builds a cluster without the collection", partial(build, site)),
         ("`adopt` refuses an inventory that contradicts the cluster", partial(refuses, site)),
         ("`adopt --check` prints the inventory and changes nothing", partial(check, site)),
-        ("`adopt` is killed, and `site` refuses the cluster", partial(killed, site)),
-        ("`adopt` resumes, and no container restarts", partial(adopt, site)),
+        (
+            "`adopt` is killed and resumed, and no container restarts",
+            partial(direct, lambda: killed(site) or adopt(site)),
+        ),
         ("`adopt` and `site` change nothing", partial(changes_nothing, site)),
         ("the rollback restores every file, and no container restarts", partial(roll_back, site)),
-        ("`adopt` takes the cluster over again", partial(adopt, site)),
-        ("`renew_certificates` and `rolling_restart` leave no difference", partial(converge, site)),
-        ("`change_endpoint` gives it a VIP, and the rollback is then refused", partial(first_vip, site)),
-        ("`add_nodes` grows it to three control planes", partial(grow, site)),
+        ("`adopt` takes the cluster over again", partial(direct, partial(adopt, site))),
+        (
+            "`change_endpoint` gives it a VIP, and the rollback is then refused",
+            partial(direct, partial(first_vip, site)),
+        ),
+        ("`add_nodes` grows it to three control planes", partial(at_vip, partial(grow, site))),
+        ("`renew_certificates` adds the missing names", partial(at_vip, partial(roll, site, "renew_certificates"))),
+        ("`rolling_restart` applies the flags and etcd's patch release", draining(roll, "rolling_restart", "etcd")),
+        ("`upgrade_containerd` replaces Debian's containerd", draining(roll, "upgrade_containerd", "containerd")),
+        *((f"`upgrade` to {version}", draining(upgrade, version)) for version in UPGRADES),
+        ("`diff` finds no drift, and `site` changes nothing", partial(is_ordinary, site)),
+        ("the original control plane is destroyed", partial(at_vip, partial(destroy, site))),
+        ("`replace_node` rebuilds it on a fresh machine", partial(at_vip, partial(replace, site))),
     ]
+
+
+def _version(site: Site, only: Collection[int]) -> str:
+    """A resumed run continues with the version in the inventory."""
+    adopted = site.inventory / "adopted.yml"
+    if only and 1 not in only and adopted.exists():
+        return str(yaml.safe_load(adopted.read_text(encoding="utf-8"))["all"]["vars"]["kube_version"])
+    return os.environ.get("ADOPTION_KUBE_VERSION", adoption_cluster.OLDEST)
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
-    site.minutes, site.admin, site.version = MINUTES, PLANE, os.environ.get("ADOPTION_KUBE_VERSION", KUBE_VERSION)
+    site.minutes, site.version = MINUTES, _version(site, only)
+    site.admin = NEW_PLANES[0] if only and min(only) == len(steps(site)) else PLANE
     return numbered_steps.run(site, {1: steps(site)}, only)
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    setup = "1 control plane and 1 worker, built with kubeadm by hand. The times are not a benchmark."
+    setup = (
+        f"1 control plane and 1 worker, built with kubeadm by hand. Clients send {RATE:g} requests a second to the "
+        f"API, and {adoption_client.RATE} to each workload. `{SHOP}` has two replicas. `{LEDGER}` has a local volume "
+        "on the only worker, so it stops while that node is drained. A gap is the longest time without an answer, and "
+        "the load is the host's five-minute average. The times are not a benchmark."
+    )
     return numbered_steps.section("Adoption", setup, data)

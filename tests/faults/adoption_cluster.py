@@ -3,29 +3,38 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build a cluster without the collection, with the commands of the kubeadm guide.
 
-It has one control plane, one worker, no controlPlaneEndpoint, manual edits, and a workload with a local volume.
+It has one control plane, one worker, no controlPlaneEndpoint, manual edits, and the workloads of adoption_workload.
+With the oldest version, it also has kubeadm's default etcd and Debian's containerd.
 """
 
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import release_for
+from lab import packages
+from lab.components import components
+from lab.debian import SUITES
+from lab.images import Image, base_layer, write_archive
 from lab.podman import exec_argv
+from lab.releases import release
 from lab.settings import CHECKOUT
 from lab.shell import run, wait_for
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
+from tests.faults import adoption_workload
 
 PLANE, WORKER = "cp1", "w1"
 MACHINES = (PLANE, WORKER)
 API_MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 EDITED_FLAG, KUBELET_FLAG = "--event-ttl=2h0m0s", "--max-pods=90"
-LEDGER = "/srv/ledger"
+OLDEST, OLD_ETCD = "1.32.3", "3.5.16"
+EXTRAS = "/var/cache/extras"
 PREFLIGHT = "--ignore-preflight-errors=SystemVerification,NumCPU"
 WAIT_SECONDS = 600
 # On a busy host, a leader that misses its renewal would restart, and hide what adopt does to containers.
@@ -56,7 +65,7 @@ def init_documents(version: str) -> list[dict[str, Any]]:
             "controllerManager": PATIENT,
             "scheduler": PATIENT,
             # The bundle has only this etcd image.
-            "etcd": {"local": {"imageTag": f"{release_for(version).etcd}-0"}},
+            **({} if version == OLDEST else {"etcd": {"local": {"imageTag": f"{release_for(version).etcd}-0"}}}),
         },
         {
             "apiVersion": "kubelet.config.k8s.io/v1beta1",
@@ -93,7 +102,7 @@ def workload(version: str) -> dict[str, Any]:
         "nodeSelector": {"kubernetes.io/hostname": WORKER},
         "terminationGracePeriodSeconds": 1,
         "containers": [container],
-        "volumes": [{"name": "data", "hostPath": {"path": LEDGER, "type": "DirectoryOrCreate"}}],
+        "volumes": [{"name": "data", "hostPath": {"path": adoption_workload.VOLUME, "type": "DirectoryOrCreate"}}],
     }
     labels = {"app": "ledger"}
     return {
@@ -102,6 +111,16 @@ def workload(version: str) -> dict[str, Any]:
         "metadata": {"name": "ledger"},
         "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
     }
+
+
+def _old_software(site: Site) -> list[Path]:
+    """Debian's containerd and runc, and the image of kubeadm's default etcd."""
+    cache = site.settings.cache
+    debian = packages.repository(site.settings, SUITES[0], ("containerd", "runc"))
+    built = components(replace(release(OLDEST), etcd=OLD_ETCD))["etcd"].build(cache)
+    image = Image(f"registry.k8s.io/etcd:{OLD_ETCD}-0", {f"usr/local/bin/{one.name}": one for one in built.iterdir()})
+    write_archive([image], base_layer(cache), site.work / "etcd.tar")
+    return [*debian.glob("containerd_*.deb"), *debian.glob("runc_*.deb"), site.work / "etcd.tar"]
 
 
 def _has_edited_flag(site: Site) -> bool:
@@ -113,8 +132,12 @@ def build(site: Site) -> str:
     """Build the cluster with site.version on fresh machines."""
     site.admin, version = PLANE, site.version
     script = (Path(__file__).parent / "adoption_node.sh").read_text(encoding="utf-8")
+    extras = _old_software(site) if version == OLDEST else []
     for node in MACHINES:
-        shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version}", script)
+        site.on(node, "mkdir", "-p", EXTRAS)
+        for path in extras:
+            run(["podman", "cp", path, f"{site.settings.container(node)}:{EXTRAS}/"])
+        shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version} {EXTRAS}", script)
     shell(site, WORKER, f"echo KUBELET_EXTRA_ARGS={KUBELET_FLAG} >/etc/default/kubelet")
     init = f"cat >/run/kubeadm.yaml; kubeadm init --config /run/kubeadm.yaml --skip-token-print {PREFLIGHT}"
     shell(site, PLANE, init, yaml.safe_dump_all(init_documents(version)))
@@ -128,8 +151,9 @@ def build(site: Site) -> str:
         join_document(site),
     )
     shell(site, WORKER, "rm /run/join.yaml")
-    shell(site, PLANE, apply, json.dumps(workload(version)))
-    site.kubectl("rollout", "status", "deployment/ledger", f"--timeout={WAIT_SECONDS}s")
+    site.kubectl("wait", "--for=condition=Ready", "nodes", "--all", f"--timeout={WAIT_SECONDS}s")
+    shell(site, PLANE, apply, yaml.safe_dump_all(adoption_workload.documents(release(version).test_image, WORKER)))
+    site.kubectl("wait", "--for=condition=Available", "deployments", "--all", f"--timeout={WAIT_SECONDS}s")
     shell(site, PLANE, f"sed -i '/^    - kube-apiserver$/a\\    - {EDITED_FLAG}' {API_MANIFEST}")
     wait_for("The API server with the edited flag", lambda: _has_edited_flag(site), WAIT_SECONDS, pause=2)
     site.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", f"--timeout={WAIT_SECONDS}s")

@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
 # Prepares a lab machine as the kubeadm guide does: packages, containerd's default configuration, sysctls and holds.
 # The packages are built here from the lab's bundle, with the names and file layout of pkgs.k8s.io and of Docker.
+# EXTRAS is a directory. Its packages replace Docker's containerd, and its image archives are imported too.
 #
-#   adoption_node.sh BUNDLE VERSION
+#   adoption_node.sh BUNDLE VERSION EXTRAS
 set -euo pipefail
 
 BUNDLE=$1
 VERSION=$2
+EXTRAS=$3
+shopt -s nullglob
+DEBS=("$EXTRAS"/*.deb)
 WORK=$(mktemp -d)
 trap 'rm -rf "$WORK"' EXIT
 
@@ -74,8 +78,15 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
 UNIT
 echo 'KUBELET_EXTRA_ARGS=' | put kubelet /etc/default/kubelet
 
-package containerd.io "$("$BUNDLE/bin/containerd" --version | awk '{sub(/^v/, "", $3); print $3}')-1" /usr/bin \
-    "$BUNDLE"/bin/{containerd,containerd-shim-runc-v2,ctr,runc}
+if ((${#DEBS[@]})); then
+    # Only the lab needs this drop-in: its containers lack CAP_SYS_RESOURCE.
+    printf '%s\n' '[Service]' LimitNOFILE=20000 LimitNPROC=32768 OOMScoreAdjust=0 |
+        install -D -m 0644 /dev/stdin /etc/systemd/system/containerd.service.d/lab.conf
+    dpkg --install "${DEBS[@]}" >/dev/null
+else
+    package containerd.io "$("$BUNDLE/bin/containerd" --version | awk '{sub(/^v/, "", $3); print $3}')-1" /usr/bin \
+        "$BUNDLE"/bin/{containerd,containerd-shim-runc-v2,ctr,runc}
+fi
 package kubernetes-cni 1.0.0-1.1 /opt/cni/bin "$BUNDLE"/cni/*
 for name in kubelet kubeadm kubectl; do
     package "$name" "$VERSION-1.1" /usr/bin "$BUNDLE/bin/$name"
@@ -86,17 +97,19 @@ printf '%s\n' 'net.ipv4.ip_forward = 1' 'net.bridge.bridge-nf-call-iptables = 1'
 sysctl -q -p /etc/sysctl.d/k8s.conf
 
 PAUSE=$(kubeadm config images list --kubernetes-version "$VERSION" | grep /pause:)
+# Debian's containerd looks for CNI plugins in /usr/lib/cni, where no pod network installs them.
 # Only the lab needs the last edit: its containers lack CAP_SYS_RESOURCE.
 mkdir -p /etc/containerd
 containerd config default |
     sed -e 's/SystemdCgroup = false/SystemdCgroup = true/' \
         -e "s|registry.k8s.io/pause:[0-9.]*|$PAUSE|" \
+        -e 's|/usr/lib/cni|/opt/cni/bin|' \
         -e 's/restrict_oom_score_adj = false/restrict_oom_score_adj = true/' >/etc/containerd/config.toml
 systemctl daemon-reload
-systemctl enable -q --now containerd.service
-systemctl enable -q kubelet.service
+systemctl enable -q containerd.service kubelet.service
+systemctl restart containerd.service
 
 # This replaces the pulls from the registry.
-for archive in "$BUNDLE"/images/*.tar; do
+for archive in "$BUNDLE"/images/*.tar "$EXTRAS"/*.tar; do
     ctr -n k8s.io images import --local "$archive" >/dev/null
 done

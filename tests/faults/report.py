@@ -41,6 +41,7 @@ RESULTS = RESULTS_DIR / "faults"
 # These campaigns are long and usually run in parts. Their raw results are committed, so any clone can add a part.
 LONG = (
     "addons",
+    "adoption",
     "alerts",
     "conformance",
     "drills",
