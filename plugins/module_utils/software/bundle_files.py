@@ -26,6 +26,9 @@ ETCD = "/usr/bin/etcd"
 ETCD_MEMBER = "/var/lib/etcd/member"
 CONTAINERD = "/usr/bin/containerd"
 RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
+RUNC = "/usr/bin/runc"
+# These precede /usr/bin in systemd's PATH, where containerd looks for runc. Debian and Ubuntu install it in /usr/sbin.
+EARLIER_IN_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin")
 KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 
 
@@ -82,6 +85,26 @@ def plan_install(host: Host, cache: FileCache, files: list[BundleFile]) -> Insta
         elif stat.S_IMODE(info.st_mode) != file.mode or info.st_uid != os.geteuid():
             modes.append(file)
     return InstallPlan(tuple(copies), tuple(modes))
+
+
+def other_runcs(host: Host) -> list[str]:
+    """The copies of runc that containerd would run instead of the installed one."""
+    own = os.path.realpath(host.real(os.path.dirname(RUNC)))
+    paths = [f"{folder}/runc" for folder in EARLIER_IN_PATH if os.path.realpath(host.real(folder)) != own]
+    return [path for path in paths if host.exists(path) and not _links_to_runc(host.real(path))]
+
+
+def _links_to_runc(path: str) -> bool:
+    return os.path.islink(path) and os.readlink(path) == RUNC
+
+
+def link_to_runc(host: Host, path: str) -> None:
+    """Replace the file atomically, because running containers call it by this path."""
+    temporary = _temporary(host, path)
+    if os.path.lexists(temporary):
+        os.unlink(temporary)
+    os.symlink(RUNC, temporary)
+    os.rename(temporary, host.real(path))
 
 
 def verify_sources(cache: FileCache, source: str, expected: dict[str, str]) -> None:
@@ -203,6 +226,9 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     if params["only"] is None and runs_other_containerd(host, cache, bundle.version_of(CONTAINERD)):
         files = [file for file in files if os.path.basename(file.install) not in RUNTIME]
     plan = plan_install(host, cache, files)
+    # Only upgrade_containerd names runc. adopt leaves other copies alone, because its rollback does not save them.
+    links = other_runcs(host) if params["only"] and any(file.install == RUNC for file in files) else []
+    steps = plan.steps() + [f"replace {path} with a link to {RUNC}" for path in links]
     archives = bundle.images_for(params["roles"]) if params["only"] is None else []
     expected = {archive.path: archive.sha256 for archive in archives}
     if not effects:
@@ -211,11 +237,13 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     verify_sources(cache, source, expected)
     if effects:
         Installer(host, cache, label).install(bundle, source, plan)
+        for path in links:
+            link_to_runc(host, path)
         store_versions(cache, bundle, files)
         cache.save()
     return {
-        "changed": bool(plan.steps()),
+        "changed": bool(steps),
         "installed": plan.installed,
-        "steps": plan.steps(),
+        "steps": steps,
         "versions": {"kubernetes": bundle.kube_version, **bundle.versions},
     }

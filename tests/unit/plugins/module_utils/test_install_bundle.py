@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import stat
 from pathlib import Path
@@ -153,3 +154,43 @@ def test_sources_are_read_once(tmp_path: Path) -> None:
     host.write(f"{SOURCE}/images/node.tar", b"node archivX!")
     with pytest.raises(InputError, match=r"images/node\.tar: expected SHA-256"):
         subject.verify_sources(memory, SOURCE, expected)
+
+
+def install_runc(host: FakeHost, only: list[str] | None, *, effects: bool = True) -> list[str]:
+    manifest = write_bundle(host)
+    host.write(f"{SOURCE}/bin/runc", b"new")
+    manifest["files"].append(
+        {**manifest["files"][0], "path": "bin/runc", "install": subject.RUNC, "sha256": sha(b"new"), "size": 3}
+    )
+    host.write(f"{SOURCE}/manifest.json", json.dumps(manifest))
+    params = {"source": SOURCE, "kube_version": "1.36.3", "roles": ["worker"], "only": only}
+    return list(subject.install_bundle(host, params, effects=effects)["steps"])
+
+
+@pytest.mark.parametrize("folder", subject.EARLIER_IN_PATH)
+def test_an_upgrade_of_runc_links_the_copy_that_containerd_would_find_first(tmp_path: Path, folder: str) -> None:
+    host = FakeHost(tmp_path)
+    old = host.write(f"{folder}/runc", b"old")
+    (tmp_path / "usr/bin").mkdir()
+    Path(host.real(subject.RUNC)).symlink_to(old)
+    planned = install_runc(host, ["runc"], effects=False)
+    assert old.read_bytes() == b"old"
+    assert install_runc(host, ["runc"]) == planned
+    assert (os.readlink(old), host.read_bytes(subject.RUNC)) == (subject.RUNC, b"new")
+    assert install_runc(host, ["runc"]) == []
+
+
+def test_other_installs_leave_another_runc_alone(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    old = host.write("/usr/sbin/runc", b"old")
+    install_runc(host, None)
+    install_runc(host, ["kubelet"])
+    assert old.read_bytes() == b"old"
+
+
+def test_runc_is_not_linked_to_itself_where_sbin_is_bin(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    host.write(subject.RUNC, b"old")
+    (tmp_path / "usr/sbin").symlink_to("bin")
+    install_runc(host, ["runc"])
+    assert host.read_bytes(subject.RUNC) == b"new"
