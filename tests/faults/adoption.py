@@ -3,11 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adopt a cluster that was built by hand, make it highly available, upgrade it, and destroy its first control plane.
 
-It needs the lab's bundles of 1.32.3, 1.33.4 and 1.34.3. With --keep, it can resume at any step. The steps before the
-upgrades also accept a newer release, which gets the bundle's etcd and containerd:
+It needs the lab's bundles of 1.32.3, 1.33.4 and 1.34.3. Steps 20 and later roll back an adoption, on a new cluster of
+the default release. With --keep, it can resume at any step:
 
     python3 -m tests.faults adoption --keep --points 1-3
-    ADOPTION_KUBE_VERSION=1.37.3 python3 -m tests.faults adoption --points 1-11
 """
 
 from __future__ import annotations
@@ -27,15 +26,15 @@ from bench.faults import WARM_UP, probing, report
 from lab import faults, nodes
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED, GENTLY
+from tests.e2e.upgrading import ASKED
 from tests.faults import adoption_client, adoption_cluster, numbered_steps, report_rows
 from tests.faults.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
 from tests.faults.adoption_workload import LEDGER, SHOP, traffic
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
-from tests.faults.operations_reboot import RATE
 from tests.faults.steps import Passed, StepAction, problem_of, refused
+from tests.lanes import KUBE_VERSION
 
 MINUTES = 40
 NEW_PLANES = ("cp2", "cp3")
@@ -44,6 +43,8 @@ VIP_PORT = 8443
 WATCH_SECONDS = 90
 # This limit finds outages. The benchmarks measure short gaps, on an idle host.
 GAP_SECONDS = 5.0
+# More requests would leave a busy host with two cores no time for the playbooks.
+RATE = 1.0
 # The worker is done, and the control plane has containerd's new files but not yet the kubelet's.
 KILL = Point("on the control plane", r"TASK \[.*Kubelet \| Configure the service", nth=2)
 FILES = """
@@ -188,7 +189,7 @@ def grow(site: Site) -> str:
     nodes.up(site.settings, list(NEW_PLANES))
     hosts = {name: {"ansible_host": site.settings.node(name).address} for name in NEW_PLANES}
     _edit_inventory(site, lambda every: every["children"]["kube_control_plane"]["hosts"].update(hosts))
-    return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}", *GENTLY)) or edits_kept(site)
+    return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}")) or edits_kept(site)
 
 
 def runs_release(site: Site, *components: str) -> str:
@@ -209,7 +210,18 @@ def runs_release(site: Site, *components: str) -> str:
 
 def roll(site: Site, playbook: str, *components: str) -> str:
     """components: those that must have their pinned version afterwards."""
-    return play(site, playbook, *GENTLY).problem() or edits_kept(site) or runs_release(site, *components)
+    return play(site, playbook).problem() or edits_kept(site) or runs_release(site, *components)
+
+
+def upgrade_containerd(site: Site) -> str:
+    """Debian's runc is in /usr/sbin, where containerd finds it first."""
+    problem = roll(site, "upgrade_containerd", "containerd")
+    old = [
+        line
+        for line in _lines(site, "/usr/sbin/runc --version | head -1")
+        if release_for(site.version).runc not in line
+    ]
+    return problem or (f"runc was not upgraded: {old}" if old else "")
 
 
 def upgrade(site: Site, version: str) -> str:
@@ -222,7 +234,7 @@ def upgrade(site: Site, version: str) -> str:
 
 def is_ordinary(site: Site) -> str:
     drift = play(site, "diff", "-e", "diff_fail=true").problem()
-    return drift or problem_of(play(site, "site", *GENTLY), unchanged=True)
+    return drift or problem_of(play(site, "site"), unchanged=True)
 
 
 def destroy(site: Site) -> str:
@@ -240,7 +252,7 @@ def destroy(site: Site) -> str:
 def replace(site: Site) -> str:
     site.admin = NEW_PLANES[0]
     nodes.up(site.settings, [PLANE])
-    return problem_of(play(site, "replace_node", "-e", f"node={PLANE}", *GENTLY)) or edits_kept(site)
+    return problem_of(play(site, "replace_node", "-e", f"node={PLANE}")) or edits_kept(site)
 
 
 def steps(site: Site) -> Steps:
@@ -258,9 +270,6 @@ def steps(site: Site) -> Steps:
             "`adopt` is killed and resumed, and no container restarts",
             partial(direct, lambda: killed(site) or adopt(site)),
         ),
-        ("`adopt` and `site` change nothing", partial(changes_nothing, site)),
-        ("the rollback restores every file, and no container restarts", partial(roll_back, site)),
-        ("`adopt` takes the cluster over again", partial(direct, partial(adopt, site))),
         (
             "`change_endpoint` gives it a VIP, and the rollback is then refused",
             partial(direct, partial(first_vip, site)),
@@ -268,11 +277,27 @@ def steps(site: Site) -> Steps:
         ("`add_nodes` grows it to three control planes", partial(at_vip, partial(grow, site))),
         ("`renew_certificates` adds the missing names", partial(at_vip, partial(roll, site, "renew_certificates"))),
         ("`rolling_restart` applies the flags and etcd's patch release", draining(roll, "rolling_restart", "etcd")),
-        ("`upgrade_containerd` replaces Debian's containerd", draining(roll, "upgrade_containerd", "containerd")),
+        ("`upgrade_containerd` replaces Debian's containerd", draining(upgrade_containerd)),
         *((f"`upgrade` to {version}", draining(upgrade, version)) for version in UPGRADES),
         ("`diff` finds no drift, and `site` changes nothing", partial(is_ordinary, site)),
         ("the original control plane is destroyed", partial(at_vip, partial(destroy, site))),
         ("`replace_node` rebuilds it on a fresh machine", partial(at_vip, partial(replace, site))),
+    ]
+
+
+def rollback_steps(site: Site) -> Steps:
+    """A second cluster has the default release, and packages with the layout of Docker's containerd.io."""
+
+    def start() -> str:
+        site.version = KUBE_VERSION
+        return build(site) or refuses(site) or check(site)
+
+    return [
+        ("kubeadm builds a cluster of the default release", start),
+        ("`adopt` takes it over, and no container restarts", partial(adopt, site)),
+        ("`adopt` and `site` change nothing", partial(changes_nothing, site)),
+        ("the rollback restores every file, and no container restarts", partial(roll_back, site)),
+        ("`adopt` takes the cluster over again", partial(adopt, site)),
     ]
 
 
@@ -281,20 +306,20 @@ def _version(site: Site, only: Collection[int]) -> str:
     adopted = site.inventory / "adopted.yml"
     if only and 1 not in only and adopted.exists():
         return str(yaml.safe_load(adopted.read_text(encoding="utf-8"))["all"]["vars"]["kube_version"])
-    return os.environ.get("ADOPTION_KUBE_VERSION", adoption_cluster.OLDEST)
+    return adoption_cluster.OLDEST
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
     site.minutes, site.version = MINUTES, _version(site, only)
     site.admin = NEW_PLANES[0] if only and min(only) == len(steps(site)) else PLANE
-    return numbered_steps.run(site, {1: steps(site)}, only)
+    return numbered_steps.run(site, {1: steps(site), 20: rollback_steps(site)}, only)
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
-        f"1 control plane and 1 worker, built with kubeadm by hand. Clients send {RATE:g} requests a second to the "
+        f"1 control plane and 1 worker, built with kubeadm by hand. Clients send {RATE:g} request a second to the "
         f"API, and {adoption_client.RATE} to each workload. `{SHOP}` has two replicas. `{LEDGER}` has a local volume "
         "on the only worker, so it stops while that node is drained. A gap is the longest time without an answer, and "
         "the load is the host's five-minute average. The times are not a benchmark."

@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 
-RATE = 5
+RATE = 2
 TIMEOUT_SECONDS = 2
 BODY = '--part\r\nContent-Disposition: form-data; name="file"; filename="entry"\r\n\r\n{}\n\r\n--part--\r\n'
 
