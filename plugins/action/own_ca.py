@@ -47,9 +47,9 @@ class ActionModule(FencedAction):
                 return result | found
             cas = cas_to_send(values, arguments["purposes"], found["installed"], restores=options["restores"])
             if cas:
-                found = self._execute_module(
-                    module_name=MODULE, module_args={**arguments, "cas": cas}, task_vars=task_vars
-                )
+                keys = {ca["purpose"]: ca.pop("key") for ca in cas}
+                arguments = {**arguments, "cas": cas, "keys": keys}
+                found = self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars)
         except KubeadmError as exc:
             return {**result, "failed": True, **exc.result()}
         return result | found

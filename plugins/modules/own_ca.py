@@ -30,7 +30,7 @@ options:
     type: bool
     default: false
   cas:
-    description: Set by the action plugin. The PEM texts to write.
+    description: Set by the action plugin. The certificates to write.
     type: list
     elements: dict
     default: []
@@ -44,14 +44,14 @@ options:
         description: Its certificate.
         type: str
         required: true
-      key:
-        description: Its private key.
-        type: str
-        required: true
       chain:
         description: The certificates that a server sends after its own.
         type: str
         default: ""
+  keys:
+    description: Set by the action plugin. The private keys of O(cas), by purpose.
+    type: dict
+    default: {}
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
 attributes:
@@ -101,16 +101,17 @@ SPEC: dict[str, Any] = {
         "options": {
             "purpose": {"type": "str", "choices": list(VARIABLES), "required": True},
             "cert": {"type": "str", "required": True},
-            "key": {"type": "str", "required": True, "no_log": True},
             "chain": {"type": "str", "default": ""},
         },
     },
+    # Not a suboption: Ansible logs those to the host's journal with escaped line breaks, which its masking misses.
+    "keys": {"type": "dict", "default": {}, "no_log": True},
 }
 
 
 def run(params: dict[str, Any], host: KubeadmHost, *, effects: bool) -> dict[str, Any]:
     installed = installed_cas(host, params["purposes"])
-    files = [file for ca in params["cas"] for file in missing_files(host, **ca)]
+    files = [file for ca in params["cas"] for file in missing_files(host, **ca, key=params["keys"][ca["purpose"]])]
     for file in files if effects else ():
         host.write(file.path, file.text, file.mode)
     return {"changed": bool(files), "written": [file.path for file in files], "installed": installed}
