@@ -216,6 +216,16 @@
         state: restarted
       ignore_unreachable: true
 
+# A snapshot from before a CA rotation brings back the old CAs, and API servers never remove one from their ConfigMap.
+- name: Restore | Publish the restored CAs
+  hosts: "{{ [] if ansible_check_mode else restore_host | default(groups['kube_control_plane'][0]) }}"
+  gather_facts: false
+  tasks:
+    - name: Restore | Publish the CAs
+      quorum.kubeadm.ca_rotation_host:
+        step: publish
+      when: __restore.plan.rotated
+
 - name: Cleanup | End the CA rotation that the backup was taken in
   hosts: "{{ groups['kube_restore_rotation'] | default([]) }}"
   gather_facts: false

@@ -225,6 +225,18 @@
         tasks_from: start_static_pods
         rolespec_validate: false
 
+    # A snapshot from before a CA rotation brings back the old CAs, and API servers never remove one from their ConfigMap.
+    - name: Control planes | Publish the current CAs
+      quorum.kubeadm.ca_rotation_host:
+        step: publish
+      register: __restore_published_cas
+      when: __recover_data.rotated | default(false)
+      until: __restore_published_cas is success
+      retries: "{{ 5 * kube_timeout_factor | default(1) | int }}"
+      delay: 2
+      ignore_errors: true # noqa: ignore-errors - the report fails, and includes the next steps of the restore
+      run_once: true
+
     - name: Control planes | Warn about webhooks that can block the restored cluster
       ansible.builtin.import_tasks: tasks/name_webhooks.yml
 

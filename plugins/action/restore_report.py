@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     ETCD_MAINTENANCE,
     RESTORE_ETCD,
     RESTORE_HOST,
+    RESTORE_PUBLISHED_CAS,
 )
 
 
@@ -38,6 +39,14 @@ def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> lis
         )
     if not is_restore:
         return [*problems, *recovery_summary(plan, cluster)]
+    published = result_of(hostvars[plan["serve"][0]], [RESTORE_PUBLISHED_CAS])
+    if published.get("failed"):
+        publish = f"ansible {plan['serve'][0]} -i INVENTORY -b -m quorum.kubeadm.ca_rotation_host -a step=publish"
+        raise KubeadmError(
+            "The snapshot is restored, but the cluster may still trust the CAs from before its last rotation",
+            found="; ".join([str(published.get("msg")), *problems]),
+            next_step=f"Run: {'; '.join([publish, *plan['next']])}",
+        )
     cluster_id = str(result_of(member, [RESTORE_ETCD])["etcd"]["cluster_id"])
     is_rotated = any(result_of(hostvars[name], [RESTORE_HOST]).get("rotated") for name in plan["serve"])
     return [

@@ -18,14 +18,15 @@ from ..common.commands import playbook_command
 from ..common.report_rows import Row, names
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus, parse_time
 from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY, MONITORING, NOT_RENEWED, ON_ETCD
+from .unfinished_rotation import EXTEND
 
 WARN, FAIL = "warn", "fail"
 DAY = 86400.0
-# A CA must be replaced manually on every host, so its expiry is reported earlier.
+# Every client needs the new CA certificate, so its expiry is reported earlier.
 CA_NOTICE = timedelta(days=365)
 # These are copies of the cluster CA under other names.
 SAME_CA = {"haproxy-ca": "ca", "monitor-ca": "ca"}
-REPLACE_CA = "replace the CA first (see kubeadm's guide on manual rotation): its certificates expire with it"
+EXTEND_CA = f"extend the CA first, because its certificates expire with it: {EXTEND}"
 RENEWAL = {
     KUBEADM: f"run {playbook_command('renew_certificates')}",
     ON_ETCD: f"run {playbook_command('renew_certificates')}, which issues it on an etcd machine",
@@ -96,7 +97,7 @@ def _check_one(
 
 def _file(certificate: CertificateStatus) -> Iterator[Problem]:
     path, host = certificate.path, certificate.host
-    step = REPLACE_CA if certificate.kind == CA else RENEWAL[certificate.renewed_by]
+    step = "copy it from another host" if certificate.kind == CA else RENEWAL[certificate.renewed_by]
     if certificate.state == ABSENT:
         yield FAIL, f"{path} is absent", f"copy it from another host: {path}" if certificate.kind == CA else step
     elif certificate.state not in (PRESENT, MEMORY):
@@ -126,7 +127,7 @@ def _leaf_dates(certificate: CertificateStatus, limits: ExpiryLimits) -> Iterato
     ca_expiry, leaf_expiry = certificate.signer_not_after, parse_time(certificate.not_after)
     if ca_expiry and parse_time(ca_expiry) <= leaf_expiry + timedelta(days=1):
         text = f"{_format_expiry(left)} with its CA {certificate.signer} on {ca_expiry}: renewing it does not help"
-        yield FAIL, text, REPLACE_CA
+        yield FAIL, text, EXTEND_CA
     elif certificate.kind == MEMORY or not certificate.signer:
         # Clients cannot verify a self-signed certificate anyway, so its expiry breaks nothing.
         text = f"{_format_expiry(left)} on {certificate.not_after}, and is self-signed"
@@ -151,10 +152,10 @@ def _ca_dates(
     too_short = left * DAY < min(longest, CA_NOTICE.total_seconds())
     text = f"the CA {_format_expiry(left)} on {ca.not_after}"
     if left <= limits.fail_days:
-        yield FAIL, text, REPLACE_CA
+        yield FAIL, text, EXTEND_CA
     elif left <= limits.warn_days or too_short:
         reason = f", before the certificates that it signs now ({longest / DAY:.0f} days)" if too_short else ""
-        yield WARN, text + reason, REPLACE_CA
+        yield WARN, text + reason, EXTEND_CA
 
 
 def _format_expiry(left: float) -> str:

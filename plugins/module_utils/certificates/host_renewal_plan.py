@@ -20,6 +20,7 @@ from ..common.x509 import comparable_name
 from ..errors import InputError
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD
 from .inventory import CONTROL_PLANE, KUBEADM, ON_ETCD, CertificateLocation
+from .unfinished_rotation import EXTEND
 
 API_SERVER_CERTIFICATE = "apiserver"
 # The renewal stages in order: write new files, restart static pods, renew the kubelet's certificate, and verify what is
@@ -262,7 +263,7 @@ def _refusals(
 def _expired_ca(name: str, ca: CaStatus) -> str:
     return (
         f"the CA {name} expired on {ca.expires:%Y-%m-%d %H:%M} UTC, so the certificates that it signs are no longer "
-        "accepted, and renewing them does not help. Replace the CA (see kubeadm's guide on manual rotation)"
+        f"accepted, and renewing them does not help. Extend the CA: {EXTEND}"
     )
 
 
@@ -278,7 +279,7 @@ def _ca_problems(name: str, ca: CaStatus | None, request: RenewalRequest) -> Ite
         command = playbook_command("renew_certificates", renew_valid_days=left.days)
         yield (
             f"the CA {name} expires on {ca.expires:%Y-%m-%d %H:%M} UTC, in {_format_duration(left)}, before a new "
-            f"certificate would ({_format_duration(request.validity)}). Replace the CA"
+            f"certificate would ({_format_duration(request.validity)}). Extend the CA with {EXTEND}"
             f"{f', or renew for the remaining time: {command}' if left.days else ''}"
         )
     if ca.is_bundle:

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What other operations tell the user while a CA rotation is unfinished. Pure."""
+"""What other operations tell the user about CA rotation. Pure."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ..common.commands import playbook_command
 from ..common.report_rows import Row, names
 from ..errors import RefusedError
 
+EXTEND = playbook_command("rotate_ca", rotate_mode="extend")
 FINISH = (
     f"Resume it with {playbook_command('rotate_ca')}. Add -e rotate_drop=true to finish it, or "
     "-e rotate_rollback=true to roll it back"

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
+from ..certificates.unfinished_rotation import EXTEND
 from ..common import x509 as pki
 from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
@@ -146,10 +147,7 @@ def disks(node: HostUpgradeFacts, needed_bytes: int | None = None) -> list[Findi
 
 def _renewal(path: str, authority: bool) -> str:
     if authority:
-        return (
-            "Replace the CA first, because the certificates that it signed depend on it (see kubeadm's guide to "
-            "manual rotation)"
-        )
+        return f"Extend the CA first, because the certificates that it signed depend on it: {EXTEND}"
     if path == KUBELET_CLIENT:
         return f"Restart the kubelet, which renews a certificate that is still valid. If it has expired: {RENEW}"
     if path.startswith("/etc/kubernetes/pki/") or path.endswith(".conf"):

@@ -296,3 +296,10 @@ def test_a_closed_gate_stops_the_removal_of_a_running_node_only(make: Make, dead
     plays.answers["addon_gate"] = {"*": [{"gated": ["rook-ceph"]}, {"failed": True, "msg": "It is not safe"}]}
     assert (plays.play("remove_node", "-e", "node=w1") == 0) == bool(dead), plays.output
     assert plays.order() == (["kube_node_absent w1"] if dead else ["addon_gate localhost"])
+
+
+@pytest.mark.parametrize(("playbook", "allowed"), [("remove_node", True), ("replace_node", False)])
+def test_only_a_removal_may_run_during_a_ca_rotation(make: Make, playbook: str, allowed: bool) -> None:
+    plays = make()
+    plays.play(playbook, "-e", "node=nobody")
+    assert plays.of("run_lock")[0].arguments["during_ca_rotation"] is allowed

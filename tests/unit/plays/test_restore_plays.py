@@ -179,3 +179,11 @@ def test_restore_ends_with_a_summary(plays: Rehearsal) -> None:
     assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) == 0, plays.output
     assert "etcd feedbeef: cp1, cp2, cp3, with the same data." in plays.output
     assert "quorum.kubeadm.verify" in plays.output
+
+
+def test_snapshot_from_before_a_ca_rotation_is_restored_and_the_current_cas_are_published(plays: Rehearsal) -> None:
+    plays.answers["etcd_restore"]["*"] |= {"ca": "b", "other_cas": ["a"], "rotated": True}
+    plays.answers["ca_rotation_host"] = {"*": {}}
+    plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS)
+    assert [call.arguments["step"] for call in plays.of("ca_rotation_host")] == ["publish"], plays.output[-3000:]
+    assert [call.arguments["during_ca_rotation"] for call in plays.of("run_lock")[:1]] == [True]

@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     ETCD_MAINTENANCE,
     RESTORE_ETCD,
     RESTORE_HOST,
+    RESTORE_PUBLISHED_CAS,
 )
 
 CLUSTER = {"nodes": [{"name": "cp1", "ready": True}, {"name": "old", "ready": False}], "silent_nodes": ["old"]}
@@ -53,3 +54,8 @@ def test_api_that_stays_down_is_an_error_with_the_next_commands() -> None:
 def test_rotated_cluster_is_told_about_old_token_secrets() -> None:
     results = {RESTORE_ETCD: {"etcd": {"cluster_id": "feed"}}, RESTORE_HOST: {"rotated": True}}
     assert "token Secrets are no longer valid and have to be reissued" in report_lines(OPTIONS, {"cp1": results})[0]
+
+
+def test_cas_that_were_not_published_are_an_error_with_the_next_commands() -> None:
+    with pytest.raises(KubeadmError, match=r"may still trust the CAs.*forbidden.*step=publish; COMMAND"):
+        report_lines(OPTIONS, {"cp1": {RESTORE_PUBLISHED_CAS: {"failed": True, "msg": "forbidden"}}})

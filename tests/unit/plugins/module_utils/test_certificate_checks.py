@@ -106,7 +106,7 @@ def test_ca_that_expires_first_makes_renewal_useless() -> None:
     assert set(found) == {("etcd-ca", "warn"), ("etcd-server", "fail")}
     row = found["etcd-server", "fail"]
     assert row.found == f"expires in 20 days with its CA etcd-ca on {at(20)}: renewing it does not help"
-    assert "replace the CA first" in row.next_step
+    assert "-e rotate_mode=extend" in row.next_step
 
 
 def test_certificate_of_an_expired_ca_has_expired() -> None:
