@@ -19,6 +19,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import pem
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from bench.faults import probing, report
@@ -26,7 +27,7 @@ from lab import addons, inventory, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import ASKED, GENTLY
-from tests.faults import numbered_steps, operations, report_rows
+from tests.faults import numbered_steps, operations, own_ca, report_rows
 from tests.faults import rotate_ca_clients as clients
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
@@ -37,7 +38,7 @@ from tests.faults.steps import Passed, problem_of, refused
 from tests.lanes import KUBE_VERSION
 
 MACHINES, SINGLE = ("lb1", "cp1", "cp2", "cp3", "w1"), ("lb1", "cp2", "w1")
-EXTERNAL, NEW_WORKER = ("lb1", "cp1", "cp2", "etcd1", "etcd2", "etcd3"), "w2"
+EXTERNAL = ("lb1", "cp1", "cp2", "etcd1", "etcd2", "etcd3")
 # These kubelets do not reload their client CA, and these releases need no build from source.
 BEFORE, AFTER = "1.34.0", "1.34.3"
 # From this step on, the clusters are smaller and run the default version.
@@ -47,6 +48,7 @@ CAS = ("ca.crt", "front-proxy-ca.crt", "etcd/ca.crt")
 DROP, ROLLBACK = ("-e", "rotate_drop=true"), ("-e", "rotate_rollback=true")
 DOWNTIME = ("-e", "rotate_allow_downtime=true")
 SIGNING = Point("the second control plane signs", r"TASK \[Control planes \| Replace the files", 6, nth=5)
+TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
 ETCDCTL = f"etcdctl --cacert {PKI}/etcd/ca.crt --cert {PKI}/etcd/peer.crt --key {PKI}/etcd/peer.key"
 
 
@@ -158,13 +160,14 @@ def has_metrics(site: Site) -> str:
     return ""
 
 
-TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
+def renew(site: Site) -> str:
+    return problem_of(play(site, "renew_certificates", "-e", "renew_all=true"))
 
 
-def join_worker(site: Site) -> str:
-    nodes.up(site.settings, [NEW_WORKER])
+def join(site: Site, name: str) -> str:
+    nodes.up(site.settings, [name])
     inventory.write(site.settings, site.inventory)
-    return problem_of(play(site, "add_nodes", "-e", f"nodes={NEW_WORKER}"))
+    return problem_of(play(site, "add_nodes", "-e", f"nodes={name}"))
 
 
 def restore(site: Site) -> str:
@@ -179,9 +182,7 @@ def restore(site: Site) -> str:
 
 def upgrade(site: Site) -> str:
     site.version = AFTER
-    problem = problem_of(play(site, "upgrade", "-e", "drain_unmanaged=delete"))
-    # A client with only the first CA must still reach every API server.
-    return problem or expect(SavedCredentials(site, "old"), 401)
+    return problem_of(play(site, "upgrade", "-e", "drain_unmanaged=delete"))
 
 
 def roll_back(site: Site) -> str:
@@ -235,9 +236,18 @@ def leak(site: Site) -> str:
     return problem or ("" if "ClusterRoleBinding planted" in run.text else "the planted binding was not listed")
 
 
-def whole_rotation(site: Site, *options: str) -> str:
-    problem = rotate(site, "-e", "rotate_token_secrets=true", *options) or rotate(site, *DROP, *options)
-    return problem or dropped(site, *options)
+def to_own_cas(site: Site) -> str:
+    company = own_ca.company_of(site)
+    own_ca.supply(site, company.variables())
+    problem = refused(play(site, "site"), "rotate_ca") or rotate(site, "-e", "rotate_token_secrets=true")
+    problem = problem or rotate(site, *DROP) or dropped(site)
+    is_installed = same_ca(site.on(site.admin, "cat", f"{PKI}/ca.crt"), company.cluster.cert)
+    return problem or ("" if is_installed else "ca.crt is not the company's CA")
+
+
+def keeps_chain(site: Site, action: Callable[[], str]) -> str:
+    """A client with only the first CA must still verify every API server."""
+    return action() or expect(SavedCredentials(site, "old"), 401)
 
 
 def groups(site: Site) -> dict[int, Steps]:
@@ -252,8 +262,8 @@ def groups(site: Site) -> dict[int, Steps]:
             ("the old keys are dropped", partial(under_prober, site, partial(rotate, site, *DROP, *GENTLY))),
             ("old credentials get 401, and `site` and `diff` find nothing", lambda: dropped(site) or has_metrics(site)),
             ("a snapshot from before the rotation is restored", partial(restore, site)),
-            ("a worker joins", partial(join_worker, site)),
-            ("the cluster is upgraded", partial(upgrade, site)),
+            ("a worker joins", partial(join, site, "w2")),
+            ("the cluster is upgraded", partial(keeps_chain, site, partial(upgrade, site))),
         ],
         FIRST_SINGLE: [
             ("`site` installs one control plane", partial(install, single)),
@@ -264,7 +274,9 @@ def groups(site: Site) -> dict[int, Steps]:
         ],
         30: [
             ("`site` installs a cluster with external etcd", partial(install, external)),
-            ("all four keys are rotated and dropped", partial(whole_rotation, external)),
+            ("all four keys are rotated, to a company's intermediate CAs", partial(to_own_cas, external)),
+            ("a control plane joins", partial(keeps_chain, external, partial(join, external, "cp3"))),
+            ("all certificates are renewed", partial(keeps_chain, external, partial(renew, external))),
         ],
     }
 

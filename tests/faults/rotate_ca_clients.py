@@ -22,7 +22,7 @@ from lab.releases import release
 from tests.e2e.support import Site
 
 POD, ACCOUNT = "reads-ca-once", "pipeline"
-API_PORT, SCHEDULER_PORT = 6443, 10259
+API_PORT, CONTROL_PLANE = 6443, "node-role.kubernetes.io/control-plane"
 # The pod uses the node's Python, because the test image has none. It verifies with OpenSSL, which is stricter than Go.
 CLIENT = """
 import http.client, os, ssl, time
@@ -114,5 +114,7 @@ class SavedCredentials:
             return 0
 
     def statuses(self) -> set[int]:
-        planes = [name for name in self.site.cluster.names if name.startswith("cp")]
+        planes = self.site.kubectl(
+            "get", "nodes", "-l", CONTROL_PLANE, "-o", "jsonpath={.items[*].metadata.name}"
+        ).split()
         return {self.status(node, token=token) for node in planes for token in (False, True)}

@@ -208,17 +208,15 @@ class World:
             given = self.issued(machine, "prepare")
             machine.steps.files.prepare(parse_record(given["record"]), given["keys"])
         for name, stage in plan.values["stages"].items():
-            for part in slots.PARTS:
-                for machine in hosts(f"{name}_{part}"):
-                    changes = self.issued(machine, "apply", stage, part)["changes"]
-                    machine.steps.apply(stage, part, changes, api_down=True)
-                    after_step()
+            for part, machine in ((kind, one) for kind in slots.PARTS for one in hosts(f"{name}_{kind}")):
+                changes = self.issued(machine, "apply", stage, part)["changes"]
+                machine.steps.apply(stage, part, changes, api_down=True)
+                after_step()
             for machine in hosts(f"{name}_all"):
                 self.issued(machine, "prove", stage)
-        for machine in hosts("finish"):
-            machine.steps.finish()
-        for machine in hosts("finish"):
-            machine.steps.files.forget()
+        finished = hosts("finish")
+        for step in [*(one.steps.finish for one in finished), *(one.steps.files.forget for one in finished)]:
+            step()
         return plan
 
     def issued(self, machine, step, stage=None, part=None):

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator
 
 from ..certificates.inventory import MONITOR
 from ..common import x509
+from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
 from . import pem
 from .facts import RotationFacts, RotationMachine, RotationRequest
@@ -64,7 +65,8 @@ def _conflicts(rotation: Rotation, stage: str, request: RotationRequest) -> Iter
 def check_unread(facts: RotationFacts, request: RotationRequest) -> Iterator[Finding]:
     for machine in facts.machines:
         if machine.problem:
-            step = f"Repair it, or remove it first: {request.command('remove_node', node=machine.name)}"
+            removal = playbook_command("remove_node", inventory=request.inventory, node=machine.name)
+            step = f"Repair it, or remove it first: {removal}"
             yield _refusal(f"it would be cut off, because it cannot be read: {machine.problem}", step, machine.name)
 
 
@@ -85,12 +87,18 @@ def _problems(
         found = "SSH pipelining is off, so Ansible would write private keys to temporary files"
         yield found, "Set `pipelining = true` in the section [connection] of ansible.cfg"
     if not machine.files and machine.roles != (MONITOR,):
-        yield "it has no certificates", f"Remove it from the inventory, or set it up: {request.command('site')}"
+        yield (
+            "it has no certificates",
+            f"Remove it from the inventory, or set it up: {playbook_command('site', inventory=request.inventory)}",
+        )
         return
     if machine.marker not in ("", MARKER_ACTION) or (machine.stopped and not machine.marker):
         yield f"an interrupted {machine.marker or 'recovery'} is unfinished", "Run its playbook again"
     if machine.changes_endpoint:
-        yield "an endpoint change is unfinished", request.command("change_endpoint", endpoint_retire=True)
+        yield (
+            "an endpoint change is unfinished",
+            playbook_command("change_endpoint", inventory=request.inventory, endpoint_retire=True),
+        )
     for subject in set(machine.missing_keys).intersection(subjects):
         yield f"the private key of {AUTHORITIES[subject]} is missing", "Copy it from another host with the same role"
     for flag in machine.custom_flags:
@@ -164,4 +172,7 @@ def _file_problems(
         if (trusted or (slot.form == BUNDLE and slot.key)) and not is_same:
             yield f"{slot.path} differs from that of the other hosts", "Find out why with the certificates playbook"
         if renewal and "cert" in content and (not content["cert"] or pem.expires(content["cert"]) <= facts.now):
-            yield f"{slot.path} has expired or is damaged", f"Renew it first: {renewal.command('renew_certificates')}"
+            yield (
+                f"{slot.path} has expired or is damaged",
+                f"Renew it first: {playbook_command('renew_certificates', inventory=renewal.inventory)}",
+            )

@@ -10,6 +10,7 @@ from datetime import datetime, timezone
 
 from ..certificates.inventory import CONTROL_PLANE
 from ..common import x509
+from ..common.commands import playbook_command
 from ..common.findings import Finding, warning
 from . import pem
 from .checks import CHECK
@@ -51,7 +52,9 @@ def issued_kubeconfigs(facts: RotationFacts, request: RotationRequest, start: fl
     """The unexpired credentials that the kubeconfig playbook issued between two times."""
     found = [one for one in facts.cluster.credentials if one["expires"] > _time(facts.now)]
     if users := sorted({one["user"] for one in found if _time(start) <= one["created"] <= _time(end)}):
-        revoke = request.command("kubeconfig", kubeconfig_action="revoke", kubeconfig_user="USER")
+        revoke = playbook_command(
+            "kubeconfig", inventory=request.inventory, kubeconfig_action="revoke", kubeconfig_user="USER"
+        )
         found_text = f"the kubeconfigs of {_names(users)} have a token of the outgoing service account key"
         yield found_text, f"Revoke each one, and issue a new one: {revoke}"
 

@@ -15,8 +15,6 @@ from .files import Contents
 from .record import KEY_HOLDERS, STAGES, HostRecord, Rotation
 from .slots import AUTHORITIES, parts_of
 
-PLAYBOOK = "rotate_ca"
-
 
 @dataclass(frozen=True)
 class RotationMachine:
@@ -101,5 +99,5 @@ class RotationRequest:
     token_secrets: bool = False
     inventory: tuple[str, ...] = ()
 
-    def command(self, playbook: str = PLAYBOOK, **options: object) -> str:
-        return playbook_command(playbook, inventory=self.inventory, **options)
+    def command(self, **options: object) -> str:
+        return playbook_command("rotate_ca", inventory=self.inventory, **options)

@@ -23,7 +23,8 @@ from .changes import HostStage
 
 
 def read_facts(roles: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any], now: datetime) -> RotationFacts:
-    machines, cluster = [], {"problem": "no control plane could be read"}
+    machines = []
+    cluster: Mapping[str, Any] = {"problem": "no control plane could be read"}
     for name, own in roles.items():
         result = plain(result_of(untemplated(hostvars, name), [CA_ROTATION_STATE]))
         if "rotation" not in result:
@@ -32,7 +33,7 @@ def read_facts(roles: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any], 
         values = dict(result["rotation"])
         cluster, record = values.pop("cluster", cluster), values.pop("record")
         machines.append(RotationMachine(name, tuple(own), record=parse_record(record) if record else None, **values))
-    facts = RotationFacts(machines, ClusterFacts(**cluster), now.timestamp())  # type: ignore[arg-type]
+    facts = RotationFacts(machines, ClusterFacts(**cluster), now.timestamp())
     if facts.rotation is None or facts.stage in (PREPARE, FINISH):
         return facts
     stages = [HostStage(facts.rotation, facts.stage, one.roles, one.files, now) for one in machines]

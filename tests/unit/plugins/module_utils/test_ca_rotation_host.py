@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whole rotations on directories with real certificates: every step keeps the cluster working, and any can be killed."""
+"""Whole rotations on directories with real certificates: each step works, and can be killed."""
 
 from __future__ import annotations
 
