@@ -69,6 +69,10 @@ class UpgradeTarget:
     def of(cls, version: str, external_etcd: bool, etcd_tag: str = "") -> UpgradeTarget:
         return cls(version, "" if external_etcd else (etcd_tag or component(version, "etcd")))
 
+    def changes_etcd(self, node: NodeToUpgrade) -> bool:
+        """Whether this control plane gets another etcd. An upgrade of containerd leaves an outdated one as it is."""
+        return bool(self.etcd) and self.restart_step != RUNTIME and not is_at(node.images.get("etcd", ""), self.etcd)
+
 
 @dataclass(frozen=True)
 class UpgradeStep:
@@ -116,7 +120,7 @@ def is_at_target(node: NodeToUpgrade, target: UpgradeTarget) -> bool:
         return True
     if node.interrupted or node.api != target.version:
         return False
-    if target.etcd and not is_at(node.images.get("etcd", ""), target.etcd):
+    if target.changes_etcd(node):
         return False
     return all(is_at(node.images.get(name, ""), target.version) for name in SERVERS)
 
@@ -212,7 +216,7 @@ def _control_plane_steps(
     steps = [
         UpgradeStep(name, "leave HAProxy, cordon, drain", left=others),
     ]
-    if target.etcd and not is_at(node.images.get("etcd", ""), target.etcd):
+    if target.changes_etcd(node):
         before = str(image_version(node.images.get("etcd", "")) or "?")
         steps.append(
             UpgradeStep(name, "etcd: transfer leadership, restart", before, target.etcd, _etcd_left(etcd, name))

@@ -14,9 +14,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_fields import field_problems
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, versions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import version_skew as skew
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import containerd, removed_features
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import containerd, order, removed_features
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import ClusterUpgradeFacts, check
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import UpgradeTarget
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeInputs, plan_upgrade
@@ -136,6 +137,18 @@ def test_a_patch_release_and_a_restart_accept_any_containerd() -> None:
     assert findings("1.34.1", "1.34.4", "1.7.24", "root") == []
     assert findings("1.34.4", "1.34.4", "1.7.24", settings_only=True, restart=("w1",)) == []
     assert findings("1.33.4", "1.34.4", "1.7.28") == []
+
+
+@pytest.mark.parametrize("outdated", [True, False])
+def test_upgrade_containerd_ignores_an_outdated_etcd(outdated: bool) -> None:
+    images = {name: f"registry.k8s.io/{name}:v1.32.3" for name in order.SERVERS} | {
+        "etcd": "registry.k8s.io/etcd:3.5.16-0"
+    }
+    node = order.NodeToUpgrade("cp1", order.CONTROL_PLANE, "1.32.3", images, "1.32.3", ready=True, restart=outdated)
+    steps = order.make_order([node], order.UpgradeTarget("1.32.3", "3.5.32", order.RUNTIME), Cluster(())).steps
+    assert [step.does for step in steps][1:-1] == [order.RUNTIME] * outdated
+    assert bool(steps) is outdated
+    assert order.make_order([node], order.UpgradeTarget("1.32.3", "3.5.32"), Cluster(())).control_planes == ("cp1",)
 
 
 def test_upgrade_containerd_skips_no_step() -> None:
