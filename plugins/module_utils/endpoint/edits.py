@@ -13,10 +13,9 @@ from ..common.commands import playbook_command
 from ..common.unchecked import mapping
 from ..common.x509 import comparable_name
 from ..errors import RefusedError
-from ..host.kubeadm_files import parse_document
+from ..host.kubeadm_files import SERVER_LINE, parse_document
 
 STORED = "the ConfigMap kube-system/kubeadm-config"
-SERVER = re.compile(r"""^([ \t-]*["']?server["']?:[ \t]+["']?)https://([^"'\s,]+)""", re.MULTILINE)
 _ENDPOINT = re.compile(r"^controlPlaneEndpoint:.*\n", re.MULTILINE)
 _API_SERVER = re.compile(r"^apiServer:(?: \{\})?\n((?: .*\n)*)", re.MULTILINE)
 _NAMES = re.compile(r"^  certSANs:.*\n(?:  +- .*\n)*", re.MULTILINE)
@@ -26,7 +25,7 @@ _PLAIN = re.compile(r"localhost|[A-Za-z][\w-]*(?:\.[\w-]+)+(?::\d+)?|\d+(?:\.\d+
 
 def server_of(kubeconfig: str) -> str:
     """The server as HOST:PORT. Empty unless the file has exactly one."""
-    found = SERVER.findall(kubeconfig)
+    found = SERVER_LINE.findall(kubeconfig)
     return str(found[0][1]).rstrip("/") if len(found) == 1 else ""
 
 
@@ -35,10 +34,10 @@ def with_server(kubeconfig: str, server: str, where: str) -> str:
         raise RefusedError(
             "The kubeconfig cannot be edited safely",
             where=where,
-            found=f"{len(SERVER.findall(kubeconfig))} servers instead of one",
+            found=f"{len(SERVER_LINE.findall(kubeconfig))} servers instead of one",
             next_step="Remove the clusters that kubeadm did not write",
         )
-    return SERVER.sub(lambda found: f"{found[1]}https://{server}", kubeconfig)
+    return SERVER_LINE.sub(lambda found: f"{found[1]}https://{server}", kubeconfig)
 
 
 def changed_names(names: Iterable[str], add: Sequence[str], drop: Sequence[str]) -> list[str]:

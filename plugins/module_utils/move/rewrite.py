@@ -14,8 +14,8 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from ..common.addresses import is_address, parse_address
-from ..endpoint.edits import SERVER, changed_names
 from ..host.etcd_manifest import JOINED_LINE, UID_LINE, UID_NOTE_LINES
+from ..host.kubeadm_files import SERVER_LINE
 
 _FLAGS = (
     "advertise-address|advertise-client-urls|initial-advertise-peer-urls|initial-cluster|listen-client-urls|"
@@ -80,7 +80,7 @@ def moved_manifest(manifest: str, move: Move) -> str:
 
 
 def moved_kubeconfig(text: str, move: Move) -> str:
-    return _within(SERVER, text, move)
+    return _within(SERVER_LINE, text, move)
 
 
 def moved_kubelet_flags(text: str, move: Move) -> str:
@@ -101,4 +101,4 @@ def other_uses(manifest: str, move: Move) -> list[str]:
 
 def certificate_names(names: Collection[str], move: Move, kept: Collection[str] = ()) -> frozenset[str]:
     """The names that a certificate needs after the move. kept: old addresses that stay valid."""
-    return frozenset(changed_names(names, move.new[:1], [one for one in move.old if one not in kept]))
+    return frozenset({name for name in names if name not in move.old or name in kept} | {move.new[0]})

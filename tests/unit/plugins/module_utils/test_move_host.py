@@ -60,7 +60,7 @@ def files(address: str) -> dict[str, str]:
 
 
 def link(primary: str, *secondaries: str) -> dict[str, Any]:
-    rows = [{"local": primary}, *({"local": one, "secondary": True} for one in secondaries)]
+    rows: list[dict[str, Any]] = [{"local": primary}, *({"local": one, "secondary": True} for one in secondaries)]
     return {"ifname": "eth0", "addr_info": [{"family": "inet", "prefixlen": 24, **row} for row in rows]}
 
 
