@@ -38,6 +38,11 @@ argument_specs:
         description: Drop the old keys even if something depends on them.
         type: bool
         default: false
+      rotate_watch_minutes:
+        description: A client blocks the drop if it has used an old certificate within this many minutes.
+        type: int
+        default: 1440
+        metavar: MINUTES
       rotate_rollback:
         description: Return to the old keys. This is possible until the drop.
         type: bool

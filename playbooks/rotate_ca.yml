@@ -46,6 +46,7 @@
       quorum.kubeadm.ca_rotation_info:
         roles: "{{ __cluster.host_roles[inventory_hostname] }}"
         scope: "{{ 'cluster' if inventory_hostname == __cluster.control_planes[0] else 'host' }}"
+        watch_minutes: "{{ rotate_watch_minutes | default(1440) }}"
       register: __rotation_host
       ignore_unreachable: true
       ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play

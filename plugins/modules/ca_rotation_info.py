@@ -28,6 +28,10 @@ options:
     type: str
     choices: [files, host, cluster, keys]
     default: host
+  watch_minutes:
+    description: How far back to read the audit log.
+    type: int
+    default: 1440
   timeout:
     description: Seconds to wait for a running operation.
     type: int
@@ -62,23 +66,26 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.steps impo
 SPEC: dict[str, Any] = {
     "roles": {"type": "list", "elements": "str", "required": True},
     "scope": {"type": "str", "choices": ["files", "host", "cluster", "keys"], "default": "host"},
+    "watch_minutes": {"type": "int", "default": 1440},
     "timeout": {"type": "int", "default": 300},
 }
 
 
-def read(host: RotationHost, scope: str) -> dict[str, Any]:
+def read(host: RotationHost, scope: str, watch_minutes: int = 0) -> dict[str, Any]:
     if still_busy(host.timeout, host.host.real(LOCK)):
         raise KubeadmError("Another operation is still running on this host", next_step="Wait until it has finished")
     if scope == "keys":
         return {"current": host.files.current_keys(), "stored": host.files.stored_keys()}
-    return {"files": host.files.read()} if scope == "files" else host.read(with_cluster=scope == "cluster")
+    if scope == "files":
+        return {"files": host.files.read()}
+    return host.read(with_cluster=scope == "cluster", watch_seconds=60 * watch_minutes)
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     host = RotationHost(Host(), StaticPodHost(), module.params["roles"], module.params["timeout"])
     try:
-        module.exit_json(changed=False, rotation=read(host, module.params["scope"]))
+        module.exit_json(changed=False, rotation=read(host, module.params["scope"], module.params["watch_minutes"]))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

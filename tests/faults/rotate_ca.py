@@ -46,6 +46,8 @@ FIRST_SINGLE = 20
 PKI, SNAPSHOT = "/etc/kubernetes/pki", "/var/backups/before-the-rotation.db"
 CAS = ("ca.crt", "front-proxy-ca.crt", "etcd/ca.crt")
 DROP, ROLLBACK = ("-e", "rotate_drop=true"), ("-e", "rotate_rollback=true")
+# The old admin.conf was last used more than this long before the drop.
+FIXED = ("-e", "rotate_watch_minutes=1")
 DOWNTIME = ("-e", "rotate_allow_downtime=true")
 SIGNING = Point("the second control plane signs", r"TASK \[Control planes \| Replace the files", 6, nth=5)
 TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
@@ -134,18 +136,19 @@ def killed_and_resumed(site: Site) -> str:
     return under_prober(site, work)
 
 
-def paused(site: Site, *options: str) -> str:
+def paused(site: Site) -> str:
     """The old admin.conf and the token Secret block the drop until they are dealt with."""
     old = SavedCredentials(site, "old")
     if problem := expect(old, 200) or refused(play(site, "site"), "rotate_ca"):
         return problem
     old.status(site.admin, "/api/v1/namespaces/default/secrets")
-    problem = refused(play(site, "rotate_ca", *DROP, *options), f"default/{clients.ACCOUNT}", "kubernetes-admin")
-    return problem or rotate(site, "-e", "rotate_token_secrets=true", *options)
+    problem = refused(play(site, "rotate_ca", *DROP), f"default/{clients.ACCOUNT}", "kubernetes-admin")
+    time.sleep(60)
+    return problem or rotate(site, "-e", "rotate_token_secrets=true")
 
 
-def dropped(site: Site, *options: str) -> str:
-    again = play(site, "rotate_ca", *DROP, *options)
+def dropped(site: Site) -> str:
+    again = play(site, "rotate_ca", *DROP)
     problem = again.problem() or (f"a second drop changed {again.changed()}" if again.changed() else "")
     problem = problem or expect(SavedCredentials(site, "old"), 401) or no_remains(site)
     return (
@@ -259,7 +262,7 @@ def groups(site: Site) -> dict[int, Steps]:
             ("`--check` prints the plan and changes nothing", partial(preview, site)),
             ("all four keys are rotated, killed in the signing stage and resumed", partial(killed_and_resumed, site)),
             ("`site` is refused, and an old admin.conf and a token Secret block the drop", partial(paused, site)),
-            ("the old keys are dropped", partial(under_prober, site, partial(rotate, site, *DROP, *GENTLY))),
+            ("the old keys are dropped", partial(under_prober, site, partial(rotate, site, *DROP, *FIXED, *GENTLY))),
             ("old credentials get 401, and `site` and `diff` find nothing", lambda: dropped(site) or has_metrics(site)),
             ("a snapshot from before the rotation is restored", partial(restore, site)),
             ("a worker joins", partial(join, site, "w2")),

@@ -214,6 +214,7 @@ class World:
                 after_step()
             for machine in hosts(f"{name}_all"):
                 self.issued(machine, "prove", stage)
+                machine.steps.note_proof(stage)
         finished = hosts("finish")
         for step in [*(one.steps.finish for one in finished), *(one.steps.files.forget for one in finished)]:
             step()

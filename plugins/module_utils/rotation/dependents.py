@@ -85,17 +85,12 @@ def _clients(facts: RotationFacts, outgoing: str) -> Iterator[Dependent]:
         pem.fingerprints(text)[0] for text in (*on_hosts, *facts.cluster.signed) if text and _authority(text) != old
     }
     seen = sorted((client for one in facts.machines for client in one.clients), key=lambda client: client["time"])
-    # A client that has moved on to a new certificate no longer counts, even if it now comes through another host.
-    latest = {client["user"]: client for client in seen if client["certificate"]}
-    names = [
-        f"{user} (from {one['address']} at {one['time'][:19]}Z)"
-        for user, one in latest.items()
-        if one["certificate"].lower() not in known
-    ]
-    if names:
+    # All copies of admin.conf have one user name, so a request with a new certificate says nothing about the others.
+    latest = {one["certificate"]: one for one in seen if one["certificate"] and one["certificate"].lower() not in known}
+    if names := [f"{one['user']} (from {one['address']} at {one['time'][:19]}Z)" for one in latest.values()]:
         yield (
             f"the audit log shows clients whose certificate the rotation has not issued: {_names(names)}",
-            "Give them new credentials. If the new CA has already signed theirs, add -e rotate_force=true",
+            "Give them new credentials. To ignore their earlier requests, lower rotate_watch_minutes",
         )
 
 

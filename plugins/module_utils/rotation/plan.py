@@ -22,6 +22,7 @@ from .record import (
     NEW,
     OLD,
     PREPARE,
+    PROOF,
     ROTATE,
     SERVICE_ACCOUNT,
     SIGN,
@@ -121,8 +122,7 @@ class _Planner:
             yield from self._dependents()
 
     def _is_paused(self) -> bool:
-        machines = [(one.record, one.parts(self.subjects)) for one in self.facts.machines]
-        return all(record and record.has_completed(SIGN, part) for record, parts in machines for part in parts)
+        return all(one.record and one.record.has_completed(SIGN, PROOF) for one in self.facts.machines if one.files)
 
     def _dependents(self) -> Iterator[Finding]:
         """Only a drop is refused. A leak and a rollback are urgent, so they name what they break and continue."""

@@ -37,6 +37,8 @@ TRUSTED: dict[str, tuple[str, ...]] = {
     FINISH: (),
 }
 STAGES = tuple(TRUSTED)
+# Noted in a record like a part, once the host has passed the proof of its stage.
+PROOF = "proof"
 ROLLBACK_STAGES = (UNSIGN, UNTRUST)
 
 
@@ -70,7 +72,9 @@ class HostRecord:
     done: Mapping[str, int] = field(default_factory=dict)  # part to epoch seconds
 
     def entering(self, stage: str, part: str = "") -> HostRecord:
-        done = {name: time for name, time in self.done.items() if name != part} if stage == self.stage else {}
+        done = (
+            {name: time for name, time in self.done.items() if name not in (part, PROOF)} if stage == self.stage else {}
+        )
         return replace(self, stage=stage, done=done)
 
     def completed(self, part: str, now: float) -> HostRecord:

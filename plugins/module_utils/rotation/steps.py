@@ -23,7 +23,7 @@ from ..kubeadm.kubelet_lease import lease_problem
 from ..kubeadm.static_pods import API, StaticPodIo
 from . import cluster, leak, pem, probes, usage
 from .files import CertificateFiles, Contents
-from .record import CLUSTER_CA, FINISH, FRONT_PROXY, NEW, OLD, SERVICE_ACCOUNT, SIGN, TRUSTED, UNSIGN, HostRecord
+from .record import CLUSTER_CA, FINISH, FRONT_PROXY, NEW, OLD, PROOF, SERVICE_ACCOUNT, SIGN, TRUSTED, UNSIGN, HostRecord
 from .restart import PartRunner
 from .slots import ADMIN_CONF, AUTHORITIES, KUBELET, SIGNER, key_file
 from .waiting import RUN_AGAIN, wait
@@ -57,10 +57,12 @@ class RotationHost:
         endpoints = [local] if local_only else [local, load(path).server]
         return open_api({"kubeconfig": path, "endpoints": endpoints, "timeout": timeout}, dry_run=False)
 
-    def read(self, *, with_cluster: bool) -> dict[str, Any]:
+    def read(self, *, with_cluster: bool, watch_seconds: float = 0) -> dict[str, Any]:
         """The fields of RotationMachine, and of ClusterFacts under `cluster`."""
         record, audit_log = self.files.record(), flag(self._manifests.get(API, ""), "audit-log-path")
-        signed = record.done.get(CONTROL_PLANE) if record and record.stage == SIGN else None
+        # Until the signing stage was proven, the cluster's own components still used old certificates.
+        proven = record.done.get(PROOF) if record and record.stage == SIGN else None
+        since = max(proven, time.time() - watch_seconds) if proven else 0
         has_audit_log = audit_log not in ("", "-")
         facts: dict[str, Any] = {
             "record": record.as_text() if record else "",
@@ -73,7 +75,7 @@ class RotationHost:
             "stopped": bool(self.pods.saved_manifests()),
             "pod_tokens": usage.pod_tokens(self.host),
             "has_audit_log": has_audit_log,
-            "clients": usage.audited_clients(self.host, audit_log, signed) if signed and has_audit_log else [],
+            "clients": usage.audited_clients(self.host, audit_log, since) if since and has_audit_log else [],
         }
         if with_cluster:
             try:
@@ -140,7 +142,7 @@ class RotationHost:
             notes += [f"restarted {name}" for name in cluster.restart_token_writers(api, signer, self.timeout)]
         return {"changed": changed or bool(notes), "notes": notes}
 
-    def prove(self, stage: str, address: str, given: Sequence[Mapping[str, Any]]) -> None:
+    def prove(self, stage: str, address: str, given: Sequence[Mapping[str, Any]]) -> bool:
         record = self.record()
         rotation, servers = record.rotation, list(probes.servers_of(self._roles, address, self._manifests))
         clients, cas = [probes.Probe(**one) for one in given], {}
@@ -161,3 +163,12 @@ class RotationHost:
         if SERVICE_ACCOUNT in rotation.subjects and stage in (SIGN, UNSIGN) and KUBELET in record.done:
             # The restarted kubelet has replaced the pods' tokens, and the next stage may invalidate the previous ones.
             time.sleep(max(0.0, min(record.done[KUBELET] - time.time(), 0.0) + TOKEN_RELOAD_SECONDS))
+        return self.note_proof(stage)
+
+    def note_proof(self, stage: str) -> bool:
+        record = self.record()
+        if record.has_completed(stage, PROOF):
+            return False
+        # A host with no part to restart has not entered the stage yet.
+        self.files.write_record(record.entering(stage).completed(PROOF, time.time()))
+        return True

@@ -146,11 +146,13 @@ def test_each_dependent_blocks_the_drop_by_name(paused):
     assert refusals(paused, drop=True, force=True) == refusals(paused) == ""
 
 
-def test_a_client_that_has_moved_to_a_new_certificate_does_not_block(paused):
+def test_a_new_admin_conf_passes_but_does_not_hide_an_old_one(paused):
     new = pem.fingerprints(paused.machines["cp2"].steps.files.read()[slots.ADMIN_CONF]["cert"])[0]
     earlier = {"user": "admin", "address": "192.0.2.7", "certificate": "ab", "time": "2030-01-01T00:00:00Z"}
     later = {**earlier, "certificate": new, "time": "2030-01-02T00:00:00Z"}
     paused.overrides = {"cp1": {"clients": [later]}, "cp2": {"clients": [earlier]}}
+    assert "admin (from 192.0.2.7 at 2030-01-01" in refusals(paused, drop=True)
+    del paused.overrides["cp2"]
     assert refusals(paused, drop=True) == ""
     assert any("no audit log" in one.found for one in paused.plan(drop=True).findings)
 
