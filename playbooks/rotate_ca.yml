@@ -3,16 +3,17 @@
 # keep working until a second run drops them.
 # Changes: The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
 # restart one at a time in each stage, and so do the kubelets. No node is drained.
-#   --check                        Print the plan, and what still depends on the old keys
-#   -e rotate=NAMES                What to rotate, separated by commas, from ca, front-proxy, etcd and service-account (all)
-#   -e rotate_mode=MODE            extend reissues the CAs with their keys (rotate)
-#   -e rotate_drop=true            Stop trusting the old keys, unless something still depends on them (false)
-#   -e rotate_force=true           Drop the old keys even if something depends on them (false)
-#   -e rotate_rollback=true        Return to the old keys (false)
-#   -e rotate_token_secrets=true   Reissue the tokens in service account token Secrets (false)
-#   -e rotate_leak_days=DAYS       After a leak, list the objects that were written in this many days (30)
-#   -e rotate_allow_downtime=true  Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
-#   -e rotate_batch=N              Number or percentage of kubelets that restart at a time, after the first one (20%)
+#   --check                          Print the plan, and what still depends on the old keys
+#   -e rotate=NAMES                  What to rotate, separated by commas, from ca, front-proxy, etcd and service-account (all)
+#   -e rotate_mode=MODE              extend reissues the CAs with their keys (rotate)
+#   -e rotate_drop=true              Stop trusting the old keys, unless something still depends on them (false)
+#   -e rotate_force=true             Drop the old keys even if something depends on them (false)
+#   -e rotate_watch_minutes=MINUTES  A client blocks the drop if it has used an old certificate within this many minutes (1440)
+#   -e rotate_rollback=true          Return to the old keys (false)
+#   -e rotate_token_secrets=true     Reissue the tokens in service account token Secrets (false)
+#   -e rotate_leak_days=DAYS         After a leak, list the objects that were written in this many days (30)
+#   -e rotate_allow_downtime=true    Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
+#   -e rotate_batch=N                Number or percentage of kubelets that restart at a time, after the first one (20%)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from rotate_ca.meta.yml.
 

@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 
 def keys_of(options: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
     # ansible-test imports plugins where the cryptography package is not installed.
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue  # noqa: PLC0415 - see above
     from ansible_collections.quorum.kubeadm.plugins.plugin_utils.rotation import host_results, keyring  # noqa: PLC0415 - see above
 
     now, plan = datetime.now(UTC), options["plan"]
@@ -40,7 +41,7 @@ def keys_of(options: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         keys = keyring.stored_keys(rotation, [result["rotation"]["stored"] for result in results.values()])
     else:
         current = {
-            subject: keyring.KeyPair(
+            subject: issue.KeyPair(
                 facts.current(subject), results[facts.holders(subject)[0].name]["rotation"]["current"][subject]
             )
             for subject in plan["subjects"]

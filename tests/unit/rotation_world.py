@@ -10,6 +10,7 @@ import json
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from typing import Any
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -58,7 +59,7 @@ def certificate(name, ca=None, *, days=365, group="", server=False, path_length=
     )
     builder = builder.public_key(key.public_key()).serial_number(x509.random_serial_number())
     builder = builder.not_valid_before(now - timedelta(days=400)).not_valid_after(now + timedelta(days=days))
-    extensions = [x509.BasicConstraints(ca is None, path_length)]
+    extensions: list[Any] = [x509.BasicConstraints(ca is None, path_length)]
     if ca:
         usages = [ExtendedKeyUsageOID.CLIENT_AUTH, *[ExtendedKeyUsageOID.SERVER_AUTH] * server]
         extensions += [x509.ExtendedKeyUsage(usages), x509.SubjectAlternativeName([x509.DNSName("localhost")])]
@@ -148,13 +149,13 @@ class Machine(Host):
 @dataclass
 class World:
     folder: Path
-    roles: dict = field(default_factory=lambda: STACKED)
+    roles: dict[str, Any] = field(default_factory=lambda: STACKED)
     ca_days: int = 3000
     leaf_days: int = 365
-    cluster: dict = field(default_factory=dict)
-    variables: dict = field(default_factory=dict)
+    cluster: dict[str, Any] = field(default_factory=dict)
+    variables: dict[str, Any] = field(default_factory=dict)
     # By host, values that replace those that were read.
-    overrides: dict = field(default_factory=dict)
+    overrides: dict[str, Any] = field(default_factory=dict)
 
     def __post_init__(self):
         self.cas = {name: certificate(name, days=self.ca_days) for name in ("ca", "front-proxy", "etcd")}

@@ -155,7 +155,7 @@ class KubeApi:
         while True:
             page = self.get(path, {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})})
             yield from page.get("items") or ()
-            if not (token := (page.get("metadata") or {}).get("continue")):
+            if not (token := str((page.get("metadata") or {}).get("continue") or "")):
                 return
 
     def create(self, path: str, body: Object) -> Object:

@@ -77,7 +77,7 @@ def _tolerant(parse: Any, value: Any) -> Any:
 
 
 def read_cluster(api: KubeApi) -> dict[str, Any]:
-    """Only names, key IDs and fingerprints. The fields are those of ClusterFacts."""
+    """Only names, key IDs and fingerprints. The fields are those of ClusterObjects."""
     bundles = {f"{kind} {name_of(one)}": _bundled(one) for kind, path in CA_BUNDLES.items() for one in api.pages(path)}
     issued = (pem.decoded(mapping(one.get("status")).get("certificate")) for one in api.pages(REQUESTS))
     return {

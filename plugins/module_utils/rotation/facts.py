@@ -49,7 +49,7 @@ class RotationMachine:
 
 
 @dataclass(frozen=True)
-class ClusterFacts:
+class ClusterObjects:
     problem: str = ""  # why the API could not be read
     nodes: Mapping[str, bool] = field(default_factory=dict)  # whether each is Ready
     token_secrets: Mapping[str, str] = field(default_factory=dict)  # the ID of the key that signed each
@@ -62,7 +62,7 @@ class ClusterFacts:
 @dataclass(frozen=True)
 class RotationFacts:
     machines: Sequence[RotationMachine]
-    cluster: ClusterFacts
+    cluster: ClusterObjects
     now: float
 
     @cached_property

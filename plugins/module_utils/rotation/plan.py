@@ -58,7 +58,7 @@ QUORUM_SURVIVES = 3
 
 
 @dataclass(frozen=True)
-class RotationPlan:
+class CaRotationPlan:
     findings: Sequence[Finding] = ()
     lines: Sequence[str] = ()
     members: Sequence[Mapping[str, Any]] = ()
@@ -247,13 +247,13 @@ class _Planner:
         }
 
 
-def plan_rotation(facts: RotationFacts, request: RotationRequest) -> RotationPlan:
+def plan_rotation(facts: RotationFacts, request: RotationRequest) -> CaRotationPlan:
     if refusals := list(checks.check_request(facts, request)):
-        return RotationPlan(refusals)
+        return CaRotationPlan(refusals)
     planner = _Planner(facts, request)
     if not facts.stage and (request.drop or request.rollback):
         # A host that cannot be read may have a record.
         planner.stages, planner.starts = (), False
         unread = list(checks.check_unread(facts, request))
-        return RotationPlan(unread, ["No CA rotation is in progress. Nothing to do."], [], planner.values())
-    return RotationPlan(list(planner.findings()), list(planner.lines()), planner.members(), planner.values())
+        return CaRotationPlan(unread, ["No CA rotation is in progress. Nothing to do."], [], planner.values())
+    return CaRotationPlan(list(planner.findings()), list(planner.lines()), planner.members(), planner.values())

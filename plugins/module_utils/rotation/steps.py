@@ -58,7 +58,7 @@ class RotationHost:
         return open_api({"kubeconfig": path, "endpoints": endpoints, "timeout": timeout}, dry_run=False)
 
     def read(self, *, with_cluster: bool, watch_seconds: float = 0) -> dict[str, Any]:
-        """The fields of RotationMachine, and of ClusterFacts under `cluster`."""
+        """The fields of RotationMachine, and of ClusterObjects under `cluster`."""
         record, audit_log = self.files.record(), flag(self._manifests.get(API, ""), "audit-log-path")
         # Until the signing stage was proven, the cluster's own components still used old certificates.
         proven = record.done.get(PROOF) if record and record.stage == SIGN else None

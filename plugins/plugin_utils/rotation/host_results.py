@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Any
 
 from ...module_utils.certificates.own_ca_variables import VARIABLES
-from ...module_utils.rotation.facts import ClusterFacts, RotationFacts, RotationMachine
+from ...module_utils.rotation.facts import ClusterObjects, RotationFacts, RotationMachine
 from ...module_utils.rotation.record import FINISH, PREPARE, parse_record
 from ..actions.host_results import result_of, untemplated
 from ..actions.plain_values import plain
@@ -33,7 +33,7 @@ def read_facts(roles: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any], 
         values = dict(result["rotation"])
         cluster, record = values.pop("cluster", cluster), values.pop("record")
         machines.append(RotationMachine(name, tuple(own), record=parse_record(record) if record else None, **values))
-    facts = RotationFacts(machines, ClusterFacts(**cluster), now.timestamp())
+    facts = RotationFacts(machines, ClusterObjects(**cluster), now.timestamp())
     if facts.rotation is None or facts.stage in (PREPARE, FINISH):
         return facts
     stages = [HostStage(facts.rotation, facts.stage, one.roles, one.files, now) for one in machines]
@@ -44,7 +44,7 @@ def read_own_cas(
     facts: RotationFacts, subjects: Collection[str], hostvars: Mapping[str, Any], now: datetime
 ) -> dict[str, OwnCa]:
     """Each CA's variables come from a host that has its key. Those of a CA that stays are not validated."""
-    values = {}
+    values: dict[str, Any] = {}
     for subject, names in VARIABLES.items():
         source = hostvars[facts.holders(subject)[0].name] if subject in subjects and facts.holders(subject) else {}
         values |= {name: source.get(name) or "" for name in (names.cert, names.key, names.chain) if name}

@@ -97,7 +97,7 @@ def test_an_intermediate_from_the_inventory_is_the_target_and_its_root_is_truste
     assert issue.is_issued_by(anchor, anchor)
     machine = world.machines["cp1"]
     assert pem.blocks(machine.read_text(slots.API_CERTIFICATE))[1:] == pem.blocks(machine.read_text(CA_CHAIN))
-    assert signed in machine.read_text(CA_CHAIN)
+    assert signed in pem.blocks(machine.read_text(CA_CHAIN))
     assert not [path for path, text in world.texts().items() if root.cert in text]
 
 
