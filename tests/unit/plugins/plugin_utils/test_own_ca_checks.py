@@ -127,7 +127,7 @@ class Files:
         return self.texts[path]
 
     def is_key_pair(self, cert: str, key: str) -> bool:
-        return bool(issue.signing_key(key).cert == issue.signing_key(COMPANY.cluster.key).cert)
+        return bool(issue.is_pair(issue.KeyPair(cert, key)))
 
     def missing(self) -> list[own_ca_files.CaFile]:
         cas = cas_to_send(COMPANY.variables(), ["ca"], own_ca_files.installed_cas(self, ["ca"]), restores=False)
