@@ -36,6 +36,7 @@ KUBECTL = f"kubectl --kubeconfig {ADMIN_CONF}"
 SHARED_FLAGS = {"bind-address": "::", "profiling": "False"}
 # Both nodes are converted, and the worker still runs with kubespray's unit for the kubelet.
 KILL = Point("on the worker", r"TASK \[.*Kubelet \| Configure the service")
+PROXY = {"hostnameOverride": PLANE, "clientConnection": {"burst": 10, "qps": 5}, "configSyncPeriod": "15m0s"}
 SCHEDULER_CONFIG = {
     "apiVersion": "kubescheduler.config.k8s.io/v1",
     "kind": "KubeSchedulerConfiguration",
@@ -138,7 +139,7 @@ def build(site: Site) -> str:
         shell(site, node, f"cat >{ETC}/kubelet-config.yaml", yaml.safe_dump(_kubelet_config(kubelet, own)))
     shell(site, PLANE, f"cat >{SCHEDULER_FILE}", yaml.safe_dump(SCHEDULER_CONFIG))
     cluster |= _cluster_settings(address)
-    proxy |= {"hostnameOverride": PLANE, "clientConnection": {"burst": 10, "qps": 5}, "configSyncPeriod": "15m0s"}
+    proxy |= PROXY
     kubeadm = "cat >/run/kubeadm.yaml; kubeadm {} --config /run/kubeadm.yaml"
     documents = [cluster, kubelet, proxy]
     shell(site, PLANE, kubeadm.format(f"init --skip-token-print {PREFLIGHT}"), yaml.safe_dump_all(documents))
@@ -154,7 +155,17 @@ def build(site: Site) -> str:
     return ""
 
 
+def write_proxy_settings(site: Site) -> None:
+    """The lab's group variables would hide the kube-proxy settings in adopted.yml."""
+    settings = {"conntrack": adoption_cluster.init_documents(VERSION)[2]["conntrack"], **PROXY}
+    (site.inventory / "host_vars").mkdir(exist_ok=True)
+    for node in MACHINES:
+        text = yaml.safe_dump({"kube_control_plane_kube_proxy_config": settings})
+        (site.inventory / "host_vars" / f"{node}.yml").write_text(text, encoding="utf-8")
+
+
 def check(site: Site) -> str:
+    write_proxy_settings(site)
     adoption.record_baseline(site)
     run = play(site, "adopt", "--check")
     missing = [text for text in ("set up with kubespray", "nginx-proxy.yml stays") if text not in run.text]

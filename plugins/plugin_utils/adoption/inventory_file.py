@@ -29,7 +29,8 @@ class InventoryDumper(yaml.SafeDumper):
 
 def _represent_text(dumper: yaml.SafeDumper, text: str) -> yaml.ScalarNode:
     """Ansible must not evaluate a template that comes from a node."""
-    return dumper.represent_scalar("!unsafe", text) if TEMPLATE.search(text) else dumper.represent_str(text)
+    tag = "!unsafe" if TEMPLATE.search(text) else dumper.DEFAULT_SCALAR_TAG
+    return dumper.represent_scalar(tag, text, style="|" if "\n" in text else None)
 
 
 InventoryDumper.add_representer(str, _represent_text)
