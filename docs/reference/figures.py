@@ -70,6 +70,8 @@ def value(figure: Figure, section: Section) -> str:
 
 def version(figure: Figure) -> str:
     """The Kubernetes version that a figure was measured with, or both versions of an upgrade."""
+    if "column" in figure:
+        return section_of(figure).select(figure["column"], figure["row"])[0][figure["column"]]
     current, before = section_of(figure).versions
     if figure.get("upgrade"):
         return f"{before} to {current}"

@@ -7,6 +7,7 @@
 #   show     the format of the result
 #   upgrade  true to show both Kubernetes versions
 #   before   true if it was measured on the version that upgrades start from
+#   column   the column that has the Kubernetes version, if it differs from row to row
 Installation:
   intro: |-
     The cluster has 2 load balancers, 3 control planes and 2 workers, and the times exclude downloads. The
@@ -142,6 +143,53 @@ Routine operations:
       from: [faults, reset]
       take: ["s"]
       row: "`reset` of all hosts"
+Adoption:
+  intro: |-
+    The cluster of the [walkthrough](adopt-walkthrough.md). Clients send one request a second to the API (three during
+    `adopt`), and the gap limit is 5 s. Other labs overloaded the host during this run, which lengthens the gaps;
+    the load is its five-minute average on two cores. A Service with two replicas answers throughout. The pod with a local
+    volume stops while the only worker is drained. No acknowledged write to the API or to that volume was lost.
+  figures:
+    adoption-adopt:
+      text: "`adopt`, killed and resumed"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "4"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+    adoption-vip:
+      text: "`change_endpoint` to the first VIP"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "5"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+    adoption-grow:
+      text: "`add_nodes` to three control planes"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "6"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+    adoption-containerd:
+      text: "`upgrade_containerd` from 1.7 to 2.3"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "9"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+    adoption-upgrade:
+      text: "`upgrade` from 1.32"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "10"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
 Reboots and latency:
   intro: |-
     The cluster has 2 load balancers, 3 control planes and 2 workers, which keep both cores of the host busy. During `reboot`, clients

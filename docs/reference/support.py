@@ -29,6 +29,8 @@ def proven(claims: Iterable[Claim], results: Mapping[str, Section]) -> Iterator[
         version, before = section.versions
         if "version" in claim:
             (version,) = section.search(claim["version"])
+        if "column" in claim:
+            version = section.select(claim["column"], claim["row"])[0][claim["column"]]
         yield version, claim["text"].format(before=before)
         if "{before}" in claim["text"]:
             yield before, "installed"

@@ -3,6 +3,7 @@
 #   from     a section of tests/faults/results/details.md
 #   row      the start of the first cell of the rows that support the claim; by default, all rows
 #   version  a regular expression that finds the version, if it differs from the campaign's
+#   column   the column that has the version, if it differs from row to row
 - {text: installed, from: lifecycle, row: "`site` from"}
 - {text: installed, from: colocated, row: "`site` from"}
 - {text: "upgraded from {before}", from: upgrade, row: an undisturbed upgrade}
@@ -22,3 +23,6 @@
 - {text: external etcd, from: conformance, row: "3"}
 - {text: upgraded with an external etcd, from: external-upgrade, row: "`upgrade` to"}
 - {text: "[conformance tests](measurements.md#conformance)", from: conformance}
+- {text: VIP added after adoption, from: adoption, row: "5", column: Kubernetes}
+- {text: containerd upgraded from 1.7, from: adoption, row: "9", column: Kubernetes}
+- {text: upgraded from 1.32.3, from: adoption, row: "10", column: Kubernetes}

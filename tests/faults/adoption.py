@@ -33,7 +33,7 @@ from tests.faults.adoption_workload import LEDGER, SHOP, traffic
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
-from tests.faults.steps import Passed, StepAction, problem_of, refused
+from tests.faults.steps import Failed, Passed, StepAction, problem_of, refused
 from tests.lanes import KUBE_VERSION
 
 MINUTES = 40
@@ -159,7 +159,7 @@ def under_prober(site: Site, endpoint: str, work: Callable[[], str], *, drains: 
     notes = [result.note] if isinstance(result, Passed) else []
     notes += [f"API gap {api['longest_gap']} s, {api['ledger']['acknowledged']} writes kept", seen.note()]
     note = "; ".join([*notes, f"load {os.getloadavg()[1]:.0f}"])
-    return f"{'; '.join(filter(None, problems))} ({note})" if any(problems) else Passed(note)
+    return Failed("; ".join(filter(None, problems)), note) if any(problems) else Passed(note)
 
 
 def _edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> None:

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from bench.tables import source_line, table
 from tests.e2e.support import Site
 from tests.faults import report_rows
-from tests.faults.steps import Passed, StepAction, timed
+from tests.faults.steps import Failed, Passed, StepAction, timed
 
 Steps = Sequence[tuple[str, StepAction]]
 
@@ -40,7 +40,7 @@ def run(site: Site, groups: Mapping[int, Steps], only: Collection[int]) -> Itera
             if only and number not in only:
                 continue
             result = timed(name, action)
-            note = result.problem.note if isinstance(result.problem, Passed) else ""
+            note = result.problem.note if isinstance(result.problem, Passed | Failed) else ""
             yield NumberedStep(number, name, site.version, result.seconds, str(result.problem), note)
             if result.problem:
                 return

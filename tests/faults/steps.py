@@ -28,6 +28,17 @@ class Passed(str):
         return passed
 
 
+class Failed(str):
+    """The problem of a step that failed, with what the step measured."""
+
+    note: str
+
+    def __new__(cls, problem: str, note: str) -> Self:
+        failed = super().__new__(cls, problem)
+        failed.note = note
+        return failed
+
+
 @dataclass(frozen=True)
 class StepResult:
     """A step, its duration and its problem ("" if it passed)."""
