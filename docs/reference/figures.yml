@@ -190,6 +190,23 @@ Adoption:
       column: Kubernetes
       pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
       show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+    adoption-etcd:
+      text: "`upgrade` from 1.33, with etcd 3.5 to 3.6"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "11"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+    adoption-destroyed:
+      text: "The original control plane is destroyed"
+      from: [faults, adoption]
+      take: ["measured"]
+      row: "13"
+      column: Kubernetes
+      pattern: 'API gap ([\d.]+) s.*shop gap ([\d.]+) s.*ledger gap ([\d.]+) s.*load (\d+)'
+      show: "Gaps: API {} s, Service {} s, local volume {} s; load {}"
+
 Reboots and latency:
   intro: |-
     The cluster has 2 load balancers, 3 control planes and 2 workers, which keep both cores of the host busy. During `reboot`, clients

@@ -26,3 +26,5 @@
 - {text: VIP added after adoption, from: adoption, row: "5", column: Kubernetes}
 - {text: containerd upgraded from 1.7, from: adoption, row: "9", column: Kubernetes}
 - {text: upgraded from 1.32.3, from: adoption, row: "10", column: Kubernetes}
+- {text: upgraded from 1.33.4, from: adoption, row: "11", column: Kubernetes}
+- {text: control plane lost, from: adoption, row: "13", column: Kubernetes}
