@@ -23,7 +23,8 @@
 - {text: external etcd, from: conformance, row: "3"}
 - {text: upgraded with an external etcd, from: external-upgrade, row: "`upgrade` to"}
 - {text: "[conformance tests](measurements.md#conformance)", from: conformance}
-- {text: VIP added after adoption, from: adoption, row: "5", column: Kubernetes}
+- {text: adopted, from: adoption, row: "4", column: Kubernetes}
+- {text: VIP added, from: adoption, row: "5", column: Kubernetes}
 - {text: containerd upgraded from 1.7, from: adoption, row: "9", column: Kubernetes}
 - {text: upgraded from 1.32.3, from: adoption, row: "10", column: Kubernetes}
 - {text: upgraded from 1.33.4, from: adoption, row: "11", column: Kubernetes}
