@@ -108,10 +108,11 @@ def publish_cas(api: KubeApi, cluster_ca: str, front_proxy_ca: str, former: str)
     text = _data(info, "kubeconfig")
     is_current = pem.fingerprints(pem.kubeconfig_field(text, "trust", CLUSTER_INFO)) == pem.fingerprints(cluster_ca)
     edited = {} if is_current else {"kubeconfig": pem.with_kubeconfig_field(text, "trust", cluster_ca)}
-    bundles = {}
+    # Keys are compared, because a CA that was ever reissued by hand is in the list more than once.
+    bundles, dropped = {}, set(map(x509.ca_hash, pem.blocks(former)))
     for key, own in (("client-ca-file", cluster_ca), ("requestheader-client-ca-file", front_proxy_ca)):
-        current, dropped = _data(extension, key), set(pem.fingerprints(former))
-        wanted = pem.joined([*(one for one in pem.blocks(current) if dropped.isdisjoint(pem.fingerprints(one))), own])
+        current = _data(extension, key)
+        wanted = pem.joined([*(one for one in pem.blocks(current) if x509.ca_hash(one) not in dropped), own])
         if set(pem.fingerprints(wanted)) != set(pem.fingerprints(current)):
             bundles[key] = wanted
     return any([_update(api, CLUSTER_INFO, info, edited), _update(api, EXTENSION, extension, bundles)])

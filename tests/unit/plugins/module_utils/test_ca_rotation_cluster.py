@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import cluster, leak, pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import HostRecord, Rotation
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from tests.unit.rotation_world import certificate, encoded, kubeconfig, token
 
 OLD, NEW, OTHER, PROXY = (certificate(name).cert for name in ("old", "new", "other", "proxy"))
@@ -84,6 +85,14 @@ def test_only_former_cas_leave_the_list_that_api_servers_add_to(server):
     assert lists["data"]["requestheader-client-ca-file"] == PROXY
     assert info["data"]["kubeconfig"] == kubeconfig(NEW)
     assert not cluster.publish_cas(server.api, NEW, PROXY, OLD + PROXY)
+
+
+def test_another_certificate_of_a_former_key_leaves_the_list_too(server):
+    ca = certificate("old")
+    server.add(cluster.CLUSTER_INFO, data={"kubeconfig": kubeconfig(NEW)})
+    lists = server.add(cluster.EXTENSION, data={"client-ca-file": issue.self_signed(ca).cert + NEW})
+    cluster.publish_cas(server.api, NEW, PROXY, ca.cert)
+    assert lists["data"]["client-ca-file"] == NEW
 
 
 def test_the_config_map_follows_the_record(server):
