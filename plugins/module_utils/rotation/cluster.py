@@ -144,7 +144,7 @@ def wait_for_root_cas(api: KubeApi, cluster_ca: str, seconds: float) -> None:
         copies = api.pages("/api/v1/configmaps", {"fieldSelector": "metadata.name=kube-root-ca.crt"})
         wanted = set(pem.fingerprints(cluster_ca))
         current = {
-            one["metadata"]["namespace"] for one in copies if wanted <= set(pem.fingerprints(_data(one, "ca.crt")))
+            one["metadata"]["namespace"] for one in copies if wanted == set(pem.fingerprints(_data(one, "ca.crt")))
         }
         return ", ".join(sorted(active - current)[:20])
 

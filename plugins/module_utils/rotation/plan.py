@@ -88,8 +88,8 @@ class _Planner:
         self.mode = rotation.mode if rotation else request.mode or ROTATE
         defaults = tuple(name for name in SUBJECTS if self.mode != EXTEND or name != SERVICE_ACCOUNT)
         self.subjects = rotation.subjects if rotation else tuple(filter((request.subjects or defaults).count, SUBJECTS))
-        # A control plane whose pods are stopped comes first, because no other one may stop meanwhile. Otherwise the
-        # first kubelet to restart is a worker's.
+        # A control plane whose pods are stopped comes first, because no other one may stop until it is back.
+        # Otherwise the first kubelet to restart is a worker's.
         self.machines = sorted(facts.machines, key=lambda one: (not one.stopped, CONTROL_PLANE in one.roles))
         self.stages = route(facts.stage, self.mode, request)
         self.starts = facts.stage in ("", PREPARE) and not request.rollback

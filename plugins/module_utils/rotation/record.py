@@ -25,7 +25,7 @@ SUBJECTS = tuple(KEY_HOLDERS)
 ROTATE, EXTEND, LEAK = "rotate", "extend", "leak"
 OLD, NEW = "old", "new"
 PREPARE, TRUST, SIGN, DROP, UNSIGN, UNTRUST, FINISH = "prepare", "trust", "sign", "drop", "unsign", "untrust", "finish"
-# The keys that each stage trusts. The first one signs. The stages are in order, and a rotation passes some of them.
+# The keys that each stage trusts. The first one signs. A rotation passes some of these stages, from top to bottom.
 TRUSTED: dict[str, tuple[str, ...]] = {
     PREPARE: (OLD,),
     TRUST: (OLD, NEW),
@@ -44,7 +44,7 @@ ROLLBACK_STAGES = (UNSIGN, UNTRUST)
 
 @dataclass(frozen=True)
 class Rotation:
-    """What is being rotated. It is the same on all machines."""
+    """The subjects and certificates of a rotation, which are the same on all machines."""
 
     mode: str
     started: int  # epoch seconds

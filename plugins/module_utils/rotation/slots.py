@@ -18,7 +18,7 @@ KUBELET = "kubelet"
 PARTS = (LOAD_BALANCER, MONITOR, ETCD, CONTROL_PLANE, KUBELET)
 # BUNDLE: trusted certificates. LEAF: a certificate, whose key may be in the same file. PLAIN: any other public file.
 BUNDLE, LEAF, KUBECONFIG, PLAIN = "bundle", "leaf", "kubeconfig", "plain"
-# kube-controller-manager refuses to sign with a file that has two certificates, so it gets this one meanwhile.
+# kube-controller-manager refuses to sign with a file that has two certificates, so it uses this one instead.
 SIGNER = f"{PKI}/ca-signer.crt"
 KEYS = f"{PKI}/rotation.json"
 API_CERTIFICATE, FRONT_PROXY_CLIENT = f"{PKI}/apiserver.crt", f"{PKI}/front-proxy-client.crt"

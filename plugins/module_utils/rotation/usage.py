@@ -40,7 +40,7 @@ def _events(path: str, since: float) -> Iterator[dict[str, Any]]:
     """The events that name a client certificate or a stale token. Rotated files are called NAME-TIME.EXTENSION."""
     stem, extension = os.path.splitext(path)
     for name in (*sorted(glob.glob(f"{glob.escape(stem)}-*{extension}*")), path):
-        # The API server may rotate or delete a file meanwhile, and its last line may be incomplete.
+        # The API server may rotate or delete a file at any time, and its last line may be incomplete.
         with suppress(OSError, EOFError):
             if os.stat(name).st_mtime < since:
                 continue
