@@ -34,7 +34,6 @@ WORKLOAD_KINDS = {"DaemonSet": "daemonsets", "Deployment": "deployments", "State
 # A ConfigMap has this annotation from its change until the pods that read it have been told to restart.
 RESTART_DUE = "quorum.kubeadm/restart-due"
 RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
-PAGE_SIZE = "500"
 
 
 def _name(path: str) -> str:
@@ -82,14 +81,8 @@ class ClusterEndpoint:
         return [one for one in found if one != f"ConfigMap {_name(KUBEADM_CONFIG)}"]
 
     def _all(self, path: str) -> Iterator[Object]:
-        query = {"limit": PAGE_SIZE}
-        while True:
-            page = self._api.get(path, query)
-            items = page.get("items") or ()
-            yield from (one for one in items if mapping(one.get("status")).get("phase") not in ("Succeeded", "Failed"))
-            if not (token := mapping(page.get("metadata")).get("continue")):
-                return
-            query = {"limit": PAGE_SIZE, "continue": token}
+        listed = self._api.pages(path)
+        return (one for one in listed if mapping(one.get("status")).get("phase") not in ("Succeeded", "Failed"))
 
     def store(self, server: str, add: Sequence[str], drop: Sequence[str]) -> bool:
         """Update what joining nodes read. A joining kubelet takes its server from cluster-info."""
