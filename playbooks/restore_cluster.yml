@@ -218,7 +218,7 @@
 
 # A snapshot from before a CA rotation brings back the old CAs, and API servers never remove one from their ConfigMap.
 - name: Restore | Publish the restored CAs
-  hosts: "{{ [] if ansible_check_mode else restore_host | default(groups['kube_control_plane'][0]) }}"
+  hosts: "{{ [] if ansible_check_mode else restore_host | default(groups.get('kube_control_plane', [])[:1]) }}"
   gather_facts: false
   tasks:
     - name: Restore | Publish the CAs

@@ -3,7 +3,7 @@
 #   rotate_ca_pass   trust, sign or drop. The plays have hosts only if the plan uses this pass
 
 - name: Load balancers | Update the CA of HAProxy
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_load_balancer'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_load_balancer'] | default([]) }}"
   gather_facts: false
   serial: 1
   any_errors_fatal: true
@@ -18,7 +18,7 @@
         part: load_balancer
 
 - name: Monitors | Update the certificates of the monitors
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_monitor'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_monitor'] | default([]) }}"
   gather_facts: false
   serial: 1
   any_errors_fatal: true
@@ -30,7 +30,7 @@
         part: monitor
 
 - name: Etcd | Restart one external member at a time
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_etcd'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_etcd'] | default([]) }}"
   gather_facts: false
   # With an expired CA, no member can rejoin the others until they have all restarted.
   serial: &pace "{{ '100%' if 'kube_rotate_outage' in groups else 1 }}"
@@ -47,7 +47,7 @@
         part: etcd
 
 - name: Control planes | Restart one at a time
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_control_plane'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_control_plane'] | default([]) }}"
   gather_facts: false
   serial: *pace
   any_errors_fatal: true
@@ -100,7 +100,7 @@
 
 # The kubelets come after all control planes, so that the tokens that they request for their pods have the right signer.
 - name: Kubelets | Restart the kubelets
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_kubelet'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_kubelet'] | default([]) }}"
   gather_facts: false
   serial:
     - 1
@@ -114,7 +114,7 @@
         part: kubelet
 
 - name: Cluster | Update the CAs and tokens in the cluster
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_api'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_api'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
@@ -139,7 +139,7 @@
       when: __rotation_cluster.notes is truthy
 
 - name: Proof | Check which keys every server accepts
-  hosts: "{{ groups['kube_rotate_' ~ rotate_ca_pass ~ '_all'] | default([]) }}"
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_all'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host

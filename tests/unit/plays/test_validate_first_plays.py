@@ -18,6 +18,7 @@ import pytest
 import yaml
 
 from tests.consistency.repo import playbook_files
+from tests.unit import rotation_world
 from tests.unit.plays import test_restore_plays as restores
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_encryption_plays import unencrypted
@@ -43,6 +44,7 @@ ONE_STAGE = {
     "startup": "only uncordons, after its plan and its health checks",
     "verify": "only reads",
     **dict.fromkeys(("layout", "removal", "roll_nodes", "site_prepare", "start"), "a part of other playbooks"),
+    "rotate_ca_stage": "a part of rotate_ca",
 }
 READS = {"api_route", "cluster_verify", "etcd_gate", "run_lock"}
 READING_STATES = ("checked", "examined", "queried")
@@ -81,6 +83,15 @@ def hand_built(folder: Path) -> Rehearsal:
         cluster = {"nodes": nodes, "endpoint": "api:6443", "pod_networks": []} if is_plane else {}
         survey = {"state": "foreign", "node": name, "is_control_plane": is_plane, "versions": versions}
         plays.answers["adopt_info"][name] = {"survey": {**survey, "cluster": cluster}}
+    return plays
+
+
+def with_certificates(folder: Path) -> Rehearsal:
+    plays = serving(folder)
+    roles = {name: ["control_plane", "etcd"] for name in PLANES}
+    roles |= {name: ["load_balancer" if "lb" in name else "worker"] for name in plays.world.hosts if name not in roles}
+    states = rotation_world.World(folder / "hosts", roles).hostvars()
+    plays.answers["ca_rotation_info"] = {name: state["__rotation_host"] for name, state in states.items()}
     return plays
 
 
@@ -253,6 +264,7 @@ CASES = (
     Case("change_endpoint", "10.0.9.1 is not in any of its subnets", moving, "kube_vip=10.0.9.1"),
     Case("rotate_encryption_key", "denied request", one_key, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("renew_certificates", "not safe to take cp3 down", due, answers={"etcd_gate": {"*": UNSAFE}}),
+    Case("rotate_ca", "not safe to take cp3 down", with_certificates, answers={"etcd_gate": {"*": UNSAFE}}),
     Case("move_node", "not safe to take cp3 down", readdressed, "node=cp1", answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
     Case("reboot", "w1: cannot read its state", powered, answers={"machine_info": {"w1": DENIED}}),
