@@ -52,6 +52,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import memory_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos import BUCKET_FILE
@@ -80,10 +81,8 @@ def run(host: Host, binary: str, config: str, *, effects: bool) -> dict[str, Any
     if host.read_text(BUCKET_FILE) == config or not (effects or host.exists(binary)):
         return {"changed": False, "checked": False}
     # The file exists only in memory, so even a killed run leaves no credentials behind.
-    with os.fdopen(os.memfd_create("bucket"), "w", encoding="utf-8") as stream:
-        stream.write(config)
-        stream.flush()
-        path = f"/proc/{os.getpid()}/fd/{stream.fileno()}"
+    with memory_file(config) as descriptor:
+        path = f"/proc/{os.getpid()}/fd/{descriptor}"
         answer = host.run([binary, *LIST, f"--objstore.config-file={path}"], timeout=90)
     if answer.code:
         raise CommandError(

@@ -26,6 +26,7 @@ from unittest import mock
 
 from ansible.parsing.vault import VaultLib, VaultSecret
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import private_path
 from lab.podman import exec_argv
 from lab.shell import run as run_command
 from tests.company_ca import Company, Issued, administrator, issued
@@ -86,10 +87,8 @@ def status_for(site: Site, trusted: str, client: Issued, *issuers: Issued) -> in
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.verify_flags |= ssl.VERIFY_X509_STRICT
     context.load_verify_locations(cadata=trusted)
-    with os.fdopen(os.memfd_create("client"), "w") as stream:
-        stream.write(client.cert + "".join(one.cert for one in issuers) + client.key)
-        stream.flush()
-        context.load_cert_chain(f"/proc/self/fd/{stream.fileno()}")
+    with private_path(client.cert + "".join(one.cert for one in issuers) + client.key) as path:
+        context.load_cert_chain(path)
     connection = http.client.HTTPSConnection(str(site.settings.vip), 6443, timeout=30, context=context)
     try:
         connection.request("GET", "/api/v1/namespaces/default/secrets")

@@ -6,16 +6,14 @@
 from __future__ import annotations
 
 import http.client
-import os
 import socket
 import ssl
-import tempfile
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 from ..common.http_client import Connection, client_context, present
+from ..common.memory_file import private_path
 from ..errors import InputError
 from .kubeconfig import KubeConfig
 
@@ -57,7 +55,7 @@ def tls_context(config: KubeConfig) -> ssl.SSLContext:
     try:
         context = client_context(config.ca_pem, system=not config.ca_pem)
         if config.client_cert_pem:
-            with _private_file(config.client_cert_pem + "\n" + config.client_key_pem) as path:
+            with private_path(config.client_cert_pem + "\n" + config.client_key_pem) as path:
                 present(context, path)
     except (ssl.SSLError, ValueError) as exc:
         raise InputError(
@@ -67,26 +65,6 @@ def tls_context(config: KubeConfig) -> ssl.SSLContext:
             next_step="Copy /etc/kubernetes/admin.conf from a control plane",
         ) from exc
     return context
-
-
-@contextmanager
-def _private_file(text: str) -> Iterator[str]:
-    """Yield a path with this content: an in-memory file if possible, otherwise a short-lived 0600 file."""
-    if hasattr(os, "memfd_create") and os.path.isdir("/proc/self/fd"):
-        number = os.memfd_create("client-certificate")
-        try:
-            os.write(number, text.encode())
-            yield f"/proc/self/fd/{number}"
-        finally:
-            os.close(number)
-        return
-    number, path = tempfile.mkstemp()
-    try:
-        os.write(number, text.encode())
-        yield path
-    finally:
-        os.close(number)
-        os.unlink(path)
 
 
 class HttpsTransport:

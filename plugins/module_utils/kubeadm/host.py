@@ -12,6 +12,7 @@ import ssl
 import stat
 import subprocess
 
+from ..common.memory_file import memory_file
 from ..common.proxies import without_proxies
 from ..host.atomic_write import write_file
 from ..host.host import Host
@@ -75,39 +76,32 @@ class KubeadmHost(Host):
 
     def is_key_pair(self, cert: str, key: str) -> bool:
         """Whether the key belongs to the certificate. Checked in anonymous memory, so no file is written."""
-        descriptor = os.memfd_create("pair")
-        try:
-            os.write(descriptor, f"{cert.strip()}\n{key.strip()}\n".encode())
-            # Without a password argument, OpenSSL asks for the passphrase on the terminal.
-            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(f"/proc/self/fd/{descriptor}", password="")
-        except (ssl.SSLError, OSError, ValueError):
-            return False
-        finally:
-            os.close(descriptor)
+        with memory_file(f"{cert.strip()}\n{key.strip()}\n") as descriptor:
+            try:
+                # Without a password argument, OpenSSL asks for the passphrase on the terminal.
+                ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(f"/proc/self/fd/{descriptor}", password="")
+            except (ssl.SSLError, OSError, ValueError):
+                return False
         return True
 
     def kubeadm(self, argv: list[str], document: str, timeout: float) -> tuple[int, str]:
         """Returns the exit status and the output. The configuration is in anonymous memory, not in a file."""
-        descriptor = os.memfd_create("kubeadm-config")
         try:
-            os.write(descriptor, document.encode())
-            command = [*argv, "--config", f"/proc/self/fd/{descriptor}"]
-            done = subprocess.run(
-                command,
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE,
-                stderr=subprocess.STDOUT,
-                pass_fds=(descriptor, *self._lock_descriptors),
-                timeout=timeout,
-                check=False,
-                env=self._env,
-            )
+            with memory_file(document) as descriptor:
+                done = subprocess.run(
+                    [*argv, "--config", f"/proc/self/fd/{descriptor}"],
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.STDOUT,
+                    pass_fds=(descriptor, *self._lock_descriptors),
+                    timeout=timeout,
+                    check=False,
+                    env=self._env,
+                )
         except subprocess.TimeoutExpired as exc:
             return 124, f"{plain_text(exc.stdout or b'')}\nnot finished after {timeout:.0f} s"
         except FileNotFoundError:
             return 127, f"{argv[0]} is not installed on this host"
-        finally:
-            os.close(descriptor)
         return done.returncode, plain_text(done.stdout)
 
     def api_arguments(self) -> str:

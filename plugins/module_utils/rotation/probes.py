@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-import os
 import ssl
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, ETCD_PORT, KUBELET_PORT, SCHEDULER, WORKER
 from ..common.http_client import Connection, answered, client_context, connect, present, ready_url, unverified_context
+from ..common.memory_file import private_path
 from ..common.timeouts import scaled
 from ..kube.client import KubeApi
 from ..kubeadm.static_pod_host import health_url
@@ -62,12 +62,9 @@ def servers_of(roles: Sequence[str], address: str, manifests: Mapping[str, str])
 
 def is_accepted(address: Address, probe: Probe) -> bool:
     """Kubernetes answers an unknown certificate with 401, and etcd aborts the handshake. Raises OSError."""
-    context, descriptor = unverified_context(), os.memfd_create("probe")
-    try:
-        os.write(descriptor, probe.pem.encode())
-        present(context, f"/proc/self/fd/{descriptor}")
-    finally:
-        os.close(descriptor)
+    context = unverified_context()
+    with private_path(probe.pem) as path:
+        present(context, path)
     headers = {"X-Remote-User": USER} if probe.subject == FRONT_PROXY else {}
     try:
         # Unlike the health endpoints, this path is authenticated by every component.

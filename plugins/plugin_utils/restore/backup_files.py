@@ -9,6 +9,7 @@ import os
 from collections.abc import Mapping
 from pathlib import Path
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import has_memory_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_archive
@@ -36,7 +37,7 @@ def read_pki(path: str, *, etcd_ca: bool) -> dict[str, str]:
     """The archive's files, after the checks that need no host."""
     files = pki_archive.read_archive(require_file("pki_archive", path), etcd_ca=etcd_ca)
     # Key pairs are compared in anonymous memory. A controller without it (macOS) leaves that to pki_restore.
-    is_pair = KubeadmHost().is_key_pair if hasattr(os, "memfd_create") else lambda _cert, _key: True
+    is_pair = KubeadmHost().is_key_pair if has_memory_files() else lambda _cert, _key: True
     pki_archive.check_files(files, is_pair, path, etcd_ca=etcd_ca)
     return files
 

@@ -6,9 +6,7 @@
 from __future__ import annotations
 
 import datetime
-import os
 import ssl
-import tempfile
 
 import pytest
 from cryptography import x509
@@ -49,29 +47,6 @@ def test_only_the_kubeconfigs_ca_is_trusted_and_names_are_checked() -> None:
     assert context.check_hostname
     assert len(context.get_ca_certs()) <= 1
     assert context.cert_store_stats()["x509"] == 1
-
-
-@pytest.mark.parametrize("in_memory", [True, False])
-def test_the_key_is_never_left_on_a_disk(
-    in_memory: bool, monkeypatch: pytest.MonkeyPatch, tmp_path: os.PathLike[str]
-) -> None:
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    made: list[int] = []
-    real = tempfile.mkstemp
-
-    def watched() -> tuple[int, str]:
-        number, path = real()
-        made.append(os.stat(path).st_mode & 0o777)
-        return number, path
-
-    monkeypatch.setattr(tempfile, "mkstemp", watched)
-    if not in_memory:
-        monkeypatch.delattr(os, "memfd_create")
-    before = len(os.listdir("/proc/self/fd"))
-    tls_context(config())
-    assert made == ([] if in_memory else [0o600])
-    assert os.listdir(tmp_path) == []
-    assert len(os.listdir("/proc/self/fd")) == before
 
 
 @pytest.mark.parametrize(
