@@ -10,7 +10,6 @@ With the oldest version, it also has kubeadm's default etcd and Debian's contain
 from __future__ import annotations
 
 import json
-import time
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -37,7 +36,7 @@ EDITED_FLAG, KUBELET_FLAG = "--event-ttl=2h0m0s", "--max-pods=90"
 OLDEST, OLD_ETCD = "1.32.3", "3.5.16"
 EXTRAS = "/var/cache/extras"
 PREFLIGHT = "--ignore-preflight-errors=SystemVerification,NumCPU"
-WAIT_SECONDS, SETTLE_SECONDS = 600, 30
+WAIT_SECONDS = 600
 # On a busy host, a leader that misses its renewal would restart, and hide what adopt does to containers.
 # A much longer lease would outlast the wait of verify after a restart.
 PATIENT = {
@@ -129,17 +128,6 @@ def _has_edited_flag(site: Site) -> bool:
     return EDITED_FLAG in run(exec_argv(site.settings, PLANE, [*command, "-o", "json"]), check=False).stdout
 
 
-def _settle_sandboxes(site: Site) -> None:
-    """Let the kubelets recreate the sandboxes that any restart of containerd would lose in the lab.
-
-    With cgroup v1 and Debian's runc 1.1, a node's first sandboxes end up outside their `devices` cgroup. `runc ps` then
-    lists no process, so a starting containerd discards them as leaked.
-    """
-    for node in MACHINES:
-        shell(site, node, "systemctl restart containerd.service")
-    time.sleep(SETTLE_SECONDS)
-
-
 def build(site: Site) -> str:
     """Build the cluster with site.version on fresh machines."""
     site.admin, version = PLANE, site.version
@@ -166,8 +154,6 @@ def build(site: Site) -> str:
     site.kubectl("wait", "--for=condition=Ready", "nodes", "--all", f"--timeout={WAIT_SECONDS}s")
     shell(site, PLANE, apply, yaml.safe_dump_all(adoption_workload.documents(release(version).test_image, WORKER)))
     site.kubectl("wait", "--for=condition=Available", "deployments", "--all", f"--timeout={WAIT_SECONDS}s")
-    if extras:
-        _settle_sandboxes(site)
     shell(site, PLANE, f"sed -i '/^    - kube-apiserver$/a\\    - {EDITED_FLAG}' {API_MANIFEST}")
     wait_for("The API server with the edited flag", lambda: _has_edited_flag(site), WAIT_SECONDS, pause=2)
     site.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", f"--timeout={WAIT_SECONDS}s")

@@ -12,6 +12,7 @@ from functools import partial
 from ..core_addons.rollout import RECORD as CORE_ADDONS
 from ..drift.node_files import CONFIG_MAPS
 from ..errors import CommandError
+from ..host.container_cgroups import CONTAINERD, restore_device_cgroups
 from ..host.host import Host
 from ..host.software_origin import UNFINISHED_ADOPTION
 from ..kube.client import KubeApi
@@ -64,8 +65,10 @@ class NodeSteps:
 
     def _restart(self) -> None:
         """Enabling again repairs the links that pointed to the removed units."""
-        for name in ("containerd.service", "kubelet.service"):
+        for name in (CONTAINERD, "kubelet.service"):
             for words in (["daemon-reload"], ["reenable", name], ["restart", name]):
+                if words == ["restart", CONTAINERD]:
+                    restore_device_cgroups(self.host)
                 result = self.host.run(["systemctl", *words], RESTART_SECONDS)
                 if result.code:
                     raise CommandError(

@@ -15,6 +15,7 @@ from ..common.kubelet_labels import updated_flags
 from ..errors import InputError, RefusedError
 from . import receipts
 from .boot_swap import without_swap_units
+from .container_cgroups import CONTAINERD, restore_device_cgroups
 from .containerd_runtimes import plan_runtimes
 from .facts import read_packages
 from .file_specs import FilePlan, FileSpec, check_path, parse_spec
@@ -236,3 +237,5 @@ def apply_plan(host: Host, files: Files, plan: HostConfigPlan, timeout: float, *
         files.apply(plan.files)
         apply_settings(host, list(plan.settings))
         apply_units(host, plan.units.late, timeout)
+        if CONTAINERD in dict(plan.units.stale):
+            restore_device_cgroups(host)
