@@ -13,8 +13,12 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.files import Contents
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import KEY_HOLDERS, PREPARE, parse_record
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.waiting import RUN_AGAIN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import (
+    KEY_HOLDERS,
+    PREPARE,
+    RUN_AGAIN,
+    parse_record,
+)
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_host import REQUIRED, SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain

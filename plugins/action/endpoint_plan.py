@@ -8,9 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible import constants
-
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address, parse_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import with_port
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
@@ -33,8 +30,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_value
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ENDPOINT_STATE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
-
-WIDTH = (100, 180)
 
 
 def read_machine(name: str, roles: list[str], hostvars: Mapping[str, Any]) -> EndpointMachine:
@@ -74,15 +69,11 @@ class ActionModule(PlanAction):
         plan = plan_endpoint(facts, request)
         if options["preview"]:
             return {"plan": dict(plan.values)}
-        if plan.findings:
-            width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
-            color = constants.COLOR_ERROR if plan.is_refused else constants.COLOR_WARN
-            self._display.display(report.findings_text(plan.findings, len(machines), width), color=color)
-        findings = [finding.as_dict() for finding in plan.findings]
+        result = self.report_findings(plan.findings, len(machines))
         if plan.is_refused:
-            return {"failed": True, "msg": report.failure_text(plan.findings), "findings": findings}
+            return result
         self._display.display("\n".join(plan.lines))
         # In check mode, only site's preflight follows.
         groups = {name: hosts for name, hosts in plan.groups.items() if name == "checked" or not self._task.check_mode}
         members = group_members({f"{PREFIX}{name}": hosts for name, hosts in groups.items()})
-        return {"findings": findings, "plan": dict(plan.values), "members": members}
+        return {**result, "plan": dict(plan.values), "members": members}

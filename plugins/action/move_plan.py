@@ -9,8 +9,6 @@ from collections.abc import Mapping
 from dataclasses import asdict, fields
 from typing import Any
 
-from ansible import constants
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
@@ -23,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.move.plan import (
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -98,8 +97,7 @@ class ActionModule(PlanAction):
         facts = read_facts(options, task_vars)
         plan = plan_move(request, facts)
         findings = [*plan.findings, *drain_warnings([plan.node] if plan.drain else [], task_vars["hostvars"])]
-        color = constants.COLOR_ERROR if plan.is_refused else constants.COLOR_WARN if findings else constants.COLOR_OK
-        self._display.display(text_tables.findings_text(findings, len(facts.hosts)), color=color)
+        show_findings(self._display, findings, len(facts.hosts))
         result = {"findings": [one.as_dict() for one in findings]}
         if plan.is_refused:
             return {**result, "failed": True, "msg": text_tables.failure_text(findings)}

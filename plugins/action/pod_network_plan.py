@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
-from ansible import constants
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
@@ -26,13 +25,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.setting
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
 from ansible_collections.quorum.kubeadm.plugins.modules.pod_network_plan import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
-
-WIDTH = (100, 180)
 
 
 class ActionModule(ActionBase):
@@ -80,9 +78,7 @@ class ActionModule(ActionBase):
         findings = [*plan.findings, *blocked(options["drains"], plan.nodes, options["policy"])]
         findings += drain_warnings(plan.nodes, task_vars["hostvars"])
         is_fatal = any(finding.level == FATAL for finding in findings)
-        width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
-        color = constants.COLOR_ERROR if is_fatal else constants.COLOR_OK
-        self._display.display(report.findings_text(findings, len(request.names), width), color=color)
+        show_findings(self._display, findings, len(request.names))
         if is_fatal:
             return {"failed": True, "msg": report.failure_text(findings)}
         self._display.display("\n".join([migration_text(plan, running.nodes), *pools.describe(plan.nodes, plan.nodes)]))

@@ -10,8 +10,6 @@ from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible import constants
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
@@ -31,6 +29,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.power.record import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.shutdown_plan import ShutdownRequest, plan_shutdown
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.startup_plan import plan_startup
 from ansible_collections.quorum.kubeadm.plugins.modules.power_plan import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -38,8 +37,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
-
-WIDTH = (100, 180)
 
 
 def read_machine(name: str, roles: list[str], variables: Mapping[str, Any], node: Mapping[str, Any]) -> PoweredMachine:
@@ -116,13 +113,12 @@ class ActionModule(PlanAction):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
+        width = table_width(self._display)
         plan = make_plan(options, task_vars, width)
         if options["preview"]:
             return {"plan": dict(plan.values)}
         refused = any(finding.level == FATAL for finding in plan.findings)
-        color = constants.COLOR_ERROR if refused else constants.COLOR_OK
-        self._display.display(report.findings_text(plan.findings, len(options["roles"]), width), color=color)
+        show_findings(self._display, plan.findings, len(options["roles"]))
         self._display.display("\n".join(plan.lines))
         result = {
             "findings": [finding.as_dict() for finding in plan.findings],

@@ -8,8 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible import constants
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
@@ -29,11 +27,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope, split_names
 from ansible_collections.quorum.kubeadm.plugins.modules.removal_plan import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import OldNamesAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
-WIDTH = (100, 180)
 UNREADABLE = "Cannot read the cluster; nothing was changed"
 FIX = f"Fix this problem. If etcd has permanently lost quorum: {playbook_command('recover_quorum')}"
 
@@ -107,8 +105,7 @@ class ActionModule(OldNamesAction):
         return result
 
     def _show(self, plan: RemovalPlan) -> None:
-        width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
-        color = constants.COLOR_ERROR if plan.is_fatal else constants.COLOR_OK
+        width = table_width(self._display)
         checked = sum(host.facts is not None for host in plan.request.cluster.hosts.values())
-        self._display.display(report.findings_text(plan.findings, checked, width), color=color)
+        show_findings(self._display, plan.findings, checked)
         self._display.display(plan_text(plan.steps, plan.request.machines, plan.tolerance, width))

@@ -17,9 +17,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.request impor
     summary,
 )
 from ansible_collections.quorum.kubeadm.plugins.modules.reset_report import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-
-WIDTH = (100, 180)
 
 
 class ActionModule(ActionBase):
@@ -43,7 +42,7 @@ class ActionModule(ActionBase):
         return result | {"changed": False, "failed": failed, "states": states, "msg": summary(results)}
 
     def _show(self, results: list[HostResult], steps: dict[str, list[str]], failed: bool) -> None:
-        width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
+        width = table_width(self._display)
         color = constants.COLOR_ERROR if failed else constants.COLOR_OK
         self._display.display(report(results, steps, width), color=color)
 

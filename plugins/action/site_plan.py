@@ -11,7 +11,6 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible import constants
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 
@@ -30,6 +29,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
@@ -71,7 +71,6 @@ CLUSTER_VARIABLES = (
     "kube_cluster_name",
 )
 ADDONS = "kube_addons"
-WIDTH = (100, 180)
 NO_PIPELINING = (
     "SSH pipelining is off, so Ansible writes module arguments, including keys, to temporary files on the hosts. "
     "Next: Set `pipelining = true` in the section [connection] of ansible.cfg"
@@ -314,15 +313,8 @@ class ActionModule(ActionBase):
         return plan_inputs.read_for_plan(read, nodes, connect)
 
     def _show(self, preflight: PreflightResult, pod_network: str) -> None:
-        width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
-        color = (
-            constants.COLOR_ERROR
-            if preflight.fatal
-            else constants.COLOR_WARN
-            if preflight.findings
-            else constants.COLOR_OK
-        )
-        self._display.display(report.findings_text(preflight.findings, len(preflight.plan.hosts), width), color=color)
+        width = table_width(self._display)
+        show_findings(self._display, preflight.findings, len(preflight.plan.hosts))
         if not preflight.fatal:
             plan = preflight.plan
             self._display.display(report.plan_text(plan.state, plan.seed, plan.etcd.describe(plan.hosts), width))

@@ -10,7 +10,6 @@ from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible import constants
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
@@ -38,6 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import
     plan_upgrade,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.schedule import schedule
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import BALANCER_STATE, PREFLIGHT_FACTS
@@ -45,7 +45,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_opt
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
-WIDTH = (100, 180)
 LIST = {"type": "list", "elements": "str", "default": []}
 MAPPING = {"type": "dict", "default": {}}
 SPEC: dict[str, Any] = {
@@ -206,7 +205,6 @@ class ActionModule(ActionBase):
         return add_old_results("upgrade_plan", result)
 
     def _show(self, plan: UpgradePlan, hosts: int) -> None:
-        width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
-        color = constants.COLOR_ERROR if plan.is_fatal else constants.COLOR_OK
-        self._display.display(report.findings_text(plan.findings, hosts, width), color=color)
+        width = table_width(self._display)
+        show_findings(self._display, plan.findings, hosts)
         self._display.display(plan_text(plan, width))

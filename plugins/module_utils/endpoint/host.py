@@ -18,6 +18,7 @@ from typing import Any
 from ..certificates.read import NoCertificateError, handshake
 from ..common import x509
 from ..common.http_client import Connection, answered, client_context
+from ..common.polling import wait
 from ..common.timeouts import scaled
 from ..common.urls import split_endpoint
 from ..errors import CommandError, KubeadmError, UnreachableError
@@ -35,7 +36,7 @@ from .facts import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 KUBERNETES = "/etc/kubernetes"
 # Exists from the edit of kubelet.conf until the restarted kubelet has renewed its Lease.
 RESTART_DUE = "/var/lib/quorum-kubeadm/endpoint-restart"
-PROBE_SECONDS, POLL_SECONDS = scaled(2.0), 1.0
+PROBE_SECONDS = scaled(2.0)
 # OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH and X509_V_ERR_IP_ADDRESS_MISMATCH.
 WRONG_NAME = (62, 64)
 
@@ -113,10 +114,7 @@ class EndpointHost:
         write_file(self._host.real(path), text, mode)
 
     def _wait(self, problem: Callable[[], str]) -> str:
-        deadline = time.monotonic() + self._timeout
-        while (found := problem()) and time.monotonic() < deadline:
-            self._sleep(POLL_SECONDS)
-        return found
+        return wait(problem, self._timeout, self._sleep)
 
     def reissue(self, issue: Callable[[], tuple[int, str]], is_served: Callable[[], bool]) -> bool:
         """The API server reloads its certificate, so nothing restarts."""

@@ -245,8 +245,12 @@ def format_documents(documents: list[dict[str, Any]]) -> str:
     return "\n---\n".join(json.dumps(document, sort_keys=True) for document in documents) + "\n"
 
 
+def marker_text(action: str, now: float) -> str:
+    return json.dumps({"action": action, "started": int(now)}) + "\n"
+
+
 def write_marker(io: KubeadmIo, action: str, now: float) -> None:
-    io.write(MARKER, json.dumps({"action": action, "started": int(now)}) + "\n", 0o600)
+    io.write(MARKER, marker_text(action, now), 0o600)
 
 
 def remove_marker(io: KubeadmIo) -> None:

@@ -12,14 +12,14 @@ from typing import Any
 
 from ..certificates.inventory import ROTATION_CONFIG_MAP
 from ..common import x509
+from ..common.polling import wait
 from ..common.unchecked import mapping, rows
 from ..core_addons.rollout import wait_for_rollout
 from ..errors import CommandError, KubeadmError
 from ..kube.client import KubeApi, Object, node_path
 from ..kube.node import read_node
 from . import pem
-from .record import HostRecord
-from .waiting import RUN_AGAIN, wait
+from .record import RUN_AGAIN, HostRecord
 
 CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 EXTENSION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"

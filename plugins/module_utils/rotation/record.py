@@ -40,6 +40,7 @@ STAGES = tuple(TRUSTED)
 # Noted in a record like a part, once the host has passed the proof of its stage.
 PROOF = "proof"
 ROLLBACK_STAGES = (UNSIGN, UNTRUST)
+RUN_AGAIN = "Fix this problem, then run the same command again to continue"
 
 
 @dataclass(frozen=True)

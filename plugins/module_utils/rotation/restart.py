@@ -12,17 +12,17 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, ETCD, LOAD_BALANCER, MONITOR
+from ..common.polling import wait
 from ..errors import CommandError
 from ..host.host import Host
 from ..host.kubernetes import MARKER
 from ..kubeadm.kubelet import KubeletService
-from ..kubeadm.run import redact
+from ..kubeadm.run import marker_text, redact
 from ..kubeadm.static_pods import SAVED_MANIFESTS, StaticPodIo, StaticPodRunner, plan_static_pods
 from . import pem
 from .files import CertificateFiles
-from .record import CLUSTER_CA, TRUSTED, HostRecord
+from .record import CLUSTER_CA, RUN_AGAIN, TRUSTED, HostRecord
 from .slots import AUTHORITIES, KUBELET, SIGNER, restarted_pods
-from .waiting import RUN_AGAIN, wait
 
 MARKER_ACTION = "rotate_ca"
 # Stored with the saved manifests, so that one rename discards both.
@@ -62,7 +62,7 @@ class PartRunner:
         if CLUSTER_CA in subjects:
             signer = os.path.basename(SIGNER if len(TRUSTED[record.stage]) > 1 else AUTHORITIES[CLUSTER_CA])
             desired[CONTROLLER_MANAGER] = pem.with_signing_file(desired[CONTROLLER_MANAGER], signer)
-        self._files.write(MARKER, json.dumps({"action": MARKER_ACTION, "started": int(time.time())}) + "\n", 0o600)
+        self._files.write(MARKER, marker_text(MARKER_ACTION, time.time()), 0o600)
         plan = plan_static_pods(current, desired, restarted_pods(subjects))
         StaticPodRunner(self._pods, self._timeout).run(plan, partial(self._replace, texts), self._restore)
         self._files.write(MARKER, None)

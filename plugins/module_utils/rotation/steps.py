@@ -12,6 +12,7 @@ from functools import cached_property, partial
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, FORMER_CAS, ROTATION_RECORD
+from ..common.polling import wait
 from ..common.urls import https_url
 from ..errors import CommandError, KubeadmError, RefusedError
 from ..host.etcd_manifest import flag
@@ -23,10 +24,22 @@ from ..kubeadm.kubelet_lease import lease_problem
 from ..kubeadm.static_pods import API, StaticPodIo
 from . import cluster, leak, pem, probes, usage
 from .files import CertificateFiles, Contents
-from .record import CLUSTER_CA, FINISH, FRONT_PROXY, NEW, OLD, PROOF, SERVICE_ACCOUNT, SIGN, TRUSTED, UNSIGN, HostRecord
+from .record import (
+    CLUSTER_CA,
+    FINISH,
+    FRONT_PROXY,
+    NEW,
+    OLD,
+    PROOF,
+    RUN_AGAIN,
+    SERVICE_ACCOUNT,
+    SIGN,
+    TRUSTED,
+    UNSIGN,
+    HostRecord,
+)
 from .restart import PartRunner
 from .slots import ADMIN_CONF, AUTHORITIES, KUBELET, SIGNER, key_file
-from .waiting import RUN_AGAIN, wait
 
 # client-go reads a pod's token again once a minute.
 TOKEN_RELOAD_SECONDS = 70

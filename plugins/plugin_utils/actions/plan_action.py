@@ -8,15 +8,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
-from ansible import constants
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-
-WIDTH = (100, 180)
 
 
 class PlanAction(ActionBase):
@@ -40,8 +38,6 @@ class PlanAction(ActionBase):
         """Print the findings, if there are any. The result is a failure if one of them is fatal."""
         is_refused = any(finding.level == FATAL for finding in findings)
         if findings:
-            width = min(max(self._display.columns, WIDTH[0]), WIDTH[1])
-            color = constants.COLOR_ERROR if is_refused else constants.COLOR_WARN
-            self._display.display(text_tables.findings_text(findings, hosts, width), color=color)
+            show_findings(self._display, findings, hosts)
         failure = {"failed": True, "msg": text_tables.failure_text(findings)} if is_refused else {}
         return {**failure, "findings": [finding.as_dict() for finding in findings]}

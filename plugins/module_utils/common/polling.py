@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Wait for a step of a CA rotation to take effect."""
+"""Wait for a change to take effect."""
 
 from __future__ import annotations
 
@@ -9,12 +9,11 @@ import time
 from collections.abc import Callable
 
 POLL_SECONDS = 1.0
-RUN_AGAIN = "Fix this problem, then run the same command again to continue"
 
 
-def wait(find_problem: Callable[[], str], seconds: float) -> str:
+def wait(find_problem: Callable[[], str], seconds: float, sleep: Callable[[float], None] | None = None) -> str:
     """Return "" as soon as there is no problem, or the last one after the timeout."""
     deadline = time.monotonic() + seconds
     while (problem := find_problem()) and time.monotonic() < deadline:
-        time.sleep(POLL_SECONDS)
+        (sleep or time.sleep)(POLL_SECONDS)
     return problem
