@@ -27,8 +27,9 @@ from lab import addons, inventory, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import ASKED, GENTLY
-from tests.faults import numbered_steps, operations, own_ca, report_rows
+from tests.faults import alert_faults, numbered_steps, operations, own_ca, report_rows
 from tests.faults import rotate_ca_clients as clients
+from tests.faults.addons_thanos import settle
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
@@ -36,6 +37,7 @@ from tests.faults.operations_reboot import GAP_SECONDS, RATE, on_each
 from tests.faults.rotate_ca_clients import SavedCredentials
 from tests.faults.steps import Passed, problem_of, refused
 from tests.lanes import KUBE_VERSION
+from tests.monitoring.monitor import Monitor
 
 MACHINES, SINGLE = ("lb1", "cp1", "cp2", "cp3", "w1"), ("lb1", "cp2", "w1")
 EXTERNAL = ("lb1", "cp1", "cp2", "etcd1", "etcd2", "etcd3")
@@ -50,6 +52,8 @@ DROP, ROLLBACK = ("-e", "rotate_drop=true"), ("-e", "rotate_rollback=true")
 FIXED = ("-e", "rotate_watch_minutes=1")
 DOWNTIME = ("-e", "rotate_allow_downtime=true")
 SIGNING = Point("the second control plane signs", r"TASK \[Control planes \| Replace the files", 6, nth=5)
+# This matches the alert while it is pending too. It fires 15 minutes later.
+UNFINISHED = 'ALERTS{alertname="CaRotationUnfinished"}'
 TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
 ETCDCTL = f"etcdctl --cacert {PKI}/etcd/ca.crt --cert {PKI}/etcd/peer.crt --key {PKI}/etcd/peer.key"
 
@@ -248,13 +252,28 @@ def to_own_cas(site: Site) -> str:
     return problem or ("" if is_installed else "ca.crt is not the company's CA")
 
 
+def is_monitored(site: Site) -> str:
+    """Prometheus reaches every target with its new certificates, and reports a rotation that is left unfinished."""
+    monitor = Monitor(site, "lb1")
+    settle(lambda: "; ".join(monitor.targets_down()))
+    if not monitor.count('up{job=~".*etcd.*"} == 1') or monitor.count(UNFINISHED):
+        return "etcd is not scraped, or the alert is active after the drop"
+    site.on(site.admin, "sh", "-c", alert_faults.OLD_ROTATION)
+    try:
+        wait_for(UNFINISHED, lambda: monitor.count(UNFINISHED) > 0, 300)
+    finally:
+        site.on(site.admin, "rm", alert_faults.ROTATION)
+    return ""
+
+
 def keeps_chain(site: Site, action: Callable[[], str]) -> str:
     """A client with only the first CA must still verify every API server."""
     return action() or expect(SavedCredentials(site, "old"), 401)
 
 
 def groups(site: Site) -> dict[int, Steps]:
-    single, external = Site(site.settings, SINGLE, site.work), Site(site.settings, EXTERNAL, site.work)
+    single = Site(site.settings, SINGLE, site.work)
+    external = Site(replace(site.settings, monitored=True), EXTERNAL, site.work)
     single.minutes = external.minutes = site.minutes
     return {
         1: [
@@ -280,6 +299,7 @@ def groups(site: Site) -> dict[int, Steps]:
             ("all four keys are rotated, to a company's intermediate CAs", partial(to_own_cas, external)),
             ("a control plane joins", partial(keeps_chain, external, partial(join, external, "cp3"))),
             ("all certificates are renewed", partial(keeps_chain, external, partial(renew, external))),
+            ("the monitor reaches every target, and reports an unfinished rotation", partial(is_monitored, external)),
         ],
     }
 
