@@ -39,6 +39,9 @@ def fields_of(document: Mapping[str, Any]) -> Fields:
     # On an adopted node, kubeadm's default reaches the same socket through the link /var/run.
     if fields.get(RUNTIME_ENDPOINT) == CRI_SOCKET.replace("/run/", "/var/run/"):
         fields[RUNTIME_ENDPOINT] = CRI_SOCKET
+    # Before 1.34, kubeadm leaves it empty and passes a flag instead.
+    if fields.get(RUNTIME_ENDPOINT) == "":
+        del fields[RUNTIME_ENDPOINT]
     # kubeadm adds this on each node that runs systemd-resolved.
     return {path: shown_value(path, value) for path, value in fields.items() if value != RESOLVED_CONF}
 

@@ -14,6 +14,7 @@ from typing import Any
 from ..certificates.unfinished_rotation import FINISH
 from ..common.secret_flags import HIDDEN, shown_value
 from ..common.unchecked import items, mapping, rows
+from ..common.version import known_version
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.kubelet_files import joined_flags
 from ..kube.kubeconfig import load_yaml
@@ -115,6 +116,13 @@ def _keep(component: str, name: str, value: str | None) -> str:
     return "make the change again afterwards, because no variable sets it"
 
 
+def _is_upgrade(image: str, wanted: str) -> bool:
+    """Whether the wanted image is a later release of the same one. After adopt, etcd's usually is."""
+    (name, _colon, tag), (wanted_name, _colon, wanted_tag) = image.rpartition(":"), wanted.rpartition(":")
+    old, new = (known_version(one.partition("-")[0]) for one in (tag, wanted_tag))
+    return name == wanted_name and old is not None and new is not None and old < new
+
+
 def _compare(host: str, component: str, running: Settings, stored: Settings, desired: Settings) -> Iterator[Difference]:
     for name in sorted({*running, *desired}):
         current, wanted = running.get(name), desired.get(name)
@@ -122,7 +130,8 @@ def _compare(host: str, component: str, running: Settings, stored: Settings, des
             continue
         found = Difference(host, component, name, versus(_shown(name, current), _shown(name, wanted)), ROLLING_RESTART)
         # A setting that is only missing may not have reached this node yet, and adding it discards nothing.
-        origin = PENDING if current is None else origin_of(current, stored.get(name), wanted)
+        is_pending = current is None or (name == "image" and _is_upgrade(current, wanted or ""))
+        origin = PENDING if is_pending else origin_of(current, stored.get(name), wanted)
         if origin != PENDING:
             yield replace(found, origin=origin, keep=_keep(component, name, current))
         else:

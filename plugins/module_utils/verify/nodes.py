@@ -46,9 +46,8 @@ def lacks_network(reason: str) -> bool:
 def _without_network(row: Row) -> Row:
     if not lacks_network(row.found):
         return row
-    return Row(
-        row.check, row.subject, "warn", "not Ready: it has no pod network yet", "Install a CNI: kube_cni is none"
-    )
+    step = "kube_cni is none, so install a CNI, or wait for yours to start on this node"
+    return Row(row.check, row.subject, "warn", "not Ready: it has no pod network yet", step)
 
 
 def _check_node(name: str, node: Node | None, expected: str) -> list[Row]:

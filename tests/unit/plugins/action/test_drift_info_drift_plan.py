@@ -220,3 +220,13 @@ def test_what_cannot_be_compared_is_reported(node: Node) -> None:
     printed = plan(node, "upgrade", result={"failed": True, "msg": "hunter2"})
     assert "could not be read" in printed
     assert "hunter2" not in printed
+
+
+@pytest.mark.parametrize(
+    ("running", "origin"),
+    [("a/etcd:3.5.16-0", PENDING), ("a/etcd:3.5.40-0", EDITED), ("b/etcd:3.5.16-0", EDITED), ("a/etcd:mine", EDITED)],
+)
+def test_an_older_release_of_the_same_image_is_not_a_manual_change(running: str, origin: str) -> None:
+    old, new = ({"etcd": f"{ETCD}    image: {image}\n"} for image in (running, "a/etcd:3.5.32-0"))
+    (found,) = compare_manifests("cp1", {"running": old, "stored": new, "desired": new})
+    assert (found.item, found.origin) == ("image", origin)

@@ -197,3 +197,4 @@ def test_kubeadms_spelling_of_the_socket_is_not_drift() -> None:
         {"containerRuntimeEndpoint": f"unix://{run}/containerd/containerd.sock"} for run in ("/run", "/var/run")
     )
     assert fields_of(default) == fields_of(own)
+    assert fields_of({"containerRuntimeEndpoint": ""}) == {}
