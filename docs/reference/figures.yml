@@ -146,8 +146,8 @@ Routine operations:
 Adoption:
   intro: |-
     The cluster of the [walkthrough](adopt-walkthrough.md). Clients send one request a second to the API,
-    and the gap limit is 5 s. Other labs overloaded the host during this run, which lengthens the gaps;
-    the load is its five-minute average on two cores. A Service with two replicas answers throughout. The pod with a local
+    so a gap of 1 s means that no answer was late. The limit is 5 s.
+    The load is the host's five-minute average on two cores. A Service with two replicas answers throughout. The pod with a local
     volume stops while the only worker is drained. No acknowledged write to the API or to that volume was lost.
   figures:
     adoption-adopt:
