@@ -60,11 +60,13 @@ def start_pod(site: Site) -> None:
         "command": ["/usr/bin/python3", "-c", CLIENT],
         "volumeMounts": [{"name": name, "mountPath": path, "readOnly": True} for name, path in paths.items()],
     }
-    spec = {
+    spec: dict[str, object] = {
         "containers": [container],
         "terminationGracePeriodSeconds": 1,
         "volumes": [{"name": name, "hostPath": {"path": path}} for name, path in paths.items()],
     }
+    if not site.kubectl("get", "nodes", "-l", f"!{CONTROL_PLANE}", "-o", "name").strip():
+        spec["tolerations"] = [{"key": CONTROL_PLANE, "operator": "Exists"}]
     site.kubectl("delete", "pod", POD, "--ignore-not-found")
     apply(site, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": POD}, "spec": spec})
     site.kubectl("wait", "--for=condition=Ready", f"pod/{POD}", "--timeout=180s")
