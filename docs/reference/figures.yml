@@ -131,6 +131,22 @@ Routine operations:
       take: ["s", "API gap s"]
       row: "a rotation, undisturbed"
       show: "{} s, gap {} s"
+    rotate-ca:
+      text: "Rotate the CAs and the service account key up to the pause, killed and resumed, with three requests a second"
+      from: [faults, rotate_ca]
+      take: ["measured"]
+      row: "3"
+      column: Kubernetes
+      pattern: 'gap ([\d.]+) s'
+      show: "Gap {} s"
+    rotate-ca-drop:
+      text: "Then drop the old keys"
+      from: [faults, rotate_ca]
+      take: ["measured"]
+      row: "5"
+      column: Kubernetes
+      pattern: 'gap ([\d.]+) s'
+      show: "Gap {} s"
     endpoint:
       text: "Change the VIP and the port, killed and resumed, with three requests a second to the old VIP"
       from: [faults, endpoint]
