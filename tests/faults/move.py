@@ -138,15 +138,17 @@ def previews(site: Site) -> str:
 def remove_address(site: Site, node: str, old: IPv4Interface, new: IPv4Interface) -> str:
     """etcd's gateway must keep responding without a restart.
 
-    It dials a listener at random, so the test looks at all of the node's connections to itself.
+    It dials a listener at random, so the test looks at all of the node's connections to itself. The member must not
+    lose its peers either.
     """
-    doomed = site.on(node, "ss", "-Htnp", "state", "established", "src", str(old.ip), "dst", str(new.ip))
+    wanted = f"src {old.ip} and ( dst {new.ip} or dport = :2380 )"
+    doomed = site.on(node, "ss", "-Htnp", "state", "established", *wanted.split())
     promote = "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
     inside(site.settings, node, f"{promote}; ip address del {old} dev eth0")
     if not node.startswith("cp"):
         return ""
     if doomed.strip():
-        return f"{node} connects to itself from {old.ip}: {' '.join(doomed.split())[:300]}"
+        return f"{node} connects to itself or to an etcd peer from {old.ip}: {' '.join(doomed.split())[:300]}"
     for address in ("127.0.0.1", str(new.ip)):
         inside(site.settings, node, MEMBERS.replace("127.0.0.1", address))
     return ""

@@ -89,14 +89,15 @@ class MoveHost:
         return canonical(str(row["address"]) for row in read_network(self._host)["addresses"])
 
     def set_local_routes(self, move: Move) -> None:
-        for argv in route_commands(json.loads(self._ip(["ip", "-j", "address"])), move):
+        members = [urlsplit(url).hostname or "" for url in self._settings.etcd_endpoints]
+        for argv in route_commands(json.loads(self._ip(["ip", "-j", "address"])), move, members):
             self._ip(argv)
 
     def _ip(self, argv: list[str]) -> str:
         result = self._host.run(argv)
         if result.code:
             raise CommandError(
-                f"Cannot set the source address of the node's connections to itself (exit {result.code})",
+                f"Cannot set the source address of the node's connections (exit {result.code})",
                 where=" ".join(argv),
                 found=result.err.strip(),
                 next_step="Fix the problem that ip reports, then run the same playbook again",

@@ -36,7 +36,7 @@ class MoveIo(Protocol):
         """The addresses on the machine's interfaces."""
 
     def set_local_routes(self, move: Move) -> None:
-        """Make the machine's connections to its new address independent of the old one."""
+        """Make the machine's connections to itself and to etcd independent of the old address."""
 
     def certificate_names(self, phase: str) -> frozenset[str]: ...
 

@@ -230,6 +230,13 @@ def test_routes_that_do_not_depend_on_the_old_address_are_left_alone(links: list
     assert route_commands(links, MOVE) == []
 
 
+@pytest.mark.parametrize(("move", "source"), [(MOVE, NEW), (Move((NEW,), (OLD,)), OLD)])
+def test_only_the_etcd_members_in_the_subnet_get_a_host_route(move: Move, source: str) -> None:
+    members = ["10.0.0.22", "10.9.0.23", "fd00::24", "etcd.example.com", "127.0.0.1"]
+    _local, *routes = route_commands([link(OLD, NEW)], move, members)
+    assert [" ".join(argv) for argv in routes] == [f"ip route replace 10.0.0.22/32 dev eth0 src {source}"]
+
+
 def test_pods_that_do_not_start_are_rolled_back_with_their_files_and_peer_url() -> None:
     machine = Machine(rejects=NEW)
     with pytest.raises(CommandError, match="was rolled back"):
