@@ -154,6 +154,20 @@ Routine operations:
       row: "3"
       pattern: 'gap ([\d.]+) s'
       show: "Gap {} s"
+    first-vip:
+      text: "Give a single control plane its first VIP, with three requests a second"
+      from: [faults, endpoint]
+      take: ["measured"]
+      row: "21"
+      pattern: 'gap ([\d.]+) s'
+      show: "Gap {} s"
+    move-node:
+      text: "Move one of three control planes, killed and resumed, and remove its old address, with three requests a second"
+      from: [faults, move]
+      take: ["measured"]
+      row: "3"
+      pattern: 'gap ([\d.]+) s'
+      show: "Gap {} s"
     reset:
       text: "Reset six machines"
       from: [faults, reset]
