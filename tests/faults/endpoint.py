@@ -148,10 +148,10 @@ def leftovers(site: Site) -> str:
     return "; ".join(filter(None, [*problems, drift])) or problem_of(play(site, "site"), unchanged=True)
 
 
-def add(site: Site, name: str) -> str:
-    nodes.up(site.settings, [name])
+def add(site: Site, *names: str) -> str:
+    nodes.up(site.settings, list(names))
     inventory.write(site.settings, site.inventory)
-    return problem_of(play(site, "add_nodes", "-e", f"nodes={name}"))
+    return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(names)}"))
 
 
 def join_worker(site: Site) -> str:
@@ -205,7 +205,7 @@ def groups(site: Site) -> dict[int, Steps]:
         20: [
             ("`site` installs one control plane without a VIP", partial(install_single, single)),
             ("`change_endpoint` gives it a load balancer and a VIP", partial(first_vip, single)),
-            ("a second control plane joins", partial(add, single, "cp1")),
+            ("two more control planes join", partial(add, single, "cp1", "cp3")),
         ],
     }
 

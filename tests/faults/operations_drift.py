@@ -101,7 +101,9 @@ def manual_changes(site: Site) -> str:
 
 
 def address_of(site: Site, node: str) -> ipaddress.IPv4Interface:
-    return ipaddress.IPv4Interface(site.on(node, "ip", "-4", "-o", "address", "show", "eth0").split()[3])
+    """The machine's own address, which a colocated VIP can precede."""
+    lines = site.on(node, "ip", "-4", "-o", "address", "show", "eth0").splitlines()
+    return next(one for line in lines if str((one := ipaddress.IPv4Interface(line.split()[3])).ip) != site.settings.vip)
 
 
 def move(site: Site, node: str, new: ipaddress.IPv4Interface) -> None:
