@@ -27,6 +27,6 @@ def restore_device_cgroups(host: Host) -> None:
         scope, current = SCOPE.search(cgroups), DEVICE_CGROUP.search(cgroups)
         if scope and current and not current[1].startswith(scope[1]):
             members = host.real(f"{DEVICES}{scope[1]}/cgroup.procs")
-            # The process or its container may have exited meanwhile.
+            # The process or its container may have just exited.
             with suppress(ProcessLookupError, FileNotFoundError), open(members, "w", encoding="ascii") as stream:
                 stream.write(pid)
