@@ -75,7 +75,7 @@
       adopting: true
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Check the hosts
       when: "'kube_adopt_checked' in group_names"
@@ -119,7 +119,7 @@
         packages: "{{ ['containerd', 'containerd.io', 'runc'] + (['kubeadm', 'kubectl', 'kubelet'] if kube_source == 'bundle' else []) }}"
 
     - name: Prepare | Copy the software
-      ansible.builtin.import_tasks: tasks/fetch_software.yml
+      ansible.builtin.import_tasks: tasks/software/fetch.yml
 
 - name: Backup | Back up etcd and the PKI
   hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"
@@ -175,7 +175,7 @@
     kubelet_os_family: *os_family
   tasks:
     - name: Nodes | Take over the node
-      ansible.builtin.include_tasks: tasks/adopt_node.yml
+      ansible.builtin.include_tasks: tasks/adopt/node.yml
 
 - name: Cluster | Store the configuration
   hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"

@@ -16,7 +16,7 @@
   gather_facts: false
   tasks:
     - name: Serving certificates | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -27,7 +27,7 @@
         rolespec_validate: false
 
     - name: Serving certificates | Approve requests that match the inventory
-      ansible.builtin.import_tasks: tasks/approve_serving.yml
+      ansible.builtin.import_tasks: tasks/cluster/approve_serving.yml
 
     - name: Serving certificates | Report requests that were not approved
       ansible.builtin.assert:

@@ -17,7 +17,7 @@
   gather_facts: false
   tasks:
     - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -33,7 +33,7 @@
       register: __kube_preflight_node
 
     - name: Check | Check the new settings before they replace the current ones
-      ansible.builtin.import_tasks: tasks/check_stages.yml
+      ansible.builtin.import_tasks: tasks/cluster/check_stages.yml
       vars:
         later_stages:
           backup_destinations: "{{ ansible_play_hosts }}"
@@ -73,7 +73,7 @@
   gather_facts: false
   tasks:
     - name: Configure | Install the backup script
-      ansible.builtin.import_tasks: tasks/backup_program.yml
+      ansible.builtin.import_tasks: tasks/backup/program.yml
 
 - name: Backup | Take a backup
   hosts: "{{ groups['kube_backup_take'] | default([]) }}"

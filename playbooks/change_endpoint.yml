@@ -22,7 +22,7 @@
   gather_facts: false
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:

@@ -37,7 +37,7 @@
       report_only: true
   tasks:
     - name: Diff | Find the route to the API
-      ansible.builtin.import_tasks: tasks/api_route.yml
+      ansible.builtin.import_tasks: tasks/cluster/api_route.yml
 
     - name: Diff | Load the control plane settings
       ansible.builtin.import_role:
@@ -58,13 +58,13 @@
       run_once: true
 
     - name: Diff | Compare the hosts
-      ansible.builtin.include_tasks: tasks/diff_host.yml
+      ansible.builtin.include_tasks: tasks/diff/host.yml
       when:
         - __plan.state == 'existing' and __kube_preflight_node.node is defined
         - inventory_hostname not in __plan.joined
 
     - name: Diff | Compare the objects in the cluster
-      ansible.builtin.include_tasks: tasks/diff_cluster.yml
+      ansible.builtin.include_tasks: tasks/diff/cluster.yml
       when: __plan.state == 'existing'
       run_once: true
 

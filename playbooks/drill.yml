@@ -27,7 +27,7 @@
   gather_facts: false
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Load the cluster's inputs
       ansible.builtin.import_role:
@@ -175,7 +175,7 @@
         rolespec_validate: false
 
     - name: Drill | Silence the machine's alerts
-      ansible.builtin.include_tasks: tasks/silence.yml
+      ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
 
     - name: Drill | Start the prober
@@ -337,7 +337,7 @@
       failed_when: false # an unreachable monitor does not affect the result
 
     - name: Report | Expire the silences
-      ansible.builtin.include_tasks: tasks/silence_end.yml
+      ansible.builtin.include_tasks: tasks/service/silence_end.yml
       when: __cluster.monitors is truthy
 
     - name: Report | Evaluate the drill and write the report

@@ -19,7 +19,7 @@
   any_errors_fatal: true
   tasks:
     - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Check | Load the cluster's inputs
       ansible.builtin.import_role:
@@ -28,10 +28,10 @@
         rolespec_validate: false
 
     - name: Check | Return the API server of an interrupted run to service
-      ansible.builtin.import_tasks: tasks/rotate_resume.yml
+      ansible.builtin.import_tasks: tasks/encryption/resume.yml
 
     - name: Check | Read the state
-      ansible.builtin.import_tasks: tasks/encryption_read.yml
+      ansible.builtin.import_tasks: tasks/encryption/read.yml
 
     - name: Check | Read the nodes of the cluster
       quorum.kubeadm.cluster_info:
@@ -104,7 +104,7 @@
         rolespec_validate: false
 
     - name: Decrypt | Give the key to one control plane
-      ansible.builtin.include_tasks: tasks/rotate_node.yml
+      ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Encrypt | Check that every API server can decrypt
   hosts: "{{ groups['kube_encryption_all'] | default([]) }}"
@@ -112,7 +112,7 @@
   any_errors_fatal: true
   tasks:
     - name: Encrypt | Read the state
-      ansible.builtin.import_tasks: tasks/encryption_read.yml
+      ansible.builtin.import_tasks: tasks/encryption/read.yml
 
     - name: Encrypt | Check the state
       quorum.kubeadm.encryption_plan:
@@ -142,7 +142,7 @@
         rolespec_validate: false
 
     - name: Encrypt | Switch one control plane
-      ansible.builtin.include_tasks: tasks/rotate_node.yml
+      ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Rewrite | Encrypt the stored Secrets
   hosts: "{{ groups['kube_encryption_all'] | default([]) }}"
@@ -156,7 +156,7 @@
         rolespec_validate: false
 
     - name: Rewrite | Read the state
-      ansible.builtin.import_tasks: tasks/encryption_read.yml
+      ansible.builtin.import_tasks: tasks/encryption/read.yml
 
     - name: Rewrite | Check that every API server encrypts
       quorum.kubeadm.encryption_plan:

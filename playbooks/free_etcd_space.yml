@@ -17,7 +17,7 @@
   tasks:
     # While etcd refuses writes, the lock is only valid on this controller.
     - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -54,7 +54,7 @@
   any_errors_fatal: true
   tasks:
     - name: Space | Free space and clear the alarms
-      ansible.builtin.import_tasks: tasks/free_etcd_space.yml
+      ansible.builtin.import_tasks: tasks/restore/free_etcd_space.yml
 
     - name: Space | Defragment if there was no alarm
       quorum.kubeadm.etcd_maintenance:

@@ -24,7 +24,7 @@
   any_errors_fatal: true
   tasks:
     - name: Access | Find the route to the API
-      ansible.builtin.import_tasks: tasks/api_route.yml
+      ansible.builtin.import_tasks: tasks/cluster/api_route.yml
 
     - name: Access | Load the cluster's inputs
       ansible.builtin.import_role:

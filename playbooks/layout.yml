@@ -17,4 +17,4 @@
         rolespec_validate: false
 
     - name: Start | Derive the layout
-      ansible.builtin.import_tasks: tasks/cluster_layout.yml
+      ansible.builtin.import_tasks: tasks/cluster/layout.yml

@@ -40,7 +40,7 @@
     kube_preflight_api_urls: "{{ __cluster.api_urls }}"
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:
@@ -61,7 +61,7 @@
       ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play before it is reported
 
     - name: Plan | Check that this collection manages the nodes
-      ansible.builtin.import_tasks: tasks/check_origin.yml
+      ansible.builtin.import_tasks: tasks/cluster/check_origin.yml
       vars:
         origin_operation: pod_network
 
@@ -88,7 +88,7 @@
       register: __drain
 
     - name: Plan | Check the pools and task files
-      ansible.builtin.import_tasks: tasks/roll_options.yml
+      ansible.builtin.import_tasks: tasks/roll/options.yml
       vars:
         roll_default_batch: "{{ migrate_batch | default(1) }}"
 
@@ -108,7 +108,7 @@
       run_once: true
 
     - name: Plan | Check the installed add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates_check.yml
+      ansible.builtin.import_tasks: tasks/addons/check_gates.yml
 
     - name: Plan | Plan the migration
       quorum.kubeadm.pod_network_plan:
@@ -132,7 +132,7 @@
         quiet: true
 
     - name: Plan | Check the rollout
-      ansible.builtin.import_tasks: tasks/cni_checks.yml
+      ansible.builtin.import_tasks: tasks/pod_network/checks.yml
       vars:
         kube_cni_workload_image: &image "{{ kube_verify_image | default(__migration.probe_image) }}"
         kube_cni_is_second: true
@@ -160,7 +160,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Install the plugins and images
-      ansible.builtin.import_tasks: tasks/cni_software.yml
+      ansible.builtin.import_tasks: tasks/pod_network/software.yml
 
 - name: Cilium | Start Cilium alongside flannel
   hosts: "{{ groups['kube_migration_all'] | default([]) }}"
@@ -216,7 +216,7 @@
         rolespec_validate: false
 
     - name: Nodes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
 - name: Nodes | Move each node to the new pod network
   hosts: "{{ groups['kube_migration_nodes'] | default([]) }}"
@@ -232,16 +232,16 @@
         rolespec_validate: false
 
     - name: Nodes | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
 
     - name: Nodes | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll_before.yml
+      ansible.builtin.import_tasks: tasks/roll/before.yml
 
     - name: Nodes | Move the node
-      ansible.builtin.include_tasks: tasks/migrate_node.yml
+      ansible.builtin.include_tasks: tasks/pod_network/migrate_node.yml
 
     - name: Nodes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
 - name: Pod network | Complete the migration
   hosts: "{{ groups['kube_migration_all'] | default([]) }}"

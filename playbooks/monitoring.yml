@@ -21,7 +21,7 @@
   gather_facts: false
   tasks:
     - name: Monitoring | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -37,7 +37,7 @@
       register: __kube_monitor_node
 
     - name: Monitoring | Check the settings, and that each distribution has the packages
-      ansible.builtin.import_tasks: tasks/check_stages.yml
+      ansible.builtin.import_tasks: tasks/cluster/check_stages.yml
       vars:
         later_stages:
           monitoring: "{{ ansible_play_hosts }}"

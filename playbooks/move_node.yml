@@ -39,7 +39,7 @@
       report_only: true
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:
@@ -111,7 +111,7 @@
           run_once: true
 
         - name: Plan | Check the installed add-ons
-          ansible.builtin.import_tasks: tasks/addon_gates_check.yml
+          ansible.builtin.import_tasks: tasks/addons/check_gates.yml
 
     - name: Plan | Plan the run
       quorum.kubeadm.move_plan:
@@ -137,7 +137,7 @@
           run_once: true
 
         - name: Plan | Check the kubelets' settings, backups and monitoring
-          ansible.builtin.include_tasks: tasks/check_stages.yml
+          ansible.builtin.include_tasks: tasks/cluster/check_stages.yml
           vars:
             later_stages: "{{ __move_schedule.stages }}"
 
@@ -215,13 +215,13 @@
       when: __move.plan.restarts and __move.plan.drain_on is falsy
 
     - name: Move | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
         gates_resume: true
       when: __move.plan.drain == 'drained'
 
     - name: Move | Silence the host's alerts
-      ansible.builtin.include_tasks: tasks/silence.yml
+      ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
 
     - name: Move | Record the start
@@ -281,7 +281,7 @@
         rolespec_validate: false
 
     - name: Move | Configure the kubelet's service
-      ansible.builtin.include_tasks: tasks/configure_kubelet.yml
+      ansible.builtin.include_tasks: tasks/kubelet/configure.yml
 
 - name: Load balancers | Configure HAProxy and keepalived for the new address
   hosts: "{{ groups['kube_move_balancers'] | default([]) }}"
@@ -352,7 +352,7 @@
         addresses: "{{ __move.plan.new }}"
 
     - name: Return | Approve the kubelet's serving certificate
-      ansible.builtin.include_tasks: tasks/approve_serving.yml
+      ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
       when: kube_kubelet_serving_certificates | bool
 
     - name: Return | Uncordon the node
@@ -384,7 +384,7 @@
   gather_facts: false
   tasks:
     - name: End | Expire the silence
-      ansible.builtin.include_tasks: tasks/silence_end.yml
+      ansible.builtin.include_tasks: tasks/service/silence_end.yml
       when: __cluster.monitors is truthy
 
     - name: End | Delete the record

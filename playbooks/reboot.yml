@@ -37,7 +37,7 @@
   gather_facts: false
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -48,7 +48,7 @@
         rolespec_validate: false
 
     - name: Plan | Read the pools and task files
-      ansible.builtin.import_tasks: tasks/roll_options.yml
+      ansible.builtin.import_tasks: tasks/roll/options.yml
       vars:
         roll_default_batch: "{{ reboot_batch | default(1) }}"
 
@@ -57,13 +57,13 @@
       register: __drain
 
     - name: Plan | Read the state of the machines
-      ansible.builtin.import_tasks: tasks/power_facts.yml
+      ansible.builtin.import_tasks: tasks/power/facts.yml
       vars:
         power_reboot_reasons: true
         power_updates: "{{ reboot_upgrade_packages | default(false) }}"
 
     - name: Plan | Read the state of the cluster
-      ansible.builtin.import_tasks: tasks/power_cluster.yml
+      ansible.builtin.import_tasks: tasks/power/cluster.yml
 
     - name: Plan | Select the nodes to drain
       quorum.kubeadm.power_plan:
@@ -107,7 +107,7 @@
       run_once: true
 
     - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/power_groups.yml
+      ansible.builtin.import_tasks: tasks/power/groups.yml
 
 - name: Queue | Record the run on its machines
   hosts: "{{ groups['kube_reboot_queued'] | default([]) }}"
@@ -139,32 +139,32 @@
         rolespec_validate: false
 
     - name: Reboot | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
         gates_resume: true
       when: __power_inputs.reboots and __power_inputs.is_node
 
     - name: Reboot | Silence the machine's alerts
-      ansible.builtin.include_tasks: tasks/silence.yml
+      ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
 
     - name: Reboot | Run the user's tasks before the reboot
-      ansible.builtin.import_tasks: tasks/roll_before.yml
+      ansible.builtin.import_tasks: tasks/roll/before.yml
       when: __power_inputs.reboots
 
     - name: Reboot | Take the machine down
-      ansible.builtin.include_tasks: tasks/reboot_take_down.yml
+      ansible.builtin.include_tasks: tasks/reboot/take_down.yml
       when: __power_inputs.reboots
 
     - name: Reboot | Return the machine to service
-      ansible.builtin.include_tasks: tasks/reboot_return.yml
+      ansible.builtin.include_tasks: tasks/reboot/back.yml
       when: __power_inputs.reboots or __power_inputs.resumed
 
     - name: Reboot | Run the user's tasks after the reboot
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
     - name: Reboot | Expire the silence
-      ansible.builtin.include_tasks: tasks/silence_end.yml
+      ansible.builtin.include_tasks: tasks/service/silence_end.yml
       when: __cluster.monitors is truthy
 
 - name: Verify

@@ -23,7 +23,7 @@
   any_errors_fatal: true
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -93,7 +93,7 @@
     __added_keys: "{{ __recover.plan.added_keys[inventory_hostname] }}"
   tasks:
     - name: Keys | Add the keys
-      ansible.builtin.import_tasks: tasks/restore_keys.yml
+      ansible.builtin.import_tasks: tasks/restore/keys.yml
 
 - name: Fence | Stop the old etcd cluster and its clients
   hosts: "{{ groups['kube_recover_stop'] | default([]) }}"
@@ -166,7 +166,7 @@
 
     # No API server uses etcd yet.
     - name: Restore | Clear the alarms that a snapshot contains
-      ansible.builtin.import_tasks: tasks/free_etcd_space.yml
+      ansible.builtin.import_tasks: tasks/restore/free_etcd_space.yml
       vars:
         __is_restored: true
 
@@ -193,7 +193,7 @@
       run_once: true
 
     - name: Control planes | Warn about webhooks that can block the restored cluster
-      ansible.builtin.import_tasks: tasks/name_webhooks.yml
+      ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
 
 - name: External etcd | Prepare the fenced machines to rejoin
   hosts: "{{ groups['kube_recover_aside'] | default([]) }}"

@@ -1,5 +1,5 @@
 ---
-# Internal: the part of remove_node and replace_node that removes machines, as planned by tasks/removal_plan.yml. A machine is
+# Internal: the part of remove_node and replace_node that removes machines, as planned by tasks/removal/plan.yml. A machine is
 # reset only after its etcd member has been removed.
 #   removal_nodes  the machines to remove
 #   removal_turn   first, middle or last. The plays have hosts only if the plan has chosen this turn
@@ -14,7 +14,7 @@
   any_errors_fatal: true
   tasks:
     - name: Start | Find the route to the API
-      ansible.builtin.include_tasks: tasks/api_route.yml
+      ansible.builtin.include_tasks: tasks/cluster/api_route.yml
       vars:
         api_route_hosts: "{{ __cluster.host_roles | list }}"
       when: kube_api_reached_from | default('localhost') in __removal.schedule.names
@@ -32,7 +32,7 @@
         rolespec_validate: false
 
     - name: Drain | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
         gates_leaving: "{{ __removal.schedule.names }}"
 

@@ -20,7 +20,7 @@
   any_errors_fatal: true
   tasks:
     - name: Add-on | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 

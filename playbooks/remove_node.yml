@@ -31,18 +31,18 @@
     removal_replacement: ""
   tasks:
     - name: Plan | Plan the run and group the hosts
-      ansible.builtin.import_tasks: tasks/removal_plan.yml
+      ansible.builtin.import_tasks: tasks/removal/plan.yml
       vars:
         __during_ca_rotation: true
 
     - name: Plan | Check the monitors, which are reconfigured at the end
-      ansible.builtin.import_tasks: tasks/check_stages.yml
+      ansible.builtin.import_tasks: tasks/cluster/check_stages.yml
       vars:
         later_stages:
           monitoring: "{{ __removal.schedule.monitors }}"
 
     - name: Plan | Silence the machines' alerts
-      ansible.builtin.import_tasks: tasks/removal_silence.yml
+      ansible.builtin.import_tasks: tasks/removal/silence.yml
 
 - name: Remove the machines
   ansible.builtin.import_playbook: removal.yml
@@ -71,4 +71,4 @@
   gather_facts: false
   tasks:
     - name: Monitoring | Expire the silences
-      ansible.builtin.import_tasks: tasks/silence_end.yml
+      ansible.builtin.import_tasks: tasks/service/silence_end.yml

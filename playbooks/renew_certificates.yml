@@ -36,7 +36,7 @@
     kube_control_plane_renew_all: "{{ renew_all | default(false) }}"
   tasks:
     - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Check | Load the cluster's inputs
       ansible.builtin.import_role:
@@ -45,7 +45,7 @@
         rolespec_validate: false
 
     - name: Check | Read the certificates, and plan the renewal
-      ansible.builtin.import_tasks: tasks/renewal_plan.yml
+      ansible.builtin.import_tasks: tasks/renewal/plan.yml
 
     - name: Check | Check that it is safe to stop each control plane
       ansible.builtin.include_role:
@@ -80,7 +80,7 @@
   any_errors_fatal: true
   tasks:
     - name: Files | Renew the files
-      ansible.builtin.include_tasks: tasks/renew_etcd_files.yml
+      ansible.builtin.include_tasks: tasks/renewal/etcd_files.yml
 
 - name: Files | Replace expired certificates on the control planes
   hosts: "{{ groups['kube_renew_files'] | default([]) }}"
@@ -92,7 +92,7 @@
     kube_control_plane_renew_stages: [files]
   tasks:
     - name: Files | Renew the files
-      ansible.builtin.include_tasks: tasks/renew_control_plane_files.yml
+      ansible.builtin.include_tasks: tasks/renewal/control_plane_files.yml
 
 - name: Etcd | Renew one machine at a time, the leader last
   hosts: "{{ groups['kube_renew_etcd'] | default([]) }}"
@@ -101,7 +101,7 @@
   any_errors_fatal: true
   tasks:
     - name: Etcd | Renew one machine
-      ansible.builtin.include_tasks: tasks/renew_etcd.yml
+      ansible.builtin.include_tasks: tasks/renewal/etcd.yml
 
 - name: Control planes | Renew one at a time, the etcd leader last
   hosts: "{{ groups['kube_renew_control_plane'] | default([]) }}"
@@ -115,7 +115,7 @@
     renew_drained: "{{ __kube_control_plane_renewal.plan.restarts | length > 0 and not __renewal.plan.api_down }}"
   tasks:
     - name: Control planes | Renew one control plane
-      ansible.builtin.include_tasks: tasks/renew_control_plane.yml
+      ansible.builtin.include_tasks: tasks/renewal/control_plane.yml
 
 - name: Kubelets | Renew expired kubelet certificates on the control planes
   hosts: "{{ groups['kube_renew_kubelet'] | default([]) }}"
@@ -127,14 +127,14 @@
     kube_control_plane_renew_stages: [kubelet, proof]
   tasks:
     - name: Kubelets | Recreate kubelet.conf
-      ansible.builtin.include_tasks: tasks/renew_control_plane_files.yml
+      ansible.builtin.include_tasks: tasks/renewal/control_plane_files.yml
 
 - name: Workers | Rejoin the workers whose kubelet certificate has expired
   hosts: "{{ groups['kube_renew_worker'] | default([]) }}"
   gather_facts: false
   tasks:
     - name: Workers | Join with a new token
-      ansible.builtin.include_tasks: tasks/renew_workers.yml
+      ansible.builtin.include_tasks: tasks/renewal/workers.yml
 
 - name: Monitors | Renew the client certificates
   hosts: "{{ groups['kube_monitor'] | default([]) if not ansible_check_mode else [] }}"

@@ -31,7 +31,7 @@
     removal_replacement: "{{ replacement | default(node, true) | default('') }}"
   tasks:
     - name: Plan | Plan the run and group the hosts
-      ansible.builtin.import_tasks: tasks/removal_plan.yml
+      ansible.builtin.import_tasks: tasks/removal/plan.yml
 
 - name: Check the join before the old machine is removed
   ansible.builtin.import_playbook: site_prepare.yml
@@ -56,14 +56,14 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Copy the software
-      ansible.builtin.import_tasks: tasks/fetch_software.yml
+      ansible.builtin.import_tasks: tasks/software/fetch.yml
 
 - name: Monitoring | Silence the alerts of a machine that is removed first
   hosts: "{{ groups['kube_removal_first_through'] | default([]) }}"
   gather_facts: false
   tasks:
     - name: Monitoring | Silence the alerts
-      ansible.builtin.import_tasks: tasks/removal_silence.yml
+      ansible.builtin.import_tasks: tasks/removal/silence.yml
 
 # The plan chooses one of three turns for the removal. The first is for a machine that is rebuilt in place, or for an
 # external etcd member whose name the new one needs.
@@ -88,7 +88,7 @@
   gather_facts: false
   tasks:
     - name: Monitoring | Silence the alerts
-      ansible.builtin.import_tasks: tasks/removal_silence.yml
+      ansible.builtin.import_tasks: tasks/removal/silence.yml
 
 - name: Remove the old machine once the new one is prepared
   ansible.builtin.import_playbook: removal.yml
@@ -139,4 +139,4 @@
   gather_facts: false
   tasks:
     - name: Monitoring | Expire the silences
-      ansible.builtin.import_tasks: tasks/silence_end.yml
+      ansible.builtin.import_tasks: tasks/service/silence_end.yml

@@ -26,7 +26,7 @@
   any_errors_fatal: true
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:
@@ -193,7 +193,7 @@
       delay: 1
 
     - name: External etcd | Clear the alarms that the snapshot contains
-      ansible.builtin.import_tasks: tasks/free_etcd_space.yml
+      ansible.builtin.import_tasks: tasks/restore/free_etcd_space.yml
       run_once: true
 
 - name: Restore the cluster

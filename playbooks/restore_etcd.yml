@@ -26,7 +26,7 @@
     __restore_copy: /var/lib/quorum-kubeadm/restore/snapshot.db
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -65,7 +65,7 @@
 
     # Without quorum, requests to the API would only time out.
     - name: Plan | Warn about webhooks that can block the restored cluster
-      ansible.builtin.import_tasks: tasks/name_webhooks.yml
+      ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
       vars:
         webhooks_timeout: 0
       when: groups['kube_restore_quorum'] is defined
@@ -104,7 +104,7 @@
   any_errors_fatal: true
   tasks:
     - name: Snapshot | Copy the snapshot through the controller
-      ansible.builtin.include_tasks: tasks/copy_snapshot.yml
+      ansible.builtin.include_tasks: tasks/restore/copy_snapshot.yml
 
 - name: Snapshot | Restore the snapshot next to the current data, while the cluster is still running
   hosts: "{{ groups['kube_restore_prepare'] | default([]) }}"
@@ -130,7 +130,7 @@
     __added_keys: "{{ __restore.plan.added_keys[inventory_hostname] }}"
   tasks:
     - name: Keys | Add the keys
-      ansible.builtin.import_tasks: tasks/restore_keys.yml
+      ansible.builtin.import_tasks: tasks/restore/keys.yml
 
 - name: Fence | Stop the old etcd cluster and its clients
   hosts: "{{ groups['kube_restore_stop'] | default([]) }}"
@@ -209,7 +209,7 @@
 
     # No API server uses etcd yet.
     - name: Restore | Clear the alarms that the snapshot contains
-      ansible.builtin.import_tasks: tasks/free_etcd_space.yml
+      ansible.builtin.import_tasks: tasks/restore/free_etcd_space.yml
       vars:
         __is_restored: true
       run_once: true
@@ -238,7 +238,7 @@
       run_once: true
 
     - name: Control planes | Warn about webhooks that can block the restored cluster
-      ansible.builtin.import_tasks: tasks/name_webhooks.yml
+      ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
 
     - name: Control planes | Wait until the kubelets have renewed their Leases
       quorum.kubeadm.cluster_info:

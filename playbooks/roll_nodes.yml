@@ -1,6 +1,6 @@
 ---
 # Internal: the part of upgrade, rolling_restart and upgrade_containerd that changes the nodes. Follows the plan from
-# tasks/roll_plan.yml, and takes a node out of service only when that is safe.
+# tasks/roll/plan.yml, and takes a node out of service only when that is safe.
 #   roll_change   the task file that changes a node
 
 - name: Nodes | Return nodes from an interrupted run to service
@@ -16,10 +16,10 @@
         rolespec_validate: false
 
     - name: Nodes | Return the node to service
-      ansible.builtin.include_tasks: tasks/return_to_service.yml
+      ansible.builtin.include_tasks: tasks/roll/return_to_service.yml
 
     - name: Nodes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
 - name: Control planes | Update one at a time
   hosts: "{{ groups['kube_upgrade_control_plane'] | default([]) }}"
@@ -45,25 +45,25 @@
         rolespec_validate: false
 
     - name: Control planes | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
         gates_resume: true
 
     - name: Control planes | Silence the host's alerts
-      ansible.builtin.include_tasks: tasks/silence.yml
+      ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
 
     - name: Control planes | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll_before.yml
+      ansible.builtin.import_tasks: tasks/roll/before.yml
 
     - name: Control planes | Update the control plane
-      ansible.builtin.include_tasks: tasks/roll_node.yml
+      ansible.builtin.include_tasks: tasks/roll/node.yml
 
     - name: Control planes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
     - name: Control planes | Expire the silence
-      ansible.builtin.include_tasks: tasks/silence_end.yml
+      ansible.builtin.include_tasks: tasks/service/silence_end.yml
       when: __cluster.monitors is truthy
 
 - name: Workers | Update in batches
@@ -84,23 +84,23 @@
         rolespec_validate: false
 
     - name: Workers | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
         gates_resume: true
 
     - name: Workers | Silence the hosts' alerts
-      ansible.builtin.include_tasks: tasks/silence.yml
+      ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
 
     - name: Workers | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll_before.yml
+      ansible.builtin.import_tasks: tasks/roll/before.yml
 
     - name: Workers | Update the workers of this batch
-      ansible.builtin.include_tasks: tasks/roll_node.yml
+      ansible.builtin.include_tasks: tasks/roll/node.yml
 
     - name: Workers | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
     - name: Workers | Expire the silence
-      ansible.builtin.include_tasks: tasks/silence_end.yml
+      ansible.builtin.include_tasks: tasks/service/silence_end.yml
       when: __cluster.monitors is truthy

@@ -47,12 +47,12 @@
     roll_operation: restart
   tasks:
     - name: Plan | Plan the run and group the nodes
-      ansible.builtin.import_tasks: tasks/roll_plan.yml
+      ansible.builtin.import_tasks: tasks/roll/plan.yml
 
 - name: Nodes | Restart the nodes one at a time
   ansible.builtin.import_playbook: roll_nodes.yml
   vars:
-    roll_change: restart_node
+    roll_change: restart/node
     kube_control_plane_restart_pods: "{{ __roll_scope.restart_pods }}"
     # Certificates are left to the renew_certificates playbook.
     kube_control_plane_renew_certificates: false
@@ -69,7 +69,7 @@
         rolespec_validate: false
 
     - name: Serving certificates | Approve the requests
-      ansible.builtin.include_tasks: tasks/approve_serving.yml
+      ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
       when: kube_kubelet_serving_certificates | bool
 
 - name: Verify
@@ -87,4 +87,4 @@
       register: __upgrade_after
 
     - name: End | Complete the record
-      ansible.builtin.include_tasks: tasks/roll_end.yml
+      ansible.builtin.include_tasks: tasks/roll/end.yml

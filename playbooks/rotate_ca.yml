@@ -33,7 +33,7 @@
       roles: "{{ __cluster.host_roles[inventory_hostname] }}"
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -76,7 +76,7 @@
       delegate_to: "{{ __rotation_balancer }}"
 
     - name: Plan | Check that it is safe to stop each control plane
-      ansible.builtin.include_tasks: tasks/rotate_ca_safety_check.yml
+      ansible.builtin.include_tasks: tasks/ca_rotation/safety_check.yml
       when: inventory_hostname in __rotation.plan.checked_planes
 
     - name: Plan | Check that it is safe to restart each external etcd member

@@ -38,7 +38,7 @@
   module_defaults: *host
   tasks:
     - name: Etcd | Prepare the restart
-      ansible.builtin.include_tasks: tasks/rotate_ca_etcd.yml
+      ansible.builtin.include_tasks: tasks/ca_rotation/etcd.yml
       when: not __rotation.plan.outage
 
     - name: Etcd | Replace the files, and restart the member
@@ -65,7 +65,7 @@
       when: inventory_hostname not in __rotation.plan.down[rotate_ca_pass]
       block:
         - name: Control planes | Check that it is safe to stop the control plane
-          ansible.builtin.include_tasks: tasks/rotate_ca_safety_check.yml
+          ansible.builtin.include_tasks: tasks/ca_rotation/safety_check.yml
 
         - name: Control planes | Drain the control plane in HAProxy
           ansible.builtin.include_role:
@@ -79,7 +79,7 @@
             loop_var: __rotation_balancer
 
         - name: Control planes | Prepare the restart of its etcd member
-          ansible.builtin.include_tasks: tasks/rotate_ca_etcd.yml
+          ansible.builtin.include_tasks: tasks/ca_rotation/etcd.yml
           when: __rotation.plan.restarts_etcd
 
     - name: Control planes | Replace the files, and restart the static pods

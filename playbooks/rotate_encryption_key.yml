@@ -19,7 +19,7 @@
   any_errors_fatal: true
   tasks:
     - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Check | Load the cluster's inputs
       ansible.builtin.import_role:
@@ -28,10 +28,10 @@
         rolespec_validate: false
 
     - name: Check | Return the API server of an interrupted run to service
-      ansible.builtin.import_tasks: tasks/rotate_resume.yml
+      ansible.builtin.import_tasks: tasks/encryption/resume.yml
 
     - name: Check | Read the keys
-      ansible.builtin.import_tasks: tasks/rotate_read_keys.yml
+      ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Check | Read the nodes of the cluster
       quorum.kubeadm.cluster_info:
@@ -101,7 +101,7 @@
         rolespec_validate: false
 
     - name: Add | Add the key on one control plane
-      ansible.builtin.include_tasks: tasks/rotate_node.yml
+      ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Promote | Check that every API server can read with the new key
   hosts: "{{ groups['kube_rotate_promote_check'] | default([]) }}"
@@ -109,7 +109,7 @@
   any_errors_fatal: true
   tasks:
     - name: Promote | Read the keys
-      ansible.builtin.import_tasks: tasks/rotate_read_keys.yml
+      ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Promote | Check the keys
       quorum.kubeadm.encryption_plan:
@@ -134,7 +134,7 @@
         rolespec_validate: false
 
     - name: Promote | Promote the key on one control plane
-      ansible.builtin.include_tasks: tasks/rotate_node.yml
+      ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Rewrite | Encrypt all stored data with the new key
   hosts: "{{ groups['kube_rotate_rewrite'] | default([]) }}"
@@ -148,7 +148,7 @@
         rolespec_validate: false
 
     - name: Rewrite | Read the keys
-      ansible.builtin.import_tasks: tasks/rotate_read_keys.yml
+      ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Rewrite | Check that every API server writes with the new key
       quorum.kubeadm.encryption_plan:
@@ -175,7 +175,7 @@
       run_once: true
 
     - name: Rewrite | Read the keys again
-      ansible.builtin.import_tasks: tasks/rotate_read_keys.yml
+      ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Rewrite | Check that the old key is no longer needed
       quorum.kubeadm.encryption_plan:
@@ -203,7 +203,7 @@
         rolespec_validate: false
 
     - name: Drop | Remove the key on one control plane
-      ansible.builtin.include_tasks: tasks/rotate_node.yml
+      ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

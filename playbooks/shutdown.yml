@@ -24,7 +24,7 @@
   gather_facts: false
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -35,10 +35,10 @@
         rolespec_validate: false
 
     - name: Plan | Read the state of the machines
-      ansible.builtin.import_tasks: tasks/power_facts.yml
+      ansible.builtin.import_tasks: tasks/power/facts.yml
 
     - name: Plan | Read the state of the cluster
-      ansible.builtin.import_tasks: tasks/power_cluster.yml
+      ansible.builtin.import_tasks: tasks/power/cluster.yml
 
     - name: Plan | Plan the shutdown
       quorum.kubeadm.power_plan:
@@ -54,7 +54,7 @@
       run_once: true
 
     - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/power_groups.yml
+      ansible.builtin.import_tasks: tasks/power/groups.yml
 
 - name: Add-ons | Wait until the add-ons allow a shutdown
   hosts: "{{ groups['kube_shutdown_cordon'] | default([]) }}"
@@ -68,7 +68,7 @@
         rolespec_validate: false
 
     - name: Add-ons | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addon_gates.yml
+      ansible.builtin.import_tasks: tasks/addons/gates.yml
 
 - name: Backup
   ansible.builtin.import_playbook: backup_etcd.yml
@@ -117,7 +117,7 @@
   any_errors_fatal: true
   tasks:
     - name: Workers | Power off the machines
-      ansible.builtin.import_tasks: tasks/power_off.yml
+      ansible.builtin.import_tasks: tasks/power/power_off.yml
 
 # The Lease can be neither renewed nor released without the API, and startup would have to wait for it to expire.
 - name: Lock | Release the run lock before the API stops
@@ -135,7 +135,7 @@
   any_errors_fatal: true
   tasks:
     - name: Control planes | Power off the machines
-      ansible.builtin.import_tasks: tasks/power_off.yml
+      ansible.builtin.import_tasks: tasks/power/power_off.yml
 
 - name: Etcd | Power off
   hosts: "{{ groups['kube_shutdown_etcd'] | default([]) }}"
@@ -143,7 +143,7 @@
   any_errors_fatal: true
   tasks:
     - name: Etcd | Power off the machines
-      ansible.builtin.import_tasks: tasks/power_off.yml
+      ansible.builtin.import_tasks: tasks/power/power_off.yml
 
 - name: Load balancers | Power off
   hosts: "{{ groups['kube_shutdown_load_balancer'] | default([]) }}"
@@ -151,4 +151,4 @@
   any_errors_fatal: true
   tasks:
     - name: Load balancers | Power off the machines
-      ansible.builtin.import_tasks: tasks/power_off.yml
+      ansible.builtin.import_tasks: tasks/power/power_off.yml

@@ -183,7 +183,7 @@
   any_errors_fatal: true
   tasks:
     - name: First control plane | Check it
-      ansible.builtin.include_tasks: tasks/require_seed.yml
+      ansible.builtin.include_tasks: tasks/site/require_seed.yml
       run_once: true
 
 - name: Load balancers | Configure HAProxy and keepalived for the API servers
@@ -212,7 +212,7 @@
   any_errors_fatal: true
   tasks:
     - name: Endpoint | Check it
-      ansible.builtin.import_tasks: tasks/check_endpoint.yml
+      ansible.builtin.import_tasks: tasks/site/check_endpoint.yml
 
 - name: First control plane | Restore etcd's data, for restore_cluster
   hosts: "{{ groups['kube_site_restore'] | default([]) }}"
@@ -241,11 +241,11 @@
     kube_control_plane_etcd_host: "{{ __site.etcd.ca_host }}"
   tasks:
     - name: First control plane | Start the cluster
-      ansible.builtin.include_tasks: tasks/init_{{ __site.etcd.topology }}.yml
+      ansible.builtin.include_tasks: tasks/site/init_{{ __site.etcd.topology }}.yml
       when: __site.starts_cluster
 
     - name: First control plane | Load the images on the other nodes
-      ansible.builtin.import_tasks: tasks/load_images.yml
+      ansible.builtin.import_tasks: tasks/software/load_images.yml
       when: not __site.starts_cluster
 
 - name: First control plane | Check that it has not failed
@@ -254,7 +254,7 @@
   any_errors_fatal: true
   tasks:
     - name: First control plane | Check it
-      ansible.builtin.include_tasks: tasks/require_seed.yml
+      ansible.builtin.include_tasks: tasks/site/require_seed.yml
       run_once: true
 
 - name: Cluster | Copy the kubeconfig to the controller and apply the pod network
@@ -282,7 +282,7 @@
       no_log: true
 
     - name: Cluster | Warn about webhooks that can block a restored cluster
-      ansible.builtin.include_tasks: tasks/name_webhooks.yml
+      ansible.builtin.include_tasks: tasks/restore/name_webhooks.yml
       when: site_restores | default('') | length > 0
       run_once: true
 
@@ -299,7 +299,7 @@
   any_errors_fatal: true
   tasks:
     - name: Endpoint | Check it
-      ansible.builtin.import_tasks: tasks/check_endpoint.yml
+      ansible.builtin.import_tasks: tasks/site/check_endpoint.yml
 
 # In the restored data these Nodes are still Ready, and kubeadm refuses to join a machine under the name of a Ready Node.
 - name: Cluster | Delete the Nodes of the lost machines, for restore_cluster
@@ -455,7 +455,7 @@
       changed_when: false # changes only the in-memory inventory
 
     - name: Cluster | Approve the kubelets' serving certificates
-      ansible.builtin.include_tasks: tasks/approve_serving.yml
+      ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
       vars:
         serving_expected: "{{ __outcome.joined }}"
       when: kube_kubelet_serving_certificates | bool
@@ -489,7 +489,7 @@
   any_errors_fatal: true
   tasks:
     - name: Cluster | Apply the settings
-      ansible.builtin.import_tasks: tasks/core_addons.yml
+      ansible.builtin.import_tasks: tasks/cluster/core_addons.yml
       when: site_addons | default(true)
 
 - name: Backups | Configure the backup timer
@@ -497,7 +497,7 @@
   gather_facts: false
   tasks:
     - name: Backups | Configure the timer
-      ansible.builtin.include_tasks: tasks/backup_program.yml
+      ansible.builtin.include_tasks: tasks/backup/program.yml
 
 - name: Certificates | Configure the renewal timer
   hosts: "{{ groups['kube_site_renewal_timer'] | default([]) }}"
@@ -526,7 +526,7 @@
         rolespec_validate: false
 
     - name: Add-ons | Apply the add-ons
-      ansible.builtin.import_tasks: tasks/addons.yml
+      ansible.builtin.import_tasks: tasks/addons/apply.yml
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

@@ -31,7 +31,7 @@
   gather_facts: false
   tasks:
     - name: Plan | Read the state of the machines
-      ansible.builtin.import_tasks: tasks/power_facts.yml
+      ansible.builtin.import_tasks: tasks/power/facts.yml
 
     - name: Plan | Plan the startup
       quorum.kubeadm.power_plan:
@@ -41,7 +41,7 @@
       run_once: true
 
     - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/power_groups.yml
+      ansible.builtin.import_tasks: tasks/power/groups.yml
 
 - name: Health | Wait until the machines are healthy
   hosts: "{{ groups['kube_startup'] | default([]) }}"
@@ -61,7 +61,7 @@
   gather_facts: false
   tasks:
     - name: Service | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
 
@@ -86,7 +86,7 @@
       when: __power_inputs.was_shut_down
 
     - name: Service | Approve the requests of kubelets whose serving certificate has expired
-      ansible.builtin.include_tasks: tasks/approve_serving.yml
+      ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
       when: kube_kubelet_serving_certificates | bool
 
 - name: Verify

@@ -48,7 +48,7 @@
     kube_preflight_api_urls: "{{ __cluster.api_urls }}"
   tasks:
     - name: Plan | Plan the run and group the nodes
-      ansible.builtin.import_tasks: tasks/roll_plan.yml
+      ansible.builtin.import_tasks: tasks/roll/plan.yml
 
 # One control plane at a time, because importing images is heavy on disk and CPU.
 - name: Software | Copy the release to the control planes
@@ -62,7 +62,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Copy the software
-      ansible.builtin.include_tasks: tasks/upgrade_stage.yml
+      ansible.builtin.include_tasks: tasks/upgrade/stage.yml
 
 - name: Software | Copy the release to the workers
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"
@@ -75,7 +75,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Copy the software
-      ansible.builtin.include_tasks: tasks/upgrade_stage.yml
+      ansible.builtin.include_tasks: tasks/upgrade/stage.yml
 
 - name: Snapshot | Take an etcd snapshot before the first change
   hosts: "{{ groups['kube_upgrade_snapshot'] | default([]) }}"
@@ -99,7 +99,7 @@
 - name: Nodes | Upgrade the nodes one at a time
   ansible.builtin.import_playbook: roll_nodes.yml
   vars:
-    roll_change: "upgrade_{{ __roll.role }}"
+    roll_change: "upgrade/{{ __roll.role }}"
 
 - name: Add-ons | Upgrade CoreDNS and kube-proxy
   hosts: "{{ groups['kube_upgrade_addons'] | default([]) }}"
@@ -152,4 +152,4 @@
       register: __upgrade_after
 
     - name: End | Complete the record
-      ansible.builtin.include_tasks: tasks/roll_end.yml
+      ansible.builtin.include_tasks: tasks/roll/end.yml

@@ -23,7 +23,7 @@
     kube_preflight_api_urls: "{{ __cluster.api_urls }}"
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:
@@ -38,7 +38,7 @@
       ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play before it is reported
 
     - name: Plan | Check that this collection manages the nodes
-      ansible.builtin.import_tasks: tasks/check_origin.yml
+      ansible.builtin.import_tasks: tasks/cluster/check_origin.yml
       vars:
         origin_operation: pod_network
 
@@ -74,7 +74,7 @@
       run_once: true
 
     - name: Plan | Check the rollout
-      ansible.builtin.import_tasks: tasks/cni_checks.yml
+      ansible.builtin.import_tasks: tasks/pod_network/checks.yml
       vars:
         kube_cni_workload_image: &image "{{ kube_verify_image | default(__kube_cni_plan.probe_image) }}"
 
@@ -88,7 +88,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Install the plugins and images
-      ansible.builtin.import_tasks: tasks/cni_software.yml
+      ansible.builtin.import_tasks: tasks/pod_network/software.yml
 
 - name: Pod network | Roll out the upgrade one node at a time
   hosts: kube_control_plane:kube_node

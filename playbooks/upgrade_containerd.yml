@@ -43,7 +43,7 @@
     roll_operation: containerd
   tasks:
     - name: Plan | Plan the run and group the nodes
-      ansible.builtin.import_tasks: tasks/roll_plan.yml
+      ansible.builtin.import_tasks: tasks/roll/plan.yml
 
 - name: Software | Copy the release to every outdated node
   hosts: "{{ groups['kube_upgrade_stage'] | default([]) }}"
@@ -55,7 +55,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Copy the binaries
-      ansible.builtin.import_tasks: tasks/fetch_software.yml
+      ansible.builtin.import_tasks: tasks/software/fetch.yml
 
     - name: Software | Load the cluster's inputs
       ansible.builtin.import_role:
@@ -76,7 +76,7 @@
 - name: Nodes | Upgrade the nodes one at a time
   ansible.builtin.import_playbook: roll_nodes.yml
   vars:
-    roll_change: containerd_node
+    roll_change: upgrade/containerd
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
@@ -93,4 +93,4 @@
       register: __upgrade_after
 
     - name: End | Complete the record
-      ansible.builtin.include_tasks: tasks/roll_end.yml
+      ansible.builtin.include_tasks: tasks/roll/end.yml

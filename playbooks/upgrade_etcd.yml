@@ -25,7 +25,7 @@
   any_errors_fatal: true
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/take_run_lock.yml
+      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Read the host's facts
       ansible.builtin.import_role:
@@ -34,7 +34,7 @@
       ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play before it is reported
 
     - name: Plan | Check that this collection manages the machines
-      ansible.builtin.import_tasks: tasks/check_origin.yml
+      ansible.builtin.import_tasks: tasks/cluster/check_origin.yml
       vars:
         origin_operation: etcd
 
@@ -53,7 +53,7 @@
       run_once: true
 
     - name: Plan | Check the task files
-      ansible.builtin.import_tasks: tasks/roll_options.yml
+      ansible.builtin.import_tasks: tasks/roll/options.yml
 
     - name: Plan | Plan the upgrade
       quorum.kubeadm.upgrade_etcd_plan:
@@ -83,7 +83,7 @@
     kube_bundle_roles: [etcd]
   tasks:
     - name: Software | Copy the binaries
-      ansible.builtin.import_tasks: tasks/fetch_software.yml
+      ansible.builtin.import_tasks: tasks/software/fetch.yml
 
 - name: Snapshot | Take an etcd snapshot before the first change
   hosts: "{{ groups['kube_upgrade_etcd_snapshot'] | default([]) }}"
@@ -109,7 +109,7 @@
         rolespec_validate: false
 
     - name: Etcd | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
 - name: Etcd | Upgrade one member at a time, the leader last
   hosts: "{{ groups['kube_upgrade_etcd'] | default([]) }}"
@@ -120,11 +120,11 @@
     etcd_member_urls: "{{ __cluster.etcd_urls }}"
   tasks:
     - name: Etcd | Silence the host's alerts
-      ansible.builtin.include_tasks: tasks/silence.yml
+      ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
 
     - name: Etcd | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll_before.yml
+      ansible.builtin.import_tasks: tasks/roll/before.yml
 
     - name: Etcd | Install the new binaries
       quorum.kubeadm.bundle_files:
@@ -139,10 +139,10 @@
         rolespec_validate: false
 
     - name: Etcd | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll_after.yml
+      ansible.builtin.import_tasks: tasks/roll/after.yml
 
     - name: Etcd | Expire the silence
-      ansible.builtin.include_tasks: tasks/silence_end.yml
+      ansible.builtin.include_tasks: tasks/service/silence_end.yml
       when: __cluster.monitors is truthy
 
 - name: Verify

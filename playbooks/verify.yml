@@ -32,7 +32,7 @@
   gather_facts: false
   tasks:
     - name: Verify | Find the route to the API
-      ansible.builtin.import_tasks: tasks/api_route.yml
+      ansible.builtin.import_tasks: tasks/cluster/api_route.yml
       vars:
         api_route_hosts: "{{ __cluster.host_roles | list }}"
 

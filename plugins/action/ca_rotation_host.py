@@ -11,14 +11,14 @@ from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.files import Contents
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import Contents
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import (
     KEY_HOLDERS,
     PREPARE,
     RUN_AGAIN,
     parse_record,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_host import REQUIRED, SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -31,7 +31,7 @@ READ_FILES = ("apply", "prove", "admit", "readmit")
 def issued_for(options: Mapping[str, Any], keyring: Mapping[str, Any], files: Contents) -> dict[str, Any]:
     """A host gets only the CA keys that it already has a predecessor of."""
     # ansible-test imports plugins where the cryptography package is not installed.
-    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.rotation.changes import HostStage  # noqa: PLC0415 - see above
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage  # noqa: PLC0415 - see above
 
     step, roles, keys = options["step"], options["roles"], keyring["private"]
     if step == "prepare":

@@ -10,9 +10,9 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import CLUSTER_CA, HostRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import CLUSTER_CA, HostRecord
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_keys import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -22,8 +22,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 
 def keys_of(options: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
     # ansible-test imports plugins where the cryptography package is not installed.
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import host_results, keyring  # noqa: PLC0415 - see above
     from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue  # noqa: PLC0415 - see above
-    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.rotation import host_results, keyring  # noqa: PLC0415 - see above
 
     now, plan = datetime.now(UTC), options["plan"]
     facts = host_results.read_facts(options["roles"], hostvars, now)

@@ -10,8 +10,8 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.facts import RotationRequest
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.plan import plan_rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import plan_rotation
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_plan import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
@@ -21,7 +21,7 @@ class ActionModule(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         # ansible-test imports plugins where the cryptography package is not installed.
-        from ansible_collections.quorum.kubeadm.plugins.plugin_utils.rotation import host_results, keyring  # noqa: PLC0415 - see above
+        from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import host_results, keyring  # noqa: PLC0415 - see above
 
         now, hostvars = datetime.now(UTC), task_vars["hostvars"]
         facts = host_results.read_facts(options["roles"], hostvars, now)

@@ -92,14 +92,14 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import parse_record
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import PARTS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import RotationHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import leak
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import parse_record
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.slots import PARTS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.steps import RotationHost
 
 STEPS = "prepare apply prove publish cluster admit shut_out readmit dismiss report finish forget"
 SPEC: dict[str, Any] = {

@@ -57,11 +57,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import RotationHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.steps import RotationHost
 
 SPEC: dict[str, Any] = {
     "roles": {"type": "list", "elements": "str", "required": True},

@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import VARIABLES
-from tests.consistency.repo import playbook_files
+from tests.consistency.repo import ROOT, playbook_files
 
 
 def drain_calls(value: Any) -> Iterator[dict[str, Any]]:
@@ -24,7 +24,7 @@ def drain_calls(value: Any) -> Iterator[dict[str, Any]]:
 
 def test_drain_options_come_from_the_variables_that_messages_name() -> None:
     calls = [
-        (path.name, call)
+        (str(path.relative_to(ROOT / "playbooks")).removeprefix("tasks/"), call)
         for path in playbook_files("**/*.yml")
         if "kube_drain" in (text := path.read_text()) and path.name != "drill.yml"  # a drill has no drain options
         for call in drain_calls(yaml.safe_load(text))

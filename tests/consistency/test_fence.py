@@ -38,7 +38,7 @@ WITHOUT |= {"kubeconfig"}
 # Only rotate_ca imports this.
 WITHOUT |= {"rotate_ca_stage"}
 PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in WITHOUT)
-TAKES = "tasks/take_run_lock.yml"
+TAKES = "tasks/cluster/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
 SHARED = "kubeadm"
 
@@ -79,7 +79,7 @@ def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
     first = next(tasks(path))
     named = first["ansible.builtin.import_tasks"]
     (inner, *_others) = tasks(ROOT / "playbooks" / named)
-    assert TAKES in (named, f"tasks/{inner.get('ansible.builtin.import_tasks')}")
+    assert named == TAKES or inner.get("ansible.builtin.import_tasks") == "../cluster/take_run_lock.yml"
 
 
 def test_the_lock_is_one_task_of_the_run() -> None:

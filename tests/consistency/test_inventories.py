@@ -184,7 +184,7 @@ def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> Non
         "tasks": [
             {
                 "name": "Layout",
-                "ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks" / "cluster_layout.yml"),
+                "ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks/cluster/layout.yml"),
             },
             {"name": "Delegated", "ansible.builtin.raw": "true", "delegate_to": "node1"},
         ],
@@ -205,7 +205,7 @@ def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
         "vars": play["vars"]
         | {"role_path": str(role), "kube_lb_interface": "eth0", "kube_lb_ca": "a CA", "ansible_become": False}
         | {"kube_lb_keepalived_subsecond_checks": False},
-        "pre_tasks": [{"ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks" / "cluster_layout.yml")}],
+        "pre_tasks": [{"ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks/cluster/layout.yml")}],
         "vars_files": [
             *(str(ROOT / "roles" / name / "defaults" / "main.yml") for name in ("kube", "kube_lb")),
             str(role / "vars" / "main.yml"),

@@ -27,7 +27,7 @@ def names(tasks: list[dict[str, Any]] | None) -> Iterator[str]:
 def titles() -> list[str]:
     """What Ansible prints when a task begins."""
     found = []
-    for path in (*playbook_files(), *ROOT.glob("playbooks/tasks/*.yml")):
+    for path in (*playbook_files(), *ROOT.glob("playbooks/tasks/**/*.yml")):
         found += [f"TASK [{name}]" for name in names(load(path))]
         found += [f"PLAY [{play['name']}]" for play in load(path) if "name" in play]
     for path in ROOT.glob("roles/*/tasks/*.yml"):

@@ -14,7 +14,7 @@ from tests.consistency.repo import ROOT, load, playbook_files, tasks
 PLAYBOOKS = ROOT / "playbooks"
 STOPS = {"ansible.builtin.assert", "ansible.builtin.fail"}
 INCLUDES = ("ansible.builtin.import_tasks", "ansible.builtin.include_tasks")
-LOCK = "take_run_lock | Take the cluster's lock"
+LOCK = "cluster | take_run_lock | Take the cluster's lock"
 OUTCOME, MEASURED = "reports the outcome of a change", "judges a measurement that was just taken"
 # For each task, why no plan can detect the problem up front. If a plan can, check it there and add a case to
 # test_validate_first_plays.py.
@@ -24,11 +24,11 @@ LATE = {
     "Drill | Stop if the machine did not respond": OUTCOME,
     "Hosts | Check for leftovers": OUTCOME,
     "Nodes | Fail if a service runs with old settings": OUTCOME,
-    "require_seed | Stop if the first control plane has failed": OUTCOME,
+    "site | require_seed | Stop if the first control plane has failed": OUTCOME,
     "Report | Fail if the result is not as expected": OUTCOME,
     "Role | Refuse to run outside the playbooks": "no playbook runs it",
     "join | Report both errors": OUTCOME,
-    "roll_task_files | Stop because a task failed": OUTCOME,
+    "roll | task_files | Stop because a task failed": OUTCOME,
     "watched | Stop if clients are already waiting": MEASURED,
 }
 
@@ -58,6 +58,6 @@ def planning_tasks(playbook: Path) -> set[str]:
 
 def test_no_later_stage_refuses_what_the_plan_could_know() -> None:
     early = {name for playbook in playbook_files() for name in planning_tasks(playbook)}
-    files = [*playbook_files(), *PLAYBOOKS.glob("tasks/*.yml"), *ROOT.glob("roles/*/tasks/*.yml")]
+    files = [*playbook_files(), *PLAYBOOKS.glob("tasks/**/*.yml"), *ROOT.glob("roles/*/tasks/*.yml")]
     stopping = {task["name"] for path in files for task in tasks(path) if STOPS & set(task)}
     assert stopping - early == set(LATE)

@@ -20,7 +20,7 @@ LEVELS = (
     ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
     ("certificates", "encryption", "reset", "site", "snapshot", "verify"),
     ("backup", "core_addons", "preflight", "removal", "upgrade"),
-    ("drift", "drills", "endpoint", "monitoring", "move", "power", "restore", "rotation"),
+    ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
     ("adoption",),
 )
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}

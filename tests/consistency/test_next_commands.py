@@ -31,8 +31,8 @@ INPUTS = {name for role in ROLES for name in (*options(role), *defaults(role))}
 def text_of(playbook: Path) -> str:
     """The text of a playbook, its imported playbooks and its task files."""
     text = playbook.read_text()
-    names = re.findall(r"(?:import_playbook|import_tasks|include_tasks): (?:tasks/)?(\w+\.yml)", text)
-    below = [ROOT / "playbooks" / name for name in names] + [ROOT / "playbooks" / "tasks" / name for name in names]
+    names = re.findall(r"(?:import_playbook|import_tasks|include_tasks): ([\w./]+\.yml)", text)
+    below = [(playbook.parent / name).resolve() for name in names]
     return "\n".join([text, *(text_of(path) for path in below if path.exists() and path != playbook)])
 
 

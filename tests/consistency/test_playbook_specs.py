@@ -46,7 +46,7 @@ def source(name: str) -> str:
         # A mapping key, an attribute or a role's entry point does not refer to a task file of the same name.
         words = set(re.findall(r"(?<!tasks_from: )(?<!\.)\b\w+\b(?!:)", text))
         todo += [FOLDER / f"{part}.yml" for part in IMPORT.findall(text) if part not in NAMES]
-        todo += [task for task in FOLDER.glob("tasks/*.yml") if task.stem in words]
+        todo += [task for task in FOLDER.glob("tasks/**/*.yml") if task.stem in words]
         for prefix in re.findall(r'(?:include_tasks|roll_change): "?(?:tasks/)?(\w+_)\{\{', text):
             todo += FOLDER.glob(f"tasks/{prefix}*.yml")
     return "\n".join(seen.values())

@@ -31,7 +31,7 @@ def derived(inventory: Path, tmp_path: Path, **variables: str) -> dict[str, Any]
             **variables,
         },
         "tasks": [
-            {"ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks" / "cluster_layout.yml")},
+            {"ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks/cluster/layout.yml")},
             {"name": "Show | It", "ansible.builtin.debug": {"msg": "@{{ __cluster.layout | to_json }}@"}},
         ],
     }

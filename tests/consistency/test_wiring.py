@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import regi
 from tests.consistency.repo import ROOT, load, playbook_files
 
 PLAYBOOKS = playbook_files()
-FILES = [*PLAYBOOKS, *sorted((ROOT / "playbooks" / "tasks").glob("*.yml"))]
+FILES = [*PLAYBOOKS, *sorted((ROOT / "playbooks" / "tasks").rglob("*.yml"))]
 ROLE_TASKS = sorted(ROOT.glob("roles/*/tasks/*.yml"))
 PUBLIC = [path for path in PLAYBOOKS if path.with_suffix(".meta.yml").exists()]
 IMPORT = "ansible.builtin.import_playbook"

@@ -32,7 +32,7 @@ MIRRORED, REMOVED, OWN = "mirrored.lab.invalid", "removed.lab.invalid", "own.lab
 MIRROR_PORT, PRIVATE_PORT, CLOSED_PORT = 5055, 5056, 5057
 PASSWORDS = {MIRROR_PORT: "only-for-the-mirror", PRIVATE_PORT: "only-for-the-registry"}
 ENABLE, AT_REST = "playbooks/enable_encryption.yml", "kube_control_plane_encryption_at_rest"
-HALFWAY = Point("the second API server gets the key", r"TASK .*encryption_restart \| Restart the API server", 3, 2)
+HALFWAY = Point("the second API server gets the key", r"TASK .*encryption \| restart \| Restart the API server", 3, 2)
 CANARY = "written-in-plaintext"
 
 

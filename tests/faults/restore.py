@@ -56,7 +56,7 @@ with open(sys.argv[1], "r+b") as stream:
     stream.seek(5_000_000)
     stream.write(bytes([byte ^ 4]))
 """
-# playbooks/tasks/copy_snapshot.yml stages a snapshot here while copying it from one machine to the others.
+# playbooks/tasks/restore/copy_snapshot.yml stages a snapshot here while copying it from one machine to the others.
 CARRIED = Path.home() / ".ansible" / "quorum-kubeadm"
 # Seconds of writes before and after the snapshot.
 WRITES = 8.0

@@ -196,7 +196,7 @@ def test_rook_is_removable_only_without_volumes_and_without_its_cluster(rook: Ro
 
 def test_the_task_files_stop_a_whole_batch(rook: Rook, kubeconfig: Path, tmp_path: Path) -> None:
     rook.health("HEALTH_WARN", DEGRADED)
-    files = [str(ROOT / "playbooks" / "tasks" / f"{name}.yml") for name in ("addon_gates_check", "addon_gates")]
+    files = [str(ROOT / "playbooks" / "tasks" / f"{name}.yml") for name in ("addons/check_gates", "addons/gates")]
     tasks = [*({"ansible.builtin.import_tasks": file} for file in files), {"ansible.builtin.debug": {"msg": "DRAIN"}}]
     variables = {"__kube_api_kubeconfig": str(kubeconfig), "__cluster": {"api_urls": []}, "kube_api_via": "localhost"}
     playbook = tmp_path / "play.json"

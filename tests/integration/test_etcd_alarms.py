@@ -97,7 +97,7 @@ def test_a_restored_snapshot_with_an_alarm_accepts_writes_after_what_the_playboo
     start_all(cluster)
     with pytest.raises(ApiError):
         cluster.put("e1", "/registry/two", 16384)
-    # The same call as in playbooks/tasks/free_etcd_space.yml.
+    # The same call as in playbooks/tasks/restore/free_etcd_space.yml.
     well(cluster.maintain("disarm", alarm="CORRUPT"))
     well(cluster.maintain("auto", allow_downtime=True))
     cluster.put("e1", "/registry/two", 16384)

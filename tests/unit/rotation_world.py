@@ -19,15 +19,15 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import issued_for
 from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_keys import keys_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import PREFIX, plan_rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import SERVICE_ACCOUNT, parse_record
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import FILE_FLAGS, RotationHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS, SAVED_MANIFESTS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import pem, slots
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.facts import RotationRequest
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.plan import PREFIX, plan_rotation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.record import SERVICE_ACCOUNT, parse_record
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.steps import FILE_FLAGS, RotationHost
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.host_results import read_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.rotation.host_results import read_facts
 
 STACKED = {
     "cp1": ["control_plane", "etcd"],

@@ -147,9 +147,9 @@ class SiteSchedule:
     def _preparations(self, name: str) -> list[str]:
         """The task files that prepare the host for its roles."""
         needs = {
-            "prepare_lb": name in self._layout["load_balancers"],
-            "prepare_etcd": name in self._layout["etcd_machines"],
-            "prepare_node": name in self._cluster_nodes,
-            "load_images": name in self._hosts.get(BEGIN if self._request.images_early else INIT, ()),
+            "site/prepare_lb": name in self._layout["load_balancers"],
+            "site/prepare_etcd": name in self._layout["etcd_machines"],
+            "site/prepare_node": name in self._cluster_nodes,
+            "software/load_images": name in self._hosts.get(BEGIN if self._request.images_early else INIT, ()),
         }
         return [tasks for tasks, is_needed in needs.items() if is_needed]

@@ -82,7 +82,7 @@ def _is_pending(result: Mapping[str, Any]) -> bool:
 
 
 def read_pools(hosts: Iterable[str], task_vars: Mapping[str, Any]) -> Pools:
-    """Combine the results that tasks/roll_options.yml has registered on these hosts."""
+    """Combine the results that tasks/roll/options.yml has registered on these hosts."""
     hostvars, groups = task_vars.get("hostvars") or {}, task_vars.get("groups") or {}
     registered = {name: result_of(hostvars[name], [ROLL_OPTIONS]) for name in hosts if name in hostvars}
     results = {name: result for name, result in registered.items() if "batch" in result}

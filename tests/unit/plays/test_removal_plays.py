@@ -279,7 +279,7 @@ def test_alerts_are_silenced_and_the_monitors_are_reconfigured(tmp_path: Path) -
     # The real uri module would call an Alertmanager on the machine that runs the tests.
     collection = plays.folder / "ansible_collections" / "quorum" / "kubeadm"
     (collection / "plugins/action/uri.py").write_text((collection / "plugins/action/kubeadm.py").read_text())
-    for path in [*collection.glob("playbooks/tasks/*.yml"), *collection.glob("roles/*/tasks/*.yml")]:
+    for path in [*collection.glob("playbooks/tasks/**/*.yml"), *collection.glob("roles/*/tasks/*.yml")]:
         path.write_text(path.read_text().replace("ansible.builtin.uri:", "quorum.kubeadm.uri:"))
     plays.answers["uri"] = {"*": {"json": {"silenceID": "7"}}}
     plays.answers["host_packages"] = {"*": {"failed": True, "msg": "the rehearsal stops here"}}

@@ -14,11 +14,11 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, probes, slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import CertificateFiles
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS, PKI
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import pem, probes, slots
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation.files import CertificateFiles
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from tests.unit.rotation_world import EXTERNAL, STACKED, KilledError, World
 

@@ -12,14 +12,14 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots, usage
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, PKI
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import pem, slots, usage
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_info import read
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.keyring import check_targets
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.own_ca import OwnCa
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.rotation.keyring import check_targets
 from tests.unit.rotation_world import World, certificate, encoded, token
 
 

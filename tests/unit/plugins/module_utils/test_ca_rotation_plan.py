@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import PKI, ROTATION_RECORD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.rotation import pem, slots
 from tests.unit.rotation_world import World, certificate
 
 KUBELET_PEM = "/var/lib/kubelet/pki/kubelet-client-current.pem"

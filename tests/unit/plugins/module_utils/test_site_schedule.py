@@ -36,9 +36,9 @@ def test_a_new_cluster_checks_the_vip_and_loads_images_while_it_starts() -> None
     assert not hosts_of(found, "check_endpoint") | hosts_of(found, "restore") | hosts_of(found, "stale_node")
     assert [found.inputs(name)["starts_cluster"] for name in ("cp1", "cp2")] == [True, False]
     assert [found.inputs(name)["preparations"] for name in ("cp1", "w1", "lb1")] == [
-        ["prepare_node", "load_images"],
-        ["prepare_node"],
-        ["prepare_lb"],
+        ["site/prepare_node", "software/load_images"],
+        ["site/prepare_node"],
+        ["site/prepare_lb"],
     ]
     assert not found.needs_dry_run()
 
@@ -46,7 +46,7 @@ def test_a_new_cluster_checks_the_vip_and_loads_images_while_it_starts() -> None
 def test_images_can_be_loaded_early() -> None:
     found = schedule(blank(), images_early=True)
     assert hosts_of(found, "start") == {"cp1"}
-    assert found.inputs("w1")["preparations"] == ["prepare_node", "load_images"]
+    assert found.inputs("w1")["preparations"] == ["site/prepare_node", "software/load_images"]
 
 
 def test_a_restore_deletes_the_nodes_of_machines_that_join_again() -> None:
@@ -103,7 +103,7 @@ def test_hosts_fetch_the_bundle_from_the_host_that_shares_it() -> None:
 def test_running_machines_of_an_external_etcd_are_checked_for_a_restart() -> None:
     found = schedule(external())
     assert hosts_of(found, "etcd_configured") == {"etcd1", "etcd2", "etcd3"}
-    assert found.inputs("etcd1")["preparations"] == ["prepare_etcd"]
+    assert found.inputs("etcd1")["preparations"] == ["site/prepare_etcd"]
     assert found.inputs("etcd1")["etcd"]["started"]
 
 

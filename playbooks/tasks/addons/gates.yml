@@ -1,0 +1,16 @@
+---
+# Waits before the nodes of this batch are drained, if check_gates.yml found add-ons with gates.
+#   gates_leaving   optional: the nodes that this run removes
+#   gates_resume    optional: whether nodes that an interrupted run left cordoned may be uncordoned
+- name: addons | gates | Wait until the add-ons allow a drain
+  quorum.kubeadm.addon_gate:
+    kubeconfig: "{{ __kube_api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    nodes: "{{ ansible_play_batch }}"
+    wait_seconds: "{{ addon_gate_seconds | default(omit) }}"
+    skip: "{{ addon_gates_skip | default([]) | quorum.kubeadm.as_list }}"
+    leaving: "{{ gates_leaving | default(omit) }}"
+    resume: "{{ gates_resume | default(omit) }}"
+  when: __addon_gates.gated | default([]) is truthy
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true

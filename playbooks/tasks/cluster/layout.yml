@@ -1,0 +1,35 @@
+---
+- name: cluster | layout | Derive the cluster's layout
+  quorum.kubeadm.cluster_layout:
+    vip: "{{ kube_vip | default('') }}"
+    endpoint: "{{ kube_control_plane_endpoint | default('') }}"
+    api_port: "{{ kube_api_port | default(omit) }}"
+    bind_port: "{{ kube_api_bind_port | default(omit) }}"
+    leaving: "{{ removal_nodes | default(omit) }}"
+    etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
+    version: "{{ kube_version | default(omit) }}"
+    version_is_explicit: "{{ version_required_by is defined }}"
+  register: __cluster
+  run_once: true
+
+- name: cluster | layout | Set the variables of single hosts
+  ansible.builtin.add_host:
+    name: "{{ __member.name }}"
+    # With `ansible_host: 192.0.2.2{{ inventory_hostname | last }}`, a task that node2 delegates to node1 would run on node2.
+    ansible_host: "{{ __member.ansible_host | default(omit) }}"
+    # Load balancers get other defaults than the roles have. The layout keeps any value from the inventory.
+    kube_lb_metrics: "{{ __member.kube_lb_metrics | default(omit) }}"
+    kube_preflight_arp_address: "{{ __member.kube_preflight_arp_address | default(omit) }}"
+    kube_preflight_lb_health_port: "{{ __member.kube_preflight_lb_health_port | default(omit) }}"
+    kube_preflight_vrrp_listen_seconds: "{{ __member.kube_preflight_vrrp_listen_seconds | default(omit) }}"
+  loop: "{{ __cluster.host_variables }}"
+  loop_control:
+    loop_var: __member
+    label: "{{ __member.name }}"
+  changed_when: false # changes only the in-memory inventory
+  run_once: true
+
+- name: cluster | layout | Keep the cluster's version if kube_version is not set
+  ansible.builtin.include_tasks: version.yml
+  when: __cluster.hosts_without_version | length > 0
+  run_once: true

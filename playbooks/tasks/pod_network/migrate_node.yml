@@ -1,0 +1,96 @@
+---
+# Moves one node to the new pod network while probing the API and a test workload. If this fails, the node stays cordoned and
+# the next run starts with it.
+- name: pod_network | migrate_node | Move the node while probing clients
+  module_defaults:
+    group/quorum.kubeadm.api:
+      kubeconfig: "{{ __kube_api_kubeconfig }}"
+      endpoints: "{{ __cluster.api_urls }}"
+  block:
+    - name: pod_network | migrate_node | Start the client probe
+      quorum.kubeadm.drill_probe:
+        state: started
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        server: "{{ __cluster.vip_url }}"
+        workload: "{{ kube_cni_workload_image }}"
+        rate: "{{ kube_cni_client_rate }}"
+        # A slow drain can take hours.
+        lasts: 21600
+        program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"
+      register: __migration_prober
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: pod_network | migrate_node | Cordon and drain
+      quorum.kubeadm.kube_drain:
+        node: "{{ inventory_hostname }}"
+        # In a single-node cluster the pods cannot be rescheduled, so they are restarted in place.
+        state: "{{ 'drained' if kube_cni_nodes | int > 1 else 'cordoned' }}"
+        policy: "{{ __drain.options.policy | default(omit) }}"
+        drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
+        drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
+        unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+        variable_prefix: drain_
+      delegate_to: "{{ kube_api_via }}"
+
+    - name: pod_network | migrate_node | Switch the agents
+      quorum.kubeadm.pod_network_node: &node
+        node: "{{ inventory_hostname }}"
+        provider: "{{ __migration.plan.target }}"
+        pool: "{{ __migration.plan.pool }}"
+        state: switched
+      delegate_to: "{{ kube_api_via }}"
+
+    # Cilium leaves its configuration behind, and the container runtime uses the first file that it finds.
+    - name: pod_network | migrate_node | Remove Cilium's CNI configuration
+      quorum.kubeadm.host_config:
+        absent: "{{ __migration.plan.leftovers }}"
+      when: __migration.plan.target == 'flannel'
+
+    - name: pod_network | migrate_node | Recreate the remaining pods
+      quorum.kubeadm.pod_network_node:
+        <<: *node
+        state: moved
+      delegate_to: "{{ kube_api_via }}"
+
+    - name: pod_network | migrate_node | Test pod connectivity between this node and another
+      quorum.kubeadm.cluster_verify:
+        vip_url: "{{ __cluster.vip_url }}"
+        api_port: "{{ kube_api_bind_port }}"
+        version: "{{ __kube_preflight_node.node.kubernetes.kubelet_version }}"
+        control_planes: "{{ __cluster.control_planes }}"
+        workers: "{{ __cluster.workers }}"
+        concerned: "{{ ansible_play_batch }}"
+        joined: "{{ ansible_play_batch }}"
+        dns_domain: "{{ kube_dns_domain }}"
+        image: "{{ kube_cni_workload_image }}"
+        timeout: 600
+      register: __migration_tested
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: pod_network | migrate_node | Stop if the test failed
+      quorum.kubeadm.migration_check:
+        node: "{{ inventory_hostname }}"
+        rows: "{{ __migration_tested.rows }}"
+
+    - name: pod_network | migrate_node | Return the node to service
+      quorum.kubeadm.kube_drain:
+        node: "{{ inventory_hostname }}"
+        state: uncordoned
+      delegate_to: "{{ kube_api_via }}"
+  always:
+    - name: pod_network | migrate_node | Stop the client probe
+      quorum.kubeadm.drill_probe:
+        state: stopped
+        directory: "{{ __migration_prober.directory }}"
+      register: __migration_measured
+      when: __migration_prober.directory is defined
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+- name: pod_network | migrate_node | Stop before the next node if clients waited too long
+  quorum.kubeadm.migration_check:
+    node: "{{ inventory_hostname }}"
+    measurement: "{{ __migration_measured.measurement | default(omit) }}"
+    limit: "{{ kube_cni_client_seconds }}"

@@ -1,9 +1,0 @@
----
-- name: power_off | Power off the machine
-  quorum.kubeadm.machine_step:
-    step: power_off
-
-- name: power_off | Wait until the machine has stopped
-  quorum.kubeadm.machine_wait:
-    state: stopped
-    timeout: "{{ shutdown_timeout | default(600) }}"

@@ -1,0 +1,125 @@
+---
+# Checks the machines to remove and the cluster, and registers the plan as __removal. Changes nothing.
+#   removal_names         the machines to remove, separated by commas
+#   removal_replacement   the machine that takes their place, or an empty string
+- name: removal | plan | Take the run lock
+  ansible.builtin.import_tasks: ../cluster/take_run_lock.yml
+
+- name: removal | plan | Load the control plane settings
+  ansible.builtin.import_role:
+    name: quorum.kubeadm.kube_control_plane
+    tasks_from: inputs
+    rolespec_validate: false
+
+- name: removal | plan | Read the host's facts
+  ansible.builtin.import_role:
+    name: quorum.kubeadm.kube_preflight
+    rolespec_validate: false
+
+- name: removal | plan | Check that this collection manages the hosts
+  ansible.builtin.import_tasks: ../cluster/check_origin.yml
+  vars:
+    origin_operation: removal
+    origin_leaving: "{{ removal_names }}"
+
+- name: removal | plan | Read the state of HAProxy
+  quorum.kubeadm.lb_backend:
+    state: queried
+  register: __kube_lb_seen
+  when: inventory_hostname in __cluster.load_balancers
+  ignore_unreachable: true
+  failed_when: false # the plan reports all problems together
+
+- name: removal | plan | Group the hosts with a running kubelet
+  ansible.builtin.group_by:
+    key: kube_removal_kubelet
+  when: __kube_preflight_node.node.units.kubelet.active | default('') == 'active'
+  changed_when: false # changes only the in-memory inventory
+
+- name: removal | plan | Read the state of the cluster
+  quorum.kubeadm.cluster_info:
+    kubeconfig: "{{ __kube_api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    leases: true
+    # The Node of a machine that was just lost or reset still looks alive, so wait for its Lease to go stale.
+    settle_leases: "{{ removal_names | quorum.kubeadm.as_list | difference(groups['kube_removal_kubelet'] | default([])) }}"
+    volumes_of: "{{ removal_names | quorum.kubeadm.as_list }}"
+  register: __removal_cluster
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true
+  failed_when: false # the plan reports this
+
+- name: removal | plan | Check which pods can be evicted
+  quorum.kubeadm.kube_drain:
+    kubeconfig: "{{ __kube_api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    state: checked
+    nodes: "{{ __nodes }}"
+    policy: "{{ drain_policy | default(omit) }}"
+    drain_seconds: "{{ drain_seconds | default(omit) }}"
+    drain_wait_seconds: "{{ drain_wait_seconds | default(omit) }}"
+    unmanaged: "{{ drain_unmanaged | default(omit) }}"
+    variable_prefix: drain_
+  register: __removal_drains
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true
+  vars:
+    __nodes: >-
+      {{ __removal_cluster.cluster.nodes | default([]) | map(attribute='name')
+         | intersect(removal_names | quorum.kubeadm.as_list) }}
+  when: __nodes | length > 0
+
+# A dead node is not drained, so no add-on can stop its removal.
+- name: removal | plan | Check the installed add-ons
+  ansible.builtin.import_tasks: ../addons/check_gates.yml
+  vars:
+    gates_nodes: "{{ removal_names | quorum.kubeadm.as_list | intersect(groups['kube_removal_kubelet'] | default([])) }}"
+  when: __removal_cluster.cluster is defined and gates_nodes is truthy
+
+- name: removal | plan | Plan the removal
+  quorum.kubeadm.removal_plan:
+    names: "{{ removal_names }}"
+    replacement: "{{ removal_replacement }}"
+    groups: "{{ __cluster.members }}"
+    monitors: "{{ __cluster.monitors }}"
+    vip: "{{ kube_vip }}"
+    vip_url: "{{ __cluster.vip_url }}"
+    api_port: "{{ kube_api_bind_port }}"
+    # Only a host that the user has set, which hostvars tells from the role's default. removal.yml replaces an automatic one.
+    api_via: "{{ hostvars[inventory_hostname].kube_api_via | default(omit) }}"
+    cluster: "{{ __removal_cluster }}"
+    drains: "{{ __removal_drains.blocked | default([]) }}"
+    policy: "{{ drain_policy | default(omit) }}"
+    confirm_even: "{{ remove_confirm_even | default(omit) }}"
+    confirm_no_tolerance: "{{ remove_confirm_no_tolerance | default(omit) }}"
+    confirm_local_volumes: "{{ remove_confirm_local_volumes | default(omit) }}"
+    replace_working: "{{ replace_anew | default(omit) }}"
+  register: __removal
+  run_once: true
+
+- name: removal | plan | Find the manual changes that the replacement will lack
+  ansible.builtin.include_tasks: ../diff/manual_changes.yml
+  vars:
+    manual_operation: replace
+    manual_nodes: "{{ __removal.plan.machines | selectattr('state', '==', 'alive') | map(attribute='name') }}"
+  when: removal_replacement is truthy
+
+# With a replacement, the plan of site does this.
+- name: removal | plan | Find manual changes to API servers that get other etcd endpoints
+  ansible.builtin.include_tasks: ../diff/manual_changes.yml
+  vars:
+    manual_operation: etcd_servers
+    manual_nodes: "{{ __cluster.control_planes }}"
+  when: removal_replacement is falsy and removal_names | quorum.kubeadm.as_list | intersect(__cluster.etcd_machines) is truthy
+
+# The plan's order matters: a play runs on its hosts in the order in which they were added.
+- name: removal | plan | Group the hosts by the plan
+  ansible.builtin.add_host:
+    name: "{{ __member.name }}"
+    groups: "{{ __member.groups }}"
+  loop: "{{ __removal.schedule.members }}"
+  loop_control:
+    loop_var: __member
+    label: "{{ __member.name }}: {{ __member.groups | join(', ') }}"
+  changed_when: false # changes only the in-memory inventory
+  run_once: true

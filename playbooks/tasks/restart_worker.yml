@@ -1,6 +1,0 @@
----
-- name: restart_worker | Regenerate the kubelet configuration with kubeadm
-  ansible.builtin.import_role:
-    name: quorum.kubeadm.kube_worker
-    tasks_from: upgrade
-    rolespec_validate: false

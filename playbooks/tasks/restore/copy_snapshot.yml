@@ -1,0 +1,48 @@
+---
+# A snapshot contains all Secrets, so the controller keeps it in a private directory and deletes it afterwards. The path is
+# always the same, so that the next run cleans up after an interrupted one.
+- name: restore | copy_snapshot | Copy the snapshot
+  vars:
+    __restore_transit: "{{ '~/.ansible/quorum-kubeadm' | expanduser }}/{{ kube_vip }}-snapshot"
+  block:
+    - name: restore | copy_snapshot | Create a private directory on the controller
+      ansible.builtin.file:
+        path: "{{ __restore_transit }}"
+        state: directory
+        mode: "0700"
+      changed_when: false
+      delegate_to: localhost
+      # This is a variable because ansible_become in the inventory overrides the keyword.
+      vars: {ansible_become: false}
+      run_once: true
+
+    - name: restore | copy_snapshot | Fetch the snapshot to the controller
+      ansible.builtin.fetch:
+        src: "{{ __restore.plan.path }}"
+        dest: "{{ __restore_transit }}/snapshot.db"
+        flat: true
+      changed_when: false
+      delegate_to: "{{ __restore.plan.source }}"
+      run_once: true
+
+    - name: restore | copy_snapshot | Create the directory on the host
+      ansible.builtin.file:
+        path: "{{ __restore.plan.copy_path | dirname }}"
+        state: directory
+        mode: "0700"
+
+    - name: restore | copy_snapshot | Copy the snapshot to the host
+      ansible.builtin.copy:
+        src: "{{ __restore_transit }}/snapshot.db"
+        dest: "{{ __restore.plan.copy_path }}"
+        mode: "0600"
+      diff: false
+  always:
+    - name: restore | copy_snapshot | Delete the snapshot from the controller
+      ansible.builtin.file:
+        path: "{{ __restore_transit }}"
+        state: absent
+      changed_when: false
+      delegate_to: localhost
+      vars: {ansible_become: false}
+      run_once: true

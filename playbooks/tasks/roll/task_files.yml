@@ -1,0 +1,17 @@
+---
+#   __roll_stage   before_tasks or after_tasks
+- name: roll | task_files | Run the task files
+  block:
+    - name: roll | task_files | Include the task file
+      ansible.builtin.include_tasks: "{{ __roll_task_file }}"
+      loop: "{{ __roll_options[__roll_stage] }}"
+      loop_control:
+        loop_var: __roll_task_file
+  rescue:
+    - name: roll | task_files | Stop because a task failed
+      ansible.builtin.fail:
+        msg: >-
+          roll_{{ __roll_stage }} failed on {{ inventory_hostname }}, so no further node was taken out of service.
+          Where: {{ __roll_options[__roll_stage] | join(', ') }}.
+          Found: the task "{{ (ansible_failed_task | default({})).name | default('') }}" failed with the error above.
+          Next: Fix the problem, then run the same playbook again. It repeats these tasks on {{ inventory_hostname }}

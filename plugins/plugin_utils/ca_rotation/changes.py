@@ -1,0 +1,157 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare a host's certificate files with a stage of a rotation, and issue what they lack."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any
+
+from ...module_utils.ca_rotation import pem, probes
+from ...module_utils.ca_rotation.files import Contents
+from ...module_utils.ca_rotation.record import (
+    CLUSTER_CA,
+    EXTEND,
+    FRONT_PROXY,
+    NEW,
+    OLD,
+    ROLLBACK_STAGES,
+    SERVICE_ACCOUNT,
+    TRUSTED,
+    Rotation,
+)
+from ...module_utils.ca_rotation.slots import (
+    ADMIN_CONF,
+    API_CERTIFICATE,
+    BUNDLE,
+    FRONT_PROXY_CLIENT,
+    PLAIN,
+    SIGNER,
+    Slot,
+    slots_of,
+)
+from ...module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
+from ...module_utils.common import x509
+from ..certificates import issue
+from ..certificates.issue import KeyPair
+
+# By subject, the OLD and the NEW private key.
+Keys = Mapping[str, Mapping[str, str]]
+
+
+@dataclass(frozen=True)
+class HostStage:
+    """One host's files, and the stage that they should be at. `keys` is needed only to issue something."""
+
+    rotation: Rotation
+    stage: str
+    roles: Collection[str]
+    files: Contents
+    now: datetime
+    keys: Keys = field(default_factory=dict, repr=False)
+
+    @property
+    def _signer(self) -> str:
+        return TRUSTED[self.stage][0]
+
+    def _pair(self, subject: str, age: str) -> KeyPair:
+        return KeyPair(self.rotation.certificates[subject][age], self.keys[subject][age])
+
+    def _slots(self) -> list[Slot]:
+        subjects = self.rotation.subjects
+        return [
+            slot
+            for slot in slots_of(self.roles)
+            if (slot.subject in subjects and (slot.path in self.files or slot.form == PLAIN))
+            or (slot.path == FORMER_CAS and FRONT_PROXY in subjects)
+        ]
+
+    def _bundle(self, slot: Slot) -> str:
+        if slot.path == SIGNER:
+            trusted = self.rotation.trusted(CLUSTER_CA, self.stage)
+            return trusted[0] if len(trusted) > 1 else ""
+        if slot.path == CA_CHAIN:
+            return self.rotation.chains.get(self._signer, "")
+        if slot.path == FORMER_CAS:
+            ages = (OLD, NEW) if self.stage in ROLLBACK_STAGES else (OLD,)
+            pairs = [self.rotation.certificates.get(subject) for subject in (CLUSTER_CA, FRONT_PROXY)]
+            known = self.files.get(FORMER_CAS, {}).get("trust")
+            return pem.joined([known, *(pair[age] for pair in pairs if pair for age in ages)])
+        return pem.joined(self.rotation.trusted(slot.subject, self.stage))
+
+    def _new_bundle(self, slot: Slot) -> str | None:
+        current = self.files.get(slot.path, {}).get("trust")
+        if current is None and slot.form not in (BUNDLE, PLAIN):
+            return None
+        wanted = self._bundle(slot)
+        return None if pem.fingerprints(current) == pem.fingerprints(wanted) else wanted
+
+    def _needs_reissue(self, slot: Slot) -> bool:
+        current = self.files.get(slot.path, {}).get("cert")
+        if not current:
+            return False
+        is_signed = issue.is_issued_by(current, self.rotation.certificates[slot.subject][self._signer])
+        return not is_signed or "problem" in self.files[slot.path] or pem.expires(current) <= self.now.timestamp()
+
+    def _chain(self, slot: Slot) -> str:
+        is_served = slot.subject == CLUSTER_CA and issue.is_server(self.files[slot.path]["cert"])
+        return self.rotation.chains.get(self._signer, "") if is_served else ""
+
+    def _lacks_chain(self, slot: Slot) -> bool:
+        """Only the API server must have it, because a kubelet renews its own certificate without one."""
+        served = pem.fingerprints(self.files[slot.path]["cert"])[1:] if slot.path == API_CERTIFICATE else None
+        return served is not None and served != pem.fingerprints(self._chain(slot))
+
+    def outdated(self) -> list[str]:
+        return [
+            slot.path
+            for slot in self._slots()
+            if self._new_bundle(slot) is not None or self._needs_reissue(slot) or self._lacks_chain(slot)
+        ]
+
+    def changes(self, part: str) -> dict[str, dict[str, str]]:
+        changes = {slot.path: self._change(slot) for slot in self._slots() if slot.part == part}
+        return {path: change for path, change in changes.items() if change}
+
+    def _change(self, slot: Slot) -> dict[str, str]:
+        bundle = self._new_bundle(slot)
+        change = {} if bundle is None else {"trust": bundle}
+        if slot.form == BUNDLE and slot.key:
+            # The key cannot be compared, because it never leaves the host, so it is always written.
+            return {"trust": self._bundle(slot), "key": self.keys[slot.subject][self._signer]}
+        if self._needs_reissue(slot):
+            pair = issue.reissued(self.files[slot.path]["cert"], self._pair(slot.subject, self._signer), self.now)
+            return {**change, "cert": pair.cert + self._chain(slot), "key": pair.key}
+        if self._lacks_chain(slot):
+            return {"cert": pem.blocks(self.files[slot.path]["cert"])[0] + self._chain(slot)}
+        return change
+
+    def admin_change(self, *, with_group: bool) -> dict[str, dict[str, str]]:
+        """Reissue admin.conf with or without the group of a leak's rotation, from the CA that has signed it."""
+        current, group = self.files[ADMIN_CONF]["cert"], self.rotation.admin_group
+        if (group in issue.groups_of(current)) == with_group:
+            return {}
+        age = NEW if issue.is_issued_by(current, self.rotation.certificates[CLUSTER_CA][NEW]) else OLD
+        groups = [*(one for one in issue.groups_of(current) if one != group), *([group] if with_group else [])]
+        pair = issue.reissued(current, self._pair(CLUSTER_CA, age), self.now, groups)
+        return {ADMIN_CONF: {"cert": pair.cert, "key": pair.key}}
+
+    def probes(self) -> list[dict[str, Any]]:
+        """The fields of Probe. An extended CA has one key, so only its new certificate is tried."""
+        proxy = self.files.get(FRONT_PROXY_CLIENT, {}).get("cert")
+        # The API server accepts a front proxy only under the name of its own client certificate.
+        users = {FRONT_PROXY: x509.common_name(pem.der(proxy))} if proxy else {}
+        return [
+            {
+                "subject": subject,
+                "age": age,
+                "trusted": age in TRUSTED[self.stage],
+                "pem": issue.probe_certificate(users.get(subject, probes.USER), self._pair(subject, age), self.now),
+            }
+            for subject in self.rotation.subjects
+            if subject != SERVICE_ACCOUNT
+            for age in ((NEW,) if self.stage == EXTEND else (OLD, NEW))
+        ]

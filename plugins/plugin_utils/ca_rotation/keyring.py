@@ -1,0 +1,97 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Generate the keys and certificates of a new rotation."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from datetime import datetime
+
+from ...module_utils.ca_rotation import pem
+from ...module_utils.ca_rotation.checks import CHECK
+from ...module_utils.ca_rotation.record import CLUSTER_CA, EXTEND, LEAK, NEW, OLD, SERVICE_ACCOUNT, Rotation
+from ...module_utils.ca_rotation.slots import AUTHORITIES, key_file
+from ...module_utils.certificates.own_ca_variables import VARIABLES
+from ...module_utils.common import x509
+from ...module_utils.common.findings import Finding, fatal, warning
+from ...module_utils.errors import RefusedError
+from ..certificates import issue
+from ..certificates.issue import KeyPair
+from ..certificates.own_ca import OwnCa
+from .changes import Keys
+
+
+def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa]) -> Iterator[Finding]:
+    """current: the certificate of each CA that is to be replaced. own: the CAs that the inventory supplies."""
+    for subject in (name for name in own if current.get(name)):
+        names, target = VARIABLES[subject], own[subject].pair.cert
+        is_same = x509.same_ca(target, current[subject])
+        if mode != EXTEND and is_same:
+            step = f"Set {names.cert} and {names.key} to a new CA, remove them, or leave {subject} out of rotate"
+            yield fatal("", CHECK, f"{names.cert} is the CA that is already in use", step)
+        elif mode == EXTEND and not (is_same and pem.expires(target) > pem.expires(current[subject])):
+            step = f"Have its issuer renew it with the same key, or leave {subject} out of rotate"
+            yield fatal("", CHECK, f"{names.cert} is not a renewal of the CA that is in use", step)
+    if mode != EXTEND and current.get(CLUSTER_CA) and not issue.can_cross_sign(current[CLUSTER_CA]):
+        found = "the cluster CA has a path length of 0, so pods that do not reload ca.crt will fail until they restart"
+        yield warning("", CHECK, found, "Run rotate_ca with -e rotate_mode=extend first, and restart such pods")
+
+
+def _successor(subject: str, mode: str, old: KeyPair, own: OwnCa | None, now: datetime) -> KeyPair:
+    if subject == SERVICE_ACCOUNT:
+        return issue.new_signing_key(old.key)
+    if own:
+        return own.pair
+    return issue.self_signed(old, now) if mode == EXTEND else issue.new_ca(old.cert, now)
+
+
+def _new_chain(mode: str, old: KeyPair, new: str, supplied: str, earlier: Sequence[str]) -> str:
+    """The earlier chain stays, for the clients of even earlier CAs. OpenSSL follows only the first path in a chain."""
+    if mode == EXTEND:
+        return pem.joined([*earlier, supplied])
+    return (
+        pem.joined([issue.cross_signed(new, old), supplied, *earlier]) if issue.can_cross_sign(old.cert) else supplied
+    )
+
+
+def new_rotation(
+    mode: str, current: Mapping[str, KeyPair], chain: str, own: Mapping[str, OwnCa], now: datetime
+) -> tuple[Rotation, Keys]:
+    """current: the pair of each subject to rotate. chain: the one that the API servers send now."""
+    _require_matching(current)
+    new = {subject: _successor(subject, mode, old, own.get(subject), now) for subject, old in current.items()}
+    chains = {}
+    if CLUSTER_CA in current:
+        earlier = [block for block in pem.blocks(chain) if pem.expires(block) > now.timestamp()]
+        supplied = own[CLUSTER_CA].chain if CLUSTER_CA in own else ""
+        chains = {OLD: chain, NEW: _new_chain(mode, current[CLUSTER_CA], new[CLUSTER_CA].cert, supplied, earlier)}
+    group = f"quorum-kubeadm:rotation-{secrets.token_hex(8)}" if mode == LEAK else ""
+    certificates = {subject: {OLD: current[subject].cert, NEW: new[subject].cert} for subject in current}
+    keys = {subject: {OLD: current[subject].key, NEW: new[subject].key} for subject in current}
+    return Rotation(mode, int(now.timestamp()), certificates, chains, group), keys
+
+
+def _require_matching(current: Mapping[str, KeyPair]) -> None:
+    for subject, pair in current.items():
+        if not issue.is_pair(pair):
+            raise RefusedError(
+                "A private key does not belong to its certificate, or cannot be read. Nothing was changed",
+                where=key_file(AUTHORITIES[subject]),
+                next_step="Find the hosts with a wrong file with the certificates playbook, and restore it",
+            )
+
+
+def stored_keys(rotation: Rotation, found: Collection[Keys]) -> Keys:
+    """The keys of a rotation in progress, from the first host that has the right ones."""
+    keys = {}
+    for subject, certificates in rotation.certificates.items():
+        for pairs in (one[subject] for one in found if subject in one):
+            if all(issue.is_pair(KeyPair(certificates[age], pairs[age])) for age in (OLD, NEW)):
+                keys[subject] = pairs
+                break
+        else:
+            step = "Restore /etc/kubernetes/pki/rotation.json from a backup that was taken during the rotation"
+            raise RefusedError(f"No host has the old and the new key of {subject}", next_step=step)
+    return keys
