@@ -18,7 +18,7 @@ from typing import Any
 from ..certificates.read import NoCertificateError, handshake
 from ..common import x509
 from ..common.http_client import Connection, answered, client_context
-from ..common.polling import wait
+from ..common.polling import Clock, wait
 from ..common.timeouts import scaled
 from ..common.urls import split_endpoint
 from ..errors import CommandError, KubeadmError, UnreachableError
@@ -114,7 +114,7 @@ class EndpointHost:
         write_file(self._host.real(path), text, mode)
 
     def _wait(self, problem: Callable[[], str]) -> str:
-        return wait(problem, self._timeout, self._sleep)
+        return wait(problem, self._timeout, clock=Clock(sleep=self._sleep))
 
     def reissue(self, issue: Callable[[], tuple[int, str]], is_served: Callable[[], bool]) -> bool:
         """The API server reloads its certificate, so nothing restarts."""
