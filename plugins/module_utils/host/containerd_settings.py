@@ -11,20 +11,9 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from .containerd_runtimes import (
-    CONFIG,
-    FOLDER,
-    MARK,
-    OWN_FILE,
-    OWN_RUNTIME,
-    moved_text,
-    read_runtimes,
-    split_key,
-    tables,
-)
+from .containerd_runtimes import CONFIG, MARK, OWN_FILE, OWN_RUNTIME, imported_files, moved_text, read_runtimes
+from .containerd_toml import Key, split_key, tables
 from .host import Host
-
-Key = tuple[str, ...]
 
 PROGRAMS = ("/usr/local/bin/containerd", "/usr/bin/containerd")
 # The CRI plugin has one name in config versions 1 and 2, and three in later versions.
@@ -47,6 +36,7 @@ OWN: Mapping[Key, str] = {
 }
 # containerd does not start with these and the collection's config_path, so conf.d cannot keep them.
 REGISTRY = tuple((CRI, "registry", name) for name in ("mirrors", "configs", "auths"))
+MIRRORS = (CRI, "registry", "mirrors")
 # containerd 2.0 has removed these runtime types.
 REMOVED_TYPES = ('"io.containerd.runtime.v1.linux"', '"io.containerd.runc.v1"')
 
@@ -117,6 +107,7 @@ def lost_settings(config: str, default_config: str, dropins: Iterable[str] = ())
     defaults = read_settings(default_config)
     kept = {key: value for text in dropins for key, value in read_settings(text).items()}
     settings = {**{key: defaults[key] for key in OWN if key in defaults}, **read_settings(config)}
+    settings |= {key: value for key, value in kept.items() if key[:3] == MIRRORS}
     lost = (key for key, value in settings.items() if _is_lost(key, value, defaults, kept))
     return sorted({".".join(key[:3] if key[:3] in REGISTRY else key) for key in lost})
 
@@ -127,6 +118,5 @@ def read_lost_settings(host: Host) -> list[str]:
     program = next((path for path in PROGRAMS if host.which(path)), "")
     if config.startswith(MARK) or not program:
         return []
-    paths = [f"{FOLDER}/{name}" for name in host.names(FOLDER) if name.endswith(".toml")]
-    dropins = [host.read_text(path) or "" for path in paths if path != OWN_FILE]
+    dropins = [text for path, text in imported_files(host).items() if path != OWN_FILE]
     return lost_settings(config, host.run([program, "config", "default"], timeout=20).out, dropins)

@@ -38,6 +38,7 @@ imports = ["/etc/containerd/conf.d/*.toml", "/opt/site/containerd.toml"]
     [plugins."io.containerd.grpc.v1.cri".registry]
       config_path = ""
 """
+RUNTIME, IMAGES = "io.containerd.cri.v1.runtime", "io.containerd.cri.v1.images"
 DUMPED = """version = 3
 [plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.gvisor]
 runtime_type = 'io.containerd.runsc.v1'
@@ -54,15 +55,24 @@ def kept(host: FakeHost, *desired: FileSpec) -> dict[str, str]:
     return {spec.path.rpartition("/")[2]: (spec.content or b"").decode() for spec in files}
 
 
+def install_containerd(host: FakeHost, version: str) -> None:
+    for path in (subject.KUBELET_CONF, "/usr/bin/containerd"):
+        host.write(path, "")
+    cache = FileCache(host, BUNDLE_STATE)
+    cache.put("/usr/bin/containerd", version=version)
+    cache.save()
+
+
 def test_a_runtime_moves_with_its_options_and_as_the_default(host: FakeHost) -> None:
     host.write(subject.CONFIG, NVIDIA)
     files = kept(host)
     assert sorted(files) == ["imports.toml", "runtime-nvidia.toml"]
     parsed = tomllib.loads(files["runtime-nvidia.toml"])
-    assert parsed["version"] == 2
-    host.write(subject.CONFIG, NVIDIA.replace("version = 2", "version = 4"))
-    assert kept(host)["runtime-nvidia.toml"].count("version = 3\n") == 1, "containerd imports no higher version"
-    containerd = parsed["plugins"]["io.containerd.grpc.v1.cri"]["containerd"]
+    assert parsed["version"] == 3, "containerd before 2.3 drops version 2 runtimes if the main file has version 3"
+    host.write(subject.CONFIG, DUMPED.replace("version = 3", "version = 4"))
+    assert tomllib.loads(kept(host)["runtime-gvisor.toml"])["version"] == 3, "containerd imports no higher version"
+    assert list(parsed["plugins"]) == [RUNTIME]
+    containerd = parsed["plugins"][RUNTIME]["containerd"]
     assert containerd["default_runtime_name"] == "nvidia"
     assert containerd["runtimes"] == {
         "nvidia": {
@@ -118,11 +128,8 @@ def written(host: FakeHost, variable: str = "") -> list[str]:
 def test_a_node_keeps_its_configuration_until_its_containerd_can_read_ours(
     host: FakeHost, version: str, replaced: bool
 ) -> None:
-    for path, text in {subject.CONFIG: NVIDIA, subject.KUBELET_CONF: "", "/usr/bin/containerd": ""}.items():
-        host.write(path, text)
-    cache = FileCache(host, BUNDLE_STATE)
-    cache.put("/usr/bin/containerd", version=version)
-    cache.save()
+    host.write(subject.CONFIG, NVIDIA)
+    install_containerd(host, version)
     assert bool(written(host)) is replaced
 
 
@@ -138,3 +145,58 @@ def test_a_running_cluster_is_not_changed_for_an_import_of_nothing(host: FakeHos
     host.write(subject.CONFIG, "version = 3\noom_score = 0\n")
     Path(host.real(f"{subject.FOLDER}/99-own.toml")).unlink()
     assert written(host) == everything, "it changes anyway"
+
+
+OLD_DROP_IN = """version = 2
+root = "/data"
+[plugins."io.containerd.grpc.v1.cri"]
+  sandbox_image = "example.com/pause:3"
+  stream_server_port = "10010"
+  enable_cdi = true
+  registry.config_path = '/etc/registries'
+  [plugins."io.containerd.grpc.v1.cri".containerd]
+    snapshotter = "zfs"
+    [plugins."io.containerd.grpc.v1.cri".containerd.runtimes."kata.qemu"]
+      sandbox_mode = "shim"
+      pod_annotations = [
+        "a=b", # a comment
+      ]
+      options = { ConfigPath = 'C:\\kata' }
+"""
+
+
+@pytest.mark.parametrize("path", [f"{subject.FOLDER}/99-kata.toml", "/etc/containerd/extra/99-kata.toml"])
+def test_an_old_drop_in_gets_a_copy_that_containerd_2_1_reads(host: FakeHost, path: str) -> None:
+    install_containerd(host, "2.1.9")
+    host.write(subject.CONFIG, 'version = 2\nimports = ["extra/*.toml"]\n')
+    host.write(path, OLD_DROP_IN)
+    files = kept(host)
+    assert tomllib.loads(files["imports.toml"]) == {"version": 3, "imports": ["/etc/containerd/extra/*.toml"]}
+    kata = {"sandboxer": "shim", "pod_annotations": ["a=b"], "options": {"ConfigPath": "C:\\kata"}}
+    assert tomllib.loads(files["99-kata.3.toml"]) == {
+        "version": 3,
+        "plugins": {
+            IMAGES: {
+                "pinned_images": {"sandbox": "example.com/pause:3"},
+                "registry": {"config_path": "/etc/registries"},
+                "snapshotter": "zfs",
+            },
+            RUNTIME: {"enable_cdi": True, "containerd": {"runtimes": {"kata.qemu": kata}}},
+            "io.containerd.grpc.v1.cri": {"stream_server_port": "10010"},
+        },
+    }
+
+
+@pytest.mark.parametrize(("version", "head"), [("2.3.7", ""), ("2.1.9", f"{subject.MARK}\n")])
+def test_no_copy_is_made_for_a_newer_containerd_or_a_managed_node(host: FakeHost, version: str, head: str) -> None:
+    install_containerd(host, version)
+    host.write(subject.CONFIG, f"{head}version = 3\n")
+    host.write(f"{subject.FOLDER}/99-kata.toml", OLD_DROP_IN)
+    assert kept(host) == {}
+
+
+def test_the_default_stays_if_a_drop_in_defines_that_runtime(host: FakeHost) -> None:
+    host.write(subject.CONFIG, 'version = 2\n[plugins.cri.containerd]\ndefault_runtime_name = "gvisor"\n')
+    host.write(f"{subject.FOLDER}/99-own.toml", DUMPED)
+    plugins = tomllib.loads(kept(host)["default-runtime.toml"])["plugins"]
+    assert plugins == {RUNTIME: {"containerd": {"default_runtime_name": "gvisor"}}}

@@ -8,6 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+import tomllib
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import containerd_settings as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
@@ -94,7 +95,18 @@ def test_a_dropin_keeps_a_setting_if_it_has_the_same_value() -> None:
 
 def test_a_dropin_cannot_keep_registry_mirrors() -> None:
     config = f'[{CRI}.registry.mirrors."docker.io"]\nendpoint = ["https://mirror.example"]'
-    assert lost(config, config) == ["cri.registry.mirrors"]
+    assert lost(config, config) == lost("", config) == ["cri.registry.mirrors"]
+
+
+def test_a_carried_setting_is_written_as_version_3() -> None:
+    config = f'version = 2\n[{CRI}.containerd.runtimes.runc]\nbase_runtime_spec = "/etc/spec.json"\n'
+    config += '[metrics]\naddress = "127.0.0.1:1338"\n'
+    runc = {"containerd": {"runtimes": {"runc": {"base_runtime_spec": "/etc/spec.json"}}}}
+    assert tomllib.loads(subject.selected_settings(config, lost(config))) == {
+        "version": 3,
+        "metrics": {"address": "127.0.0.1:1338"},
+        "plugins": {"io.containerd.cri.v1.runtime": runc},
+    }
 
 
 @pytest.mark.parametrize(("head", "expected"), [("", ["root"]), (f"{subject.MARK}\n", [])])
