@@ -17,6 +17,7 @@ from ..common.x509 import names_of
 from ..drift.node_files import CONFIG_MAPS, Generate, read_unmanaged
 from ..errors import KubeadmError
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
+from ..host.containerd_runtimes import too_new_imports
 from ..host.containerd_settings import CRI, RUNTIMES, read_lost_settings, read_settings
 from ..host.etcd_manifest import flag
 from ..host.facts import read_hardware
@@ -77,6 +78,7 @@ def _read_containerd(host: Host) -> Document:
         "restricts_oom": settings.get((CRI, "restrict_oom_score_adj")) == "true",
         "sandbox": sandbox.strip('"'),
         "lost_settings": read_lost_settings(host),
+        "too_new_imports": too_new_imports(host),
         "docker_containers": len(docker.out.split()),
     }
 

@@ -17,7 +17,7 @@ from ..common.kubelet_checks import CLUSTER_OWNED
 from ..common.secret_flags import shown_flag
 from ..common.version import known_version, parse_version
 from ..drift.kubelet import JOIN_FLAGS
-from ..host.containerd_runtimes import FOLDER
+from ..host.containerd_runtimes import CONFIG, FOLDER, HIGHEST_VERSION
 from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import KUBELET_CONFIG, SECRET_FIELDS
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS, joined_flags, parse_environment
@@ -25,7 +25,7 @@ from ..releases.versions import ComponentVersions
 from ..site.setting_values import flatten
 from ..upgrade.containerd import OOM_SETTING, REGISTRY_SETTINGS, needs_upgrade
 from .stored import beyond, document_of
-from .survey import MIGRATE, Survey, non_empty
+from .survey import FOREIGN, MIGRATE, STARTED, Survey, non_empty
 
 ASSIGNMENT = re.compile(r"^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=(.*)$", re.MULTILINE)
 # The settings that this collection's units also have, or that make no difference to a running service.
@@ -56,6 +56,7 @@ CARRIED_SETTING = re.compile(
     r"|plugins\.io\.containerd\.nri\.v1\.nri\.disable"
 )
 CARRIED_FILE = f"{FOLDER}/adopted.toml"
+DEFAULT_ARGUMENTS = ([], [f"--config={CONFIG}"], ["--config", CONFIG], ["-c", CONFIG])
 
 
 def _unit_problems(name: str, unit_files: Mapping[str, str]) -> Iterator[tuple[str, str]]:
@@ -167,11 +168,28 @@ def _check_lost_settings(survey: Survey, found: Mapping[str, Any]) -> None:
         names = ", ".join(name.removeprefix("cri.").replace("containerd.runtimes.", "") for name in carried)
         survey.differs(f"containerd's {names} move to {CARRIED_FILE}", "copy it to new nodes, with the files it names")
     for name in (name for name in _lost_settings(found) if name not in (OOM_SETTING, *carried)):
-        step = "Copy it with its table and the version line to a file in /etc/containerd/conf.d, or delete it"
+        step = (
+            f"Copy it with its table to {FOLDER}/NAME.toml, below the same version line, or version = "
+            f"{HIGHEST_VERSION} if that is higher. Leave it in config.toml, and do not restart containerd"
+        )
         if name in REGISTRY_SETTINGS:
-            step = "Set containerd_registry_mirrors and kube_source_logins instead, and delete it"
-        text = f"containerd has a custom {name}, and adopt replaces config.toml"
-        survey.refuse(text, f"{step}. Then restart containerd")
+            step = "Set containerd_registry_mirrors and kube_source_logins instead, delete it, and restart containerd"
+        survey.refuse(f"containerd has a custom {name}, and adopt replaces config.toml", step)
+    # A record of an earlier release lacks this key.
+    for path in found["containerd"].get("too_new_imports", ()):
+        text = f"{path} has a higher config version than the new config.toml, so containerd would not start"
+        survey.refuse(text, f"Change its version line to version = {HIGHEST_VERSION}, and do not restart containerd")
+
+
+def _check_arguments(survey: Survey, arguments: list[str]) -> None:
+    """The new unit passes no arguments. Without its --root, containerd would forget the running containers."""
+    if arguments in DEFAULT_ARGUMENTS or survey.state not in (FOREIGN, STARTED):
+        return
+    names = ", ".join(word.partition("=")[0] for word in arguments if word.startswith("-")) or "arguments"
+    step = f"Set the same values in {CONFIG}, remove the arguments from the unit, and restart containerd"
+    if survey.state == STARTED:
+        step = f"Roll back with -e adopt_rollback=true. Then: {step}"
+    survey.refuse(f"containerd runs with {names}, which the new unit would drop", step)
 
 
 def _containerd_variables(found: Mapping[str, Any]) -> dict[str, Any]:
@@ -189,6 +207,7 @@ def survey_containerd(survey: Survey, found: Mapping[str, Any], release: Compone
     containerd, version = found["containerd"], known_version(found["versions"]["containerd"])
     if not _check_service(survey, "containerd", containerd):
         return
+    _check_arguments(survey, containerd["command"][1:])
     if containerd["docker_containers"]:
         text = f"Docker has {containerd['docker_containers']} containers in the same containerd"
         survey.refuse(text, "Move them to another machine, because the playbooks restart, upgrade and reset containerd")

@@ -115,6 +115,8 @@ REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
     "changed after kubelet started": lambda node: node.kubelet.update(stale="/etc/default/kubelet"),
     "crio.sock": lambda node: node.kubelet_config.update(containerRuntimeEndpoint="unix:///run/crio/crio.sock"),
     "runs from /usr/local/bin/containerd": lambda node: node.containerd.update(command=["/usr/local/bin/containerd"]),
+    "runs with --root": lambda node: node.containerd.update(command=["/usr/bin/containerd", "--root", "/data"]),
+    "runs with --config": lambda node: node.containerd.update(command=["/usr/bin/containerd", "--config=/a.toml"]),
     "cgroupfs": lambda node: node.containerd.update(systemd_cgroup=False),
     "Docker has 2 containers": lambda node: node.containerd.update(docker_containers=2),
     "containerd is 1.6.20": lambda node: node.versions.update(containerd="1.6.20"),
@@ -129,6 +131,20 @@ def test_what_no_variable_expresses_is_refused_by_name(words: str) -> None:
     REFUSED[words](node)
     assert words in refusals(node)
     assert SECRET not in json.dumps(node.survey().as_dict())
+
+
+def test_containerd_may_name_its_default_configuration() -> None:
+    node = HandBuiltNode("w1")
+    node.containerd["command"] = ["/usr/bin/containerd", "--config", "/etc/containerd/config.toml"]
+    assert node.survey().refusals == []
+
+
+def test_following_the_advice_for_a_custom_root_never_starts_containerd_without_it() -> None:
+    node = HandBuiltNode("w1")
+    node.containerd["lost_settings"] = ["root"]
+    ((_found, step),) = node.survey().refusals
+    assert "Leave it in config.toml, and do not restart containerd" in step
+    assert "version = 3 if that is higher" in step
 
 
 def test_what_stays_on_the_node_is_accepted() -> None:

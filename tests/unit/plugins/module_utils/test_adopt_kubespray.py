@@ -106,6 +106,9 @@ REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
     "kubelet.env sets HTTPS_PROXY": lambda node: node.append(f"{ETC}/kubelet.env", f"HTTPS_PROXY={SECRET}\n"),
     "custom Slice": lambda node: node.append(f"{UNITS}/containerd.service", "Slice=kube.slice\n"),
     "another serverTLSBootstrap": lambda node: node.append(f"{ETC}/kubelet-config.yaml", "serverTLSBootstrap: true\n"),
+    "own.toml has a higher config version": lambda node: node.host.write(
+        "/etc/containerd/conf.d/own.toml", "version = 4"
+    ),
     "custom cri.snapshotter": lambda node: node.append("/etc/containerd/config.toml", '[plugins.cri]\nsnapshotter="a"'),
     "machine-controller": lambda node: [node.append(path, "") for path in MACHINE_FILES],
     "is not a link to it": separate_pki,
