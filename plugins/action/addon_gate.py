@@ -12,9 +12,9 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons import gates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, read_records
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import SYSTEM_CLOCK
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import EvictionClock
 from ansible_collections.quorum.kubeadm.plugins.modules.addon_gate import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import ControllerApiAction
 
@@ -59,5 +59,5 @@ class ActionModule(ControllerApiAction):
 
         request = gates.GateRequest(options["nodes"], options["wait_seconds"], options["leaving"], options["resume"])
         addons, began = gates.gated(read_records(api), options["skip"]), time.monotonic()
-        steps = gates.wait_for_gates(api, addons, request, EvictionClock(time.monotonic, time.sleep), report)
+        steps = gates.wait_for_gates(api, addons, request, SYSTEM_CLOCK, report)
         return {"changed": bool(steps), "steps": steps, "seconds": round(time.monotonic() - began, 1)}

@@ -86,6 +86,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.failure import DrillRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.host import DrillHost, read_machine
@@ -116,15 +117,14 @@ def end(host: Host, timeout: float, *, effects: bool) -> dict[str, Any]:
     deadline = time.monotonic() + timeout
     if effects:
         host.run(["systemctl", "start", SERVICE], timeout)
-    while effects and host.exists(STATE):
-        if time.monotonic() >= deadline:
+        if polling.wait(lambda: host.exists(STATE), deadline - time.monotonic(), POLL_SECONDS):
             raise CommandError(
                 f"The drill has not ended after {timeout:g} s; the host keeps retrying",
                 where=SERVICE,
                 found=host.journal(SERVICE, LOG_LINES),
                 next_step=f"Follow it on the machine with journalctl -fu {SERVICE}",
             )
-        time.sleep(POLL_SECONDS)
+
     return {"changed": True, "steps": ["end the drill"]}
 
 

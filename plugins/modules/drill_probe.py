@@ -150,11 +150,11 @@ measurement:
 """
 
 import base64
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_process
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ingress import read_ingress
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.recording import PHASES
@@ -199,12 +199,11 @@ RULES: dict[str, Any] = {
 def watch(params: dict[str, Any]) -> dict[str, Any]:
     directory = probe_process.own_directory(params["directory"])
     request = WatchRequest(*(params[name] for name in ("phase", "seconds", "host", "limit")))
-    deadline = time.monotonic() + params["slice"]
-    while True:
+    for _attempt in polling.attempts(params["slice"], POLL_SECONDS):
         status = watch_status(probe_process.read_recording(directory), request)
-        if status.finished or time.monotonic() >= deadline:
-            return {"changed": False, "finished": status.finished, "problem": status.problem}
-        time.sleep(POLL_SECONDS)
+        if status.finished:
+            break
+    return {"changed": False, "finished": status.finished, "problem": status.problem}
 
 
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:

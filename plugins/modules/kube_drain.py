@@ -177,16 +177,15 @@ seconds:
   type: float
 """
 
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import SYSTEM_CLOCK, Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import drain_node, find_blocked, set_cordon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import EvictionClock
 
 SPEC: dict[str, Any] = dict(
     ARGUMENTS,
@@ -211,7 +210,7 @@ def options(params: dict[str, Any]) -> DrainOptions:
     return DrainOptions(params["policy"], seconds, *others)
 
 
-def run(api: KubeApi, params: dict[str, Any], clock: EvictionClock) -> dict[str, Any]:
+def run(api: KubeApi, params: dict[str, Any], clock: Clock) -> dict[str, Any]:
     began = clock.now()
     if params["state"] == "checked":
         rows = find_blocked(api, params["nodes"], options(params))
@@ -226,7 +225,7 @@ def run(api: KubeApi, params: dict[str, Any], clock: EvictionClock) -> dict[str,
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Connect to the API and bring the node to the requested state."""
     api = open_api(params, dry_run=check_mode or params["state"] == "checked")
-    return run(api, params, EvictionClock(time.monotonic, time.sleep))
+    return run(api, params, SYSTEM_CLOCK)
 
 
 def main() -> None:

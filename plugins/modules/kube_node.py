@@ -88,12 +88,11 @@ missing:
   elements: str
 """
 
-import time
-from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import node_labels
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, node_path, open_api
@@ -103,16 +102,13 @@ TRIES = 5
 Object = dict[str, Any]
 
 
-def find_nodes(
-    api: KubeApi, names: set[str], wait: float, clock: Callable[[], float] = time.monotonic
-) -> dict[str, Object]:
+def find_nodes(api: KubeApi, names: set[str], wait: float) -> dict[str, Object]:
     """The nodes with these names, waiting for those that are missing."""
-    until = clock() + wait
-    while True:
+    for _attempt in polling.attempts(wait, PAUSE):
         nodes = {node["metadata"]["name"]: node for node in api.list(node_path())}
-        if names <= set(nodes) or clock() >= until:
-            return {name: node for name, node in nodes.items() if name in names}
-        time.sleep(PAUSE)
+        if names <= set(nodes):
+            break
+    return {name: node for name, node in nodes.items() if name in names}
 
 
 def patch_node(api: KubeApi, node: Object, desired: node_labels.NodeSettings) -> tuple[Object, Object] | None:

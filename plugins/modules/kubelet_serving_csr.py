@@ -84,12 +84,12 @@ missing:
   elements: str
 """
 
-import time
 from typing import Any
 from urllib.parse import quote
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import kubelet_csr
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, node_path, open_api
@@ -158,20 +158,19 @@ def decide_pending(
 def coordinate(params: dict[str, Any], run: RunStep, *, check_mode: bool) -> dict[str, Any]:
     """The controller's part: decide pending requests until every expected node is approved or the wait times out."""
     known = kubelet_csr.parse_allowed_names(params["nodes"])
-    deadline, missing = time.monotonic() + params["wait_seconds"], set(params["expect"])
+    missing = set(params["expect"])
     approved: set[str] = set()
     refused: dict[str, Object] = {}
     changed = False
-    while True:
+    for _attempt in polling.attempts(params["wait_seconds"], POLL_SECONDS):
         observed = run({"name": "read"})
         newly_approved, others, decided = decide_pending(run, observed, known, deny=params["others"] == "denied")
         approved |= newly_approved
         refused |= {request["name"]: request for request in others}
         changed |= decided
         missing = {name for name in missing - approved if f"{kubelet_csr.USER}{name}" not in observed["issued"]}
-        if not missing or check_mode or time.monotonic() >= deadline:
+        if not missing or check_mode:
             break
-        time.sleep(POLL_SECONDS)
     not_approved = [refused[name] for name in sorted(refused)]
     return {"changed": changed, "approved": sorted(approved), "refused": not_approved, "missing": sorted(missing)}
 

@@ -108,15 +108,14 @@ sessions:
   type: int
 """
 
-import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import SYSTEM_CLOCK
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.haproxy_servers import (
     ServerRequest,
-    Timer,
     read_servers,
     report,
     set_state,
@@ -137,7 +136,7 @@ def run(params: dict[str, Any], effects: bool) -> dict[str, Any]:
     if state == "queried":
         return read_state(send, backend)
     request = ServerRequest(params["server"], state, backend, params["wait_seconds"])
-    return set_state(send, request, Timer(time.monotonic, time.sleep), effects)
+    return set_state(send, request, SYSTEM_CLOCK, effects)
 
 
 def main() -> None:

@@ -15,7 +15,8 @@ UTILS = ROOT / "plugins" / "module_utils"
 # Lowest level first. A package may import itself and lower levels; "" is errors.py.
 LEVELS = (
     ("",),
-    ("common", "load_balancer"),
+    ("common",),
+    ("load_balancer",),
     ("host", "kube", "releases"),
     ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
     ("certificates", "encryption", "reset", "site", "snapshot", "verify"),

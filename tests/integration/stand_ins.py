@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import EvictionClock
 from lab.shell import wait_for
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -60,5 +60,5 @@ class SteppedClock:
         self.controller()
 
     @property
-    def clock(self) -> EvictionClock:
-        return EvictionClock(lambda: self.time, self.sleep)
+    def clock(self) -> Clock:
+        return Clock(lambda: self.time, self.sleep)

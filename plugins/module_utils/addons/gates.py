@@ -9,13 +9,13 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common import polling
 from ..common.findings import Finding, warning
 from ..common.text_tables import host_list
 from ..errors import InputError, RefusedError
 from ..kube.client import KubeApi, node_path
 from ..kube.drain import set_cordon
 from ..kube.drain_plan import is_cordon_owned, is_cordoned
-from ..kube.eviction import EvictionClock
 from ..kube.node import is_ready
 from .conditions import Unmet, unmet
 from .record import REMOVING, AddonRecord
@@ -103,7 +103,7 @@ def wait_for_gates(
     api: KubeApi,
     addons: Sequence[AddonRecord],
     request: GateRequest,
-    clock: EvictionClock,
+    clock: polling.Clock,
     report: Callable[[Sequence[ClosedGate]], None],
 ) -> list[str]:
     """Return once all gates hold, with the steps that were taken. `report` is called before each pause."""
@@ -118,13 +118,17 @@ def wait_for_gates(
     steps, stranded = _release(api, {name: nodes[name] for name in cordoned if name not in request.leaving}, request)
     seconds = min(request.seconds, STRANDED_SECONDS) if stranded else request.seconds
     deadline = clock.now() + seconds
-    while closed:
-        if clock.now() >= deadline:
-            raise _refusal(closed, request.nodes, stranded, seconds)
+
+    def report_and_pause() -> float:
         report(closed)
-        clock.sleep(min(POLL_SECONDS, max(deadline - clock.now(), 0)))
-        closed = closed_gates(api, addons)
-    return steps
+        return min(POLL_SECONDS, max(deadline - clock.now(), 0))
+
+    for attempt in polling.attempts_until(deadline, report_and_pause, clock):
+        if attempt:
+            closed = closed_gates(api, addons)
+        if not closed:
+            return steps
+    raise _refusal(closed, request.nodes, stranded, seconds)
 
 
 def _release(api: KubeApi, interrupted: Mapping[str, Object], request: GateRequest) -> tuple[list[str], list[str]]:

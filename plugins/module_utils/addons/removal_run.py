@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common import polling
 from ..errors import InputError, RefusedError
 from ..kube.client import KubeApi
 from ..kube.manifest import group_kind
@@ -95,6 +96,8 @@ def _carry_out(api: KubeApi, plan: AddonRemoval, waiter: Waiter) -> None:
 
 def _let_pods_stop(api: KubeApi, waiter: Waiter, workloads: Sequence[Object]) -> None:
     """Pods need their permissions and configuration to shut down cleanly."""
-    deadline = waiter.clock() + min(POD_SECONDS, waiter.seconds)
-    while any(pods_of(api, one) for one in workloads) and waiter.clock() < deadline:
-        waiter.sleep(1.0)
+    polling.wait(
+        lambda: any(pods_of(api, workload) for workload in workloads),
+        min(POD_SECONDS, waiter.seconds),
+        clock=polling.Clock(waiter.clock, waiter.sleep),
+    )

@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from ..common import polling
 from ..errors import KubeadmError
 
 FIRST_PAUSE, LONGEST_PAUSE = 0.25, 3.0
@@ -47,8 +48,8 @@ class Waiter:
     def until(self, subject: str, failure: str, probe: Callable[[], Sequence[NotReady]]) -> None:
         """Call `probe` until it finds nothing. Progress restarts the limit, because a rollout can take hours."""
         since = reported = self.clock()
-        pause, least, said = FIRST_PAUSE, float("inf"), ""
-        while True:
+        least, said = float("inf"), ""
+        for _attempt in polling.attempts_with_pauses(polling.backoff(FIRST_PAUSE, LONGEST_PAUSE), self.sleep):
             self.checkpoint()
             obstacles = sorted(probe(), key=lambda one: not one.final)
             if not obstacles:
@@ -63,5 +64,3 @@ class Waiter:
             if found != said and now - reported >= REPORT_SECONDS:
                 self.report(f"{subject}: waiting: {found}")
                 reported, said = now, found
-            self.sleep(pause)
-            pause = min(pause * 2, LONGEST_PAUSE)

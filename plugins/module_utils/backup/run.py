@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import time
 from collections.abc import Callable, Sequence
@@ -12,6 +13,7 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..common import polling
 from ..errors import CommandError, KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.options import connector
@@ -83,7 +85,7 @@ def wait_for_turn(io: BackupIo, config: BackupConfig, coordinator: BackupCoordin
     """Wait for this host's turn. Return False if another host has already taken this round's backup."""
     schedule = BackupSchedule(0.0 if forced else config.interval, 0.0 if forced else config.leader_wait)
     started = io.clock()
-    while True:
+    for _attempt in polling.attempts_with_pauses(itertools.repeat(POLL_SECONDS), io.sleep):
         waited = io.clock() - started
         status = coordinator.read_status()
         action = next_action(status, config.host, schedule, io.clock(), waited)
@@ -92,13 +94,13 @@ def wait_for_turn(io: BackupIo, config: BackupConfig, coordinator: BackupCoordin
         if action == TAKE and coordinator.take_turn():
             return True
         if waited > config.leader_wait + config.wait_seconds:
-            raise CommandError(
-                "Another host's backup is taking too long",
-                where=status.holder,
-                found=f"not finished after {waited:.0f} s",
-                next_step=f"Check its log on {status.holder}: journalctl -u quorum-kubeadm-etcd-backup",
-            )
-        io.sleep(POLL_SECONDS)
+            break
+    raise CommandError(
+        "Another host's backup is taking too long",
+        where=status.holder,
+        found=f"not finished after {waited:.0f} s",
+        next_step=f"Check its log on {status.holder}: journalctl -u quorum-kubeadm-etcd-backup",
+    )
 
 
 def _back_up(

@@ -12,6 +12,7 @@ from datetime import datetime
 from functools import partial
 from typing import Protocol
 
+from ..common import polling
 from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
@@ -211,11 +212,8 @@ class RenewalRunner:
     def _wait_until(
         self, find_problem: Callable[[], str], message: str, where: str, seconds: float = SERVED_SECONDS
     ) -> None:
-        deadline = self.clock() + seconds
-        while found := find_problem():
-            if self.clock() >= deadline:
-                raise CommandError(message, where=where, found=found, next_step=RUN_AGAIN)
-            self.sleep(POLL_SECONDS)
+        if problem := polling.wait(find_problem, seconds, POLL_SECONDS, polling.Clock(self.clock, self.sleep)):
+            raise CommandError(message, where=where, found=problem, next_step=RUN_AGAIN)
 
 
 def _certificate_at(facts: RenewalFacts, location: CertificateLocation) -> InstalledCertificate | None:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Protocol
 
+from ..common import polling
 from ..errors import ApiError, KubeadmError, RefusedError, UnreachableError
 from ..run_lock.lock import LockHolder
 from .host_renewal_plan import (
@@ -120,7 +121,7 @@ def _wait_for_lock(
     sleep: Callable[[float], None],
 ) -> LockHolder | None:
     """Return None once the lock is acquired, or its holder on timeout."""
-    while True:
+    for _attempt in polling.attempts_until(until, POLL_SECONDS, polling.Clock(clock, sleep)):
         try:
             holder = acquire()
         except (UnreachableError, ApiError) as exc:
@@ -130,9 +131,9 @@ def _wait_for_lock(
                 found=f"{exc.found or exc.what}; to do on this host: {', '.join(plan.steps)}",
                 next_step=f"Renew manually, which works without the API: {MANUAL_COMMAND}",
             ) from exc
-        if holder is None or clock() >= until:
-            return holder
-        sleep(POLL_SECONDS)
+        if holder is None:
+            break
+    return holder
 
 
 def _renew(io: TimerIo, config: TimerConfig) -> TimerReport:

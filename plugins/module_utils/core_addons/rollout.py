@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
+from ..common import polling
 from ..common.unchecked import mapping
 from ..errors import KubeadmError
 from ..kube.client import KubeApi, node_path
@@ -83,14 +85,14 @@ def wait_for_rollout(
     wait_seconds: how long it may go without updating another pod. has_failed: whether to give up before that.
     """
     furthest, idle = 0, 0.0
-    while True:
+    for _attempt in polling.attempts_with_pauses(itertools.repeat(POLL_SECONDS), sleep):
         wanted, updated, available, complete = rollout_progress(api.get(path))
         if complete:
             return ""
         furthest, idle = (updated, 0.0) if updated > furthest else (furthest, idle + POLL_SECONDS)
         if idle > wait_seconds or (idle and has_failed()):
-            return f"{updated} of {wanted} pods were updated and {available} available"
-        sleep(POLL_SECONDS)
+            break
+    return f"{updated} of {wanted} pods were updated and {available} available"
 
 
 class CoreAddonsRunner:

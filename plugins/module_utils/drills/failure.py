@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
+from ..common import polling
 from ..errors import CommandError, KubeadmError, RefusedError
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD, POLL_SECONDS, StaticPodIo
 from .catalog import Drill, KilledService
@@ -163,8 +164,8 @@ class DrillRunner:
             if pods.is_running(name):
                 pods.stop_processes(name, by_force=True)
             pods.write_manifest(name, saved[name])
-            deadline = self.clock() + ETCD_SECONDS
-            while name == ETCD and pods.health_problem(name, saved[name]) and self.clock() < deadline:
-                self.sleep(POLL_SECONDS)
+            if name == ETCD:
+                clock = polling.Clock(self.clock, self.sleep)
+                polling.wait(lambda: pods.health_problem(ETCD, saved[ETCD]), ETCD_SECONDS, POLL_SECONDS, clock)
         if saved:
             pods.delete_saved()

@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from ..common import polling
 from ..errors import CommandError, InputError
 from . import probe_files
 from .observer import HEALTH
@@ -46,20 +47,20 @@ def start_prober(program: bytes, config: Mapping[str, Any]) -> Path:
             start_new_session=True,
         )
     allowed = START_SECONDS + (WORKLOAD_SECONDS if config["workload"] or config["ingress"] else 0.0)
-    deadline = time.monotonic() + allowed
-    while not (directory / probe_files.META).exists():
-        if process.poll() is not None or time.monotonic() > deadline:
-            found = (directory / LOG).read_text(errors="replace").strip()[-1000:]
-            (directory / STOP).touch()
-            shutil.rmtree(directory, ignore_errors=True)
-            raise CommandError(
-                "The prober did not start; nothing was stopped",
-                found=found or f"no request within {allowed:.0f} s",
-                next_step="Check the API through the VIP: kubectl get --raw /readyz?verbose",
-            )
-        time.sleep(POLL_SECONDS)
-    mark(directory, BASELINE)
-    return directory
+    for _attempt in polling.attempts(allowed, POLL_SECONDS):
+        if (directory / probe_files.META).exists():
+            mark(directory, BASELINE)
+            return directory
+        if process.poll() is not None:
+            break
+    log_tail = (directory / LOG).read_text(errors="replace").strip()[-1000:]
+    (directory / STOP).touch()
+    shutil.rmtree(directory, ignore_errors=True)
+    raise CommandError(
+        "The prober did not start; nothing was stopped",
+        found=log_tail or f"no request within {allowed:.0f} s",
+        next_step="Check the API through the VIP: kubectl get --raw /readyz?verbose",
+    )
 
 
 def own_directory(path: str) -> Path:
@@ -111,9 +112,7 @@ def stop_prober(directory: Path, problem: str = "") -> dict[str, Any]:
     `problem` is added to the result. It describes a problem that was found after the last phase.
     """
     (directory / STOP).touch()
-    deadline = time.monotonic() + STOP_SECONDS
-    while not (directory / DONE).exists() and time.monotonic() < deadline:
-        time.sleep(POLL_SECONDS)
+    polling.wait(lambda: not (directory / DONE).exists(), STOP_SECONDS, POLL_SECONDS)
     problems = [str(probe_files.load(directory / MARKS).get("problem") or ""), problem]
     found = measurement(read_recording(directory), report(directory))
     shutil.rmtree(directory, ignore_errors=True)

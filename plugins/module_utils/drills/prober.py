@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from ..common import polling
 from ..errors import UnreachableError
 from . import probe_files
 from .catalog import INGRESS
@@ -162,14 +163,13 @@ class Prober:
     def _final_state(self) -> dict[str, str]:
         channel = self._patient_channel()
         final: dict[str, str] = {}
-        deadline = time.monotonic() + PATIENCE
-        while len(final) < len(self._writers) and time.monotonic() < deadline:
+        for _attempt in polling.attempts(PATIENCE, 0.5):
             for stream, writer in self._writers.items():
                 base = writer.parse(channel.send(writer.read()))
                 if base is not None:
                     final[stream] = base.written
-            if len(final) < len(self._writers):
-                time.sleep(0.5)
+            if len(final) == len(self._writers):
+                break
         return final
 
 

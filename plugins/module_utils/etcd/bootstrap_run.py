@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any, Protocol
 
+from ..common import polling
 from ..errors import ApiError, CommandError, UnreachableError
 from .bootstrap_plan import BootstrapFacts, BootstrapPlan, BootstrapRequest, ListedMember, parse_members, plan_bootstrap
 from .member_probe import Connect
@@ -91,21 +92,20 @@ class BootstrapRunner:
         return plan, plan.waits or not plan.starts
 
     def _wait(self, seconds: float) -> None:
-        deadline = self.clock() + seconds
-        while True:
+        for _attempt in polling.attempts(seconds, POLL_SECONDS, polling.Clock(self.clock, self.sleep)):
             listed, has_majority = self._list_own()
             own = [member for member in listed or () if member.name == self.request.name]
             if has_majority and own and own[0].started:
                 return
             failure = self.host.failure()
-            if failure or self.clock() >= deadline:
-                raise CommandError(
-                    f'The new etcd member "{self.request.name}" did not become healthy',
-                    where=", ".join(self.endpoints),
-                    found=f"{self._describe_wait(listed)}; {failure or 'last log lines: ' + self.host.log()}",
-                    next_step="Fix the cause shown in the log, then run the same playbook again to continue",
-                )
-            self.sleep(POLL_SECONDS)
+            if failure:
+                break
+        raise CommandError(
+            f'The new etcd member "{self.request.name}" did not become healthy',
+            where=", ".join(self.endpoints),
+            found=f"{self._describe_wait(listed)}; {failure or 'last log lines: ' + self.host.log()}",
+            next_step="Fix the cause shown in the log, then run the same playbook again to continue",
+        )
 
     def _describe_wait(self, listed: tuple[ListedMember, ...] | None) -> str:
         if listed is None:

@@ -16,7 +16,7 @@ from . import operations as changes
 from .health import Sample
 from .join_locks import JoinEntry, JoinLock
 from .membership_plan import JoinRequest, MembershipPlan, member_by_urls
-from .membership_run import LAG_SPACING, POLL_SECONDS, MembershipResult, MembershipRunner, initial_cluster, plan_result
+from .membership_run import LAG_SPACING, MembershipResult, MembershipRunner, initial_cluster, plan_result
 from .membership_steps import AddLearner, PromoteLearner, RemoveMember, StartMember
 from .orphans import CLEANUP, JOIN
 from .quorum import LAG_LIMIT, Cluster, Member
@@ -69,7 +69,7 @@ class _JoinRun:
     def acquire(self) -> None:
         """Acquire the lock. One held by this host is taken over: the host lock proves that its call has exited."""
         lock, runner = self.lock, self.runner
-        while True:
+        for _attempt in runner.attempts_until(self.deadline):
             holder = lock.holder()
             foreign = holder is not None and (
                 holder.kind == CLEANUP or (holder.kind == JOIN and holder.host != runner.host)
@@ -77,16 +77,14 @@ class _JoinRun:
             if lock.is_own(holder) or (not foreign and lock.acquire(over=holder)):
                 lock.keep_renewing()
                 return
-            if runner.clock() >= self.deadline:
-                raise RefusedError(
-                    f'Another join or a cleanup is working on the member "{self.request.name}"',
-                    where=lock.key,
-                    found=f"locked by {holder.kind} on {holder.host}"
-                    if holder
-                    else "a lock that is repeatedly taken and released",
-                    next_step="Wait for the operation on the other host to finish, then run this again",
-                )
-            runner.sleep(POLL_SECONDS)
+        raise RefusedError(
+            f'Another join or a cleanup is working on the member "{self.request.name}"',
+            where=lock.key,
+            found=f"locked by {holder.kind} on {holder.host}"
+            if holder
+            else "a lock that is repeatedly taken and released",
+            next_step="Wait for the operation on the other host to finish, then run this again",
+        )
 
     def execute(self, plan: MembershipPlan) -> None:
         self.deadline = self.runner.clock() + self.runner.timeouts.wait
@@ -139,15 +137,15 @@ class _JoinRun:
         if own.learner or not service.first_start_pending():
             service.write_initial_cluster(initial_cluster(sample.cluster, self.request.name, self.request.peer_urls))
         service.start()
-        while True:
+        for _attempt in self.runner.attempts_until(self.deadline):
             sample, own = self.sample_member()
             failure = service.failure()
             # Its lag is checked before the promotion.
             if own.started and sample.probes[own.id].serves_reads:
                 return
-            if failure or self.runner.clock() >= self.deadline:
-                self.give_up(own, failure or f"etcd is not responding on that host: {sample.probes[own.id].error}")
-            self.runner.sleep(POLL_SECONDS)
+            if failure:
+                break
+        self.give_up(own, failure or f"etcd is not responding on that host: {sample.probes[own.id].error}")
 
     def sample_member(self) -> tuple[Sample, Member]:
         """Take a new sample and find the joining member in it."""

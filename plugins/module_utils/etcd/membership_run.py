@@ -9,10 +9,11 @@ All I/O is injected: the client, the local service and the clock.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeVar
 
+from ..common import polling
 from ..errors import ApiError, RefusedError, UnreachableError
 from .client import EtcdApi
 from .health import Sample
@@ -77,42 +78,37 @@ class MembershipRunner:
     sleep: Callable[[float], None] = time.sleep
     last_sample: Sample = field(default_factory=lambda: Sample((), {}))
 
+    def attempts_until(self, deadline: float, interval: float = POLL_SECONDS) -> Iterator[int]:
+        """Pace a loop with this runner's clock."""
+        return polling.attempts_until(deadline, interval, polling.Clock(self.clock, self.sleep))
+
     def sample(self, deadline: float = 0) -> Sample:
         """The current state. Retries until the deadline when no member responds."""
-        while True:
-            try:
-                self.last_sample = self.observe()
-            except UnreachableError:
-                if self.clock() >= deadline:
-                    raise
-                self.sleep(POLL_SECONDS)
-            else:
-                return self.last_sample
+        clock = polling.Clock(self.clock, self.sleep)
+        self.last_sample = polling.retry(self.observe, UnreachableError, deadline - self.clock(), POLL_SECONDS, clock)
+        return self.last_sample
 
     def stable_sample(self) -> Sample:
         """Take samples until two in a row agree. Needed before a member is removed."""
         deadline = self.clock() + self.timeouts.wait
         first, since = self.sample(), self.clock()
-        while True:
-            self.sleep(self.timeouts.sample)
+        self.sleep(self.timeouts.sample)
+        for _attempt in self.attempts_until(deadline, self.timeouts.sample):
             second = self.sample(deadline)
             check = check_agreement(first.cluster, second.cluster, self.clock() - since, self.timeouts.sample)
             if check.allowed:
                 return second
-            if self.clock() >= deadline:
-                raise refused_error(refused_plan(second.cluster, *check.reasons))
             first, since = second, self.clock()
+        raise refused_error(refused_plan(second.cluster, *check.reasons))
 
     def plan(self, request: MembershipRequest) -> MembershipPlan:
         """Plan the change. A refusal is raised only if it persists for one sampling interval."""
         deadline = self.clock() + self.timeouts.sample
-        while True:
+        for _attempt in self.attempts_until(deadline):
             plan = plan_from_sample(self.sample(deadline), request)
             if plan.allowed:
                 return plan
-            if self.clock() >= deadline:
-                raise refused_error(plan)
-            self.sleep(POLL_SECONDS)
+        raise refused_error(plan)
 
     def call_any_member(self, call: Callable[[EtcdApi], Result]) -> Result:
         """Call the leader. If it does not respond, call the other voters."""
@@ -136,7 +132,7 @@ class MembershipRunner:
         through: Callable[[Callable[[EtcdApi], Any]], Any] | None = None,
     ) -> None:
         """Check, call and sample again until the step is done."""
-        while True:
+        for _attempt in self.attempts_until(deadline):
             sample = self.sample(deadline)
             if sample.linearizable and done(sample.cluster):
                 return
@@ -151,9 +147,7 @@ class MembershipRunner:
                     problem = exc
                 else:
                     problem = UnreachableError(f"The step has not taken effect yet: {step.description}", where="etcd")
-            if self.clock() >= deadline:
-                raise problem
-            self.sleep(POLL_SECONDS)
+        raise problem
 
 
 def plan_from_sample(sample: Sample, request: MembershipRequest) -> MembershipPlan:

@@ -36,10 +36,13 @@ def remove_orphans(runner: MembershipRunner, joining: Collection[str], effects: 
     watch = OrphanWatch(runner, joining, effects)
     statuses = watch.assess()
     deadline = runner.clock() + runner.timeouts.wait + 2 * runner.timeouts.orphan
-    while any(v.watch for v in statuses.values()) and runner.clock() < deadline:
-        runner.sleep(max(POLL_SECONDS, min(MAX_PAUSE, runner.timeouts.orphan / 20)))
-        runner.sample(deadline)
-        statuses = watch.assess()
+    pause = max(POLL_SECONDS, min(MAX_PAUSE, runner.timeouts.orphan / 20))
+    for attempt in runner.attempts_until(deadline, pause):
+        if attempt:
+            runner.sample(deadline)
+            statuses = watch.assess()
+        if not any(status.watch for status in statuses.values()):
+            break
     if any(v.orphan for v in statuses.values()):
         runner.stable_sample()
         statuses = watch.assess()

@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
+import itertools
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from ..common import polling
 from ..errors import RefusedError
 from .client import to_int
 from .control_plane_check import ControlPlane, check_take_down
@@ -96,17 +98,17 @@ def wait_until_allowed(
     deadline = clock() + wait_seconds
     needed = 2 if request.action == "promote" else 1
     samples: list[Sample] = []
-    while True:
+    for _attempt in polling.attempts_with_pauses(itertools.repeat(LAG_SPACING), sleep):
         samples = [*samples[-1:], observe()]
         check, sample = check_step(samples, request), samples[-1]
         if check.allowed and sample.linearizable:
             return sample, check
         if len(samples) >= needed and clock() >= deadline:
-            reasons = check.reasons or ("the member list cannot be confirmed without quorum",)
-            raise RefusedError(
-                f"It is not safe to {request.action.replace('_', ' ')} {request.name} now",
-                where="etcd",
-                found=f"{'; '.join(reasons)} ({quorum_summary(sample.cluster)})",
-                next_step="Fix the problems listed above, then run the same playbook again",
-            )
-        sleep(LAG_SPACING)
+            break
+    reasons = check.reasons or ("the member list cannot be confirmed without quorum",)
+    raise RefusedError(
+        f"It is not safe to {request.action.replace('_', ' ')} {request.name} now",
+        where="etcd",
+        found=f"{'; '.join(reasons)} ({quorum_summary(sample.cluster)})",
+        next_step="Fix the problems listed above, then run the same playbook again",
+    )

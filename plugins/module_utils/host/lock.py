@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import fcntl
 import os
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from ..common import polling
 from ..errors import RefusedError
 
 LOCK = "/run/quorum-kubeadm/operation.lock"
@@ -19,16 +19,11 @@ PAUSE = 0.2
 
 def _acquire(descriptor: int, seconds: float) -> bool:
     """Try to acquire the lock until the timeout. The kernel releases it when its last holder exits."""
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            if time.monotonic() >= deadline:
-                return False
-            time.sleep(PAUSE)
-        else:
-            return True
+    try:
+        polling.retry(lambda: fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB), BlockingIOError, seconds, PAUSE)
+    except BlockingIOError:
+        return False
+    return True
 
 
 @contextmanager

@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 
+from ..common import polling
 from ..errors import CommandError
 from .host import Host, Result
 
@@ -33,12 +34,10 @@ Sleep = Callable[[float], None]
 def run_unlocked(host: Host, command: Sequence[str], seconds: float, sleep: Sleep = time.sleep) -> Result:
     """Run a package manager command, retrying for up to LOCK_SECONDS while another process holds the lock."""
     argv = ["env", "DEBIAN_FRONTEND=noninteractive", *command]
-    answer = host.run(argv, timeout=seconds)
-    for _try in range(int(LOCK_SECONDS / LOCK_PAUSE)):
+    for _attempt in polling.attempts_with_pauses([LOCK_PAUSE] * int(LOCK_SECONDS / LOCK_PAUSE), sleep):
+        answer = host.run(argv, timeout=seconds)
         if not is_locked(answer):
             break
-        sleep(LOCK_PAUSE)
-        answer = host.run(argv, timeout=seconds)
     return answer
 
 

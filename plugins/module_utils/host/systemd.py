@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any
 
+from ..common import polling
 from ..common.timeouts import scaled
 from ..errors import CommandError, InputError
 from .host import Host
@@ -237,15 +238,19 @@ def apply_units(host: Host, plan: UnitPlan, timeout: float) -> None:
 def wait_active(host: Host, names: list[str], deadline: float) -> None:
     """Wait until all units are active and stay active briefly, since a simple service is active before it crashes."""
     settled = False
-    while True:
+
+    def pause() -> float:
+        return SETTLE_SECONDS if settled else 0.1
+
+    for _attempt in polling.attempts_until(deadline, pause):
         units = read_units(host, names)
         bad = [name for name, unit in units.items() if unit.active not in RUNNING]
         if not bad and (settled or all(unit.kind in ("notify", "oneshot", "") for unit in units.values())):
             return
-        if any(units[name].active == "failed" for name in bad) or time.monotonic() > deadline:
-            raise _failure(host, "A service did not become active", bad or names, "")
+        if any(units[name].active == "failed" for name in bad):
+            break
         settled = not bad
-        time.sleep(0.1 if bad else SETTLE_SECONDS)
+    raise _failure(host, "A service did not become active", bad or names, "")
 
 
 def _failure(host: Host, what: str, names: list[str], output: str) -> CommandError:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import Any
 
+from ..common.polling import Clock
 from ..errors import ApiError, KubeadmError, RefusedError
 from . import drain_plan as drain
 from .bootstrap_tokens import format_time
@@ -17,7 +18,7 @@ from .drain_addresses import exclude_patch, include_patch, plan_move, wait_for_m
 from .drain_obstacles import blocked_eviction, known_obstacles, still_terminating, undeletable
 from .drain_plan import BlockedPod, DrainError, NodePods, Pod
 from .drain_policy import Action, DrainOptions
-from .eviction import DrainContext, EvictionClock, NodeEviction, delete_pod, evict_pod
+from .eviction import DrainContext, NodeEviction, delete_pod, evict_pod
 
 TRIES = 5
 # A pod that outlives its grace period by this much is stuck and would fail the drain.
@@ -62,7 +63,7 @@ def refuse_blocked(node: str, pods: NodePods, context: DrainContext, options: Dr
         raise DrainError(f"{node} cannot be drained; no pod was evicted", where=f"node {node}", blocked=rows)
 
 
-def drain_node(api: KubeApi, name: str, options: DrainOptions, clock: EvictionClock) -> Object:
+def drain_node(api: KubeApi, name: str, options: DrainOptions, clock: Clock) -> Object:
     """Cordon the node and evict its pods. After any error the node is uncordoned, if this collection cordoned it."""
     found = get_node(api, name)
     maybe_cordoned = drain.is_cordon_owned(found) or include_patch(found) is not None
@@ -90,7 +91,7 @@ def drain_node(api: KubeApi, name: str, options: DrainOptions, clock: EvictionCl
     return {**changes, **eviction.result(), "blocked": blocked, "kept_addresses": kept}
 
 
-def move_addresses(api: KubeApi, node: Object, clock: EvictionClock) -> tuple[list[str], list[str]]:
+def move_addresses(api: KubeApi, node: Object, clock: Clock) -> tuple[list[str], list[str]]:
     """Exclude the node from load balancers, and wait for its addresses to move.
 
     Returns the steps, and the Services that stay because no other node can announce them.

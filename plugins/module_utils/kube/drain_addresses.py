@@ -13,8 +13,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..common import polling
 from .client import KubeApi, node_path
-from .eviction import EvictionClock
 from .node import EXCLUSION_ANNOTATION, is_ready
 from .node_labels import managed_settings
 from .service_addresses import candidates, eligible_nodes, read_announcers, read_services
@@ -63,11 +63,9 @@ def plan_move(api: KubeApi, node: Object) -> AddressMove:
     return AddressMove(True, announced, any(title not in announcers for title in served))
 
 
-def wait_for_move(api: KubeApi, name: str, move: AddressMove, clock: EvictionClock) -> list[str]:
+def wait_for_move(api: KubeApi, name: str, move: AddressMove, clock: polling.Clock) -> list[str]:
     """Wait until other nodes announce the addresses. Returns the Services that no other node has taken over."""
-    deadline = clock.now() + MOVE_SECONDS
-    while (waiting := _not_moved(api, name, move.announced)) and clock.now() < deadline:
-        clock.sleep(POLL_SECONDS)
+    waiting = polling.wait(lambda: _not_moved(api, name, move.announced), MOVE_SECONDS, POLL_SECONDS, clock)
     if not waiting and (move.announced or move.unreported):
         clock.sleep(UNREPORTED_SECONDS if move.unreported else SETTLE_SECONDS)
     return waiting

@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
+from ..common.polling import Clock
 from ..errors import ApiError
 from . import drain_plan as drain
 from .client import KubeApi
@@ -25,14 +26,6 @@ EXIT_MARGIN_SECONDS = 60.0
 RETRIED = frozenset({409, 429, 500, 502, 503, 504})
 NAMESPACE_TERMINATING = "NamespaceTerminating"
 Object = dict[str, Any]
-
-
-@dataclass(frozen=True)
-class EvictionClock:
-    """The clock and sleep functions, which tests replace."""
-
-    now: Callable[[], float]
-    sleep: Callable[[float], None]
 
 
 @dataclass(frozen=True)
@@ -125,9 +118,7 @@ def _parse_status(body: bytes) -> tuple[str, list[str]]:
 class NodeEviction:
     """Evicts the pods of one cordoned node. In a dry run each eviction is requested once."""
 
-    def __init__(
-        self, api: KubeApi, node: str, context: DrainContext, options: DrainOptions, clock: EvictionClock
-    ) -> None:
+    def __init__(self, api: KubeApi, node: str, context: DrainContext, options: DrainOptions, clock: Clock) -> None:
         self.api = api
         self.node = node
         self.context = context

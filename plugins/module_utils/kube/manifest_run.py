@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable
 from typing import Any
 
+from ..common import polling
 from ..errors import ApiError
 from . import manifest
 from .client import FIELD_MANAGER, KubeApi
@@ -61,16 +60,14 @@ class ManifestRun:
         new_kind = manifest.group_kind(obj) in self.new_kinds
         return self.api.dry_run and (new_kind or obj["metadata"].get("namespace") in self.new_namespaces)
 
-    def _apply_when_known(
-        self, obj: Object, clock: Callable[[], float] = time.monotonic
-    ) -> tuple[Object | None, Object]:
-        until = clock() + self.timeout
-        while True:
+    def _apply_when_known(self, obj: Object) -> tuple[Object | None, Object]:
+        for _attempt in polling.attempts(self.timeout, PAUSE):
             try:
                 before = self.api.find(self.api.resource(obj).path(obj))
                 return before, self.api.apply(obj)
             except ApiError as exc:
                 waiting = manifest.group_kind(obj) in self.new_kinds and not self.api.dry_run
-                if exc.status != 404 or not waiting or clock() > until:
+                if exc.status != 404 or not waiting:
                     raise
-            time.sleep(PAUSE)
+                unknown_kind = exc
+        raise unknown_kind

@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any
 
+from ..common import polling
+
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 # A kubelet renews its Lease every 10 s, and can take up to 45 s to abandon a hung connection. The node controller
 # considers a node lost after this long without a renewal.
@@ -62,12 +64,14 @@ def settled_ages(
     """
     ages = read()
     unknown = {name for name in names if _is_fresh(ages.get(name))}
-    for _second in range(round(most) + 2):
+    for attempt in polling.attempts_with_pauses([1.0] * (round(most) + 2), sleep):
+        if attempt:
+            before, ages = ages, read()
+            unknown = {
+                name for name in unknown if _is_fresh(ages.get(name)) and not _is_renewed(before[name], ages[name])
+            }
         if not unknown:
             break
-        sleep(1.0)
-        before, ages = ages, read()
-        unknown = {name for name in unknown if _is_fresh(ages.get(name)) and not _is_renewed(before[name], ages[name])}
     return ages
 
 

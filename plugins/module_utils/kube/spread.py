@@ -8,10 +8,12 @@ Kubernetes never moves a running pod, so pods that started on a single-node clus
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from ..common import polling
 from .client import KubeApi, node_path
 from .drain_plan import Pod
 from .eviction import evict_pod
@@ -51,15 +53,12 @@ def spread(
     sleep: Callable[[float], None] = time.sleep,
 ) -> dict[str, Any]:
     """Evict half of the pods if all are on one node. Waits up to `seconds` for another node that can take them."""
-    waited = 0.0
-    while True:
+    for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * math.ceil(seconds / POLL_SECONDS), sleep):
         pods = api.list(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": label_selector(labels)})
         node = single_node(pods)
         found = bool(node) and has_other([read_node(raw) for raw in api.list(node_path())], node)
-        if found or not node or waited >= seconds:
+        if found or not node:
             break
-        sleep(POLL_SECONDS)
-        waited += POLL_SECONDS
     moved: list[str] = []
     refused: list[str] = []
     for pod in half(pods) if found else []:

@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from ..common import polling
 from ..errors import ApiError
 from .client import KubeApi, node_path
 
@@ -61,10 +62,6 @@ def wait_until_detached(
     sleep: Callable[[float], None] = time.sleep,
 ) -> list[str]:
     """Returns the volumes that are still attached after DETACH_SECONDS. A dry run does not wait."""
-    deadline = clock() + DETACH_SECONDS
-    while not api.dry_run:
-        volumes = attached_volumes(api, name)
-        if not volumes or clock() >= deadline:
-            return volumes
-        sleep(POLL_SECONDS)
-    return []
+    if api.dry_run:
+        return []
+    return polling.wait(lambda: attached_volumes(api, name), DETACH_SECONDS, POLL_SECONDS, polling.Clock(clock, sleep))

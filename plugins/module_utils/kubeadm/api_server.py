@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 from typing import Any, Protocol
 
+from ..common import polling
 from ..common.urls import https_url
 from ..errors import CommandError
 from ..host.kubernetes import etcd_servers
@@ -60,16 +61,14 @@ def wait_for_new_etcd(
 
     The old process keeps responding until the kubelet replaces it, so its arguments must also be checked.
     """
-    deadline, url = clock() + timeout, own_url(documents)
-    while True:
+    url = own_url(documents)
+    for _attempt in polling.attempts(timeout, POLL_SECONDS, polling.Clock(clock, sleep)):
         running = set(etcd_servers(host.api_arguments()))
         if running == configured_etcd(documents) and host.api_ready(url):
             return
-        if clock() >= deadline:
-            raise CommandError(
-                f"The API server was not ready with the new etcd members after {timeout:.0f} s",
-                where=url,
-                found=f"it is running with {', '.join(sorted(running)) or 'none'}",
-                next_step="Check its logs (journalctl -u kubelet, /var/log/pods), then run the same playbook again",
-            )
-        sleep(POLL_SECONDS)
+    raise CommandError(
+        f"The API server was not ready with the new etcd members after {timeout:.0f} s",
+        where=url,
+        found=f"it is running with {', '.join(sorted(running)) or 'none'}",
+        next_step="Check its logs (journalctl -u kubelet, /var/log/pods), then run the same playbook again",
+    )

@@ -8,12 +8,14 @@ The kubelet starts static pods late and sometimes more than once, so a single su
 
 from __future__ import annotations
 
+import itertools
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
+from ..common import polling
 from ..errors import CommandError
 from ..kube.node import is_ready, read_node
 
@@ -99,7 +101,7 @@ def wait_until_settled(
     stable_since = started
     previous: Mapping[str, tuple[int, ...]] | None = None
     problems: tuple[str, ...] = ("no check has finished",)
-    while True:
+    for _attempt in polling.attempts_with_pauses(itertools.repeat(POLL_SECONDS), sleep):
         health = check()
         now = clock()
         problems = health.problems or _restarted(previous or {}, health.processes) or health.pending or problems
@@ -110,10 +112,10 @@ def wait_until_settled(
         if not health.problems and not health.pending and now - stable_since >= stable_seconds:
             return round(stable_since - started, 1)
         if now - started >= timeout + (0 if health.problems else stable_seconds):
-            raise CommandError(
-                f"The node was not stable within {timeout:.0f} s",
-                where="kubelet and static pods",
-                found="; ".join(problems) + "\n" + recent_log(),
-                next_step="Fix these problems, then run the same playbook again: it continues with this node",
-            )
-        sleep(POLL_SECONDS)
+            break
+    raise CommandError(
+        f"The node was not stable within {timeout:.0f} s",
+        where="kubelet and static pods",
+        found="; ".join(problems) + "\n" + recent_log(),
+        next_step="Fix these problems, then run the same playbook again: it continues with this node",
+    )

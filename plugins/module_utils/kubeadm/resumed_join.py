@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 
+from ..common import polling
 from ..errors import CommandError, KubeadmError
 from ..kube.client import node_path, open_api
 from ..kube.node import is_ready
@@ -63,17 +64,15 @@ def stopped_kubelet(
     name = (find_document(documents, "JoinConfiguration") or {})["nodeRegistration"]["name"]
     kubelet.stop()
     try:
-        deadline = clock() + LOST_SECONDS
-        while node_ready(documents):
-            if clock() >= deadline:
-                raise CommandError(
-                    "The cluster still reports this node as Ready, so kubeadm would refuse to join it again",
-                    where=f"node {name}",
-                    found=f"Ready, though its kubelet has been stopped for {LOST_SECONDS:.0f} s",
-                    next_step="Check the controller managers (kubectl -n kube-system get pods), or delete the Node "
-                    f"(kubectl delete node {name}), then run the same playbook again: it continues here",
-                )
-            sleep(POLL_SECONDS)
+        if polling.wait(lambda: node_ready(documents), LOST_SECONDS, POLL_SECONDS, polling.Clock(clock, sleep)):
+            raise CommandError(
+                "The cluster still reports this node as Ready, so kubeadm would refuse to join it again",
+                where=f"node {name}",
+                found=f"Ready, though its kubelet has been stopped for {LOST_SECONDS:.0f} s",
+                next_step="Check the controller managers (kubectl -n kube-system get pods), or delete the Node "
+                f"(kubectl delete node {name}), then run the same playbook again: it continues here",
+            )
+
         yield
     except KubeadmError:
         # kubeadm may have failed before it started the kubelet.

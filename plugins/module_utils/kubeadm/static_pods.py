@@ -10,11 +10,13 @@ processes to exit, and then writes the new ones. With no old pod to replace, the
 
 from __future__ import annotations
 
+import itertools
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from ..common import polling
 from ..common.commands import playbook_command
 from ..errors import CommandError
 
@@ -128,23 +130,18 @@ class StaticPodRunner:
 
     def wait_until_healthy(self, desired: Mapping[str, str]) -> None:
         """Raises CommandError with the logs of the components that are not healthy in time."""
-        deadline = self.clock() + self.timeout
-        while True:
+        for _attempt in polling.attempts(self.timeout, POLL_SECONDS, polling.Clock(self.clock, self.sleep)):
             unhealthy = {
                 name: found for name, text in desired.items() if (found := self.pods.health_problem(name, text))
             }
             if not unhealthy:
                 return
-            if self.clock() >= deadline:
-                raise CommandError(
-                    f"{', '.join(unhealthy)} did not become healthy within {self.timeout:.0f} s",
-                    where="/etc/kubernetes/manifests",
-                    found="\n".join(
-                        f"{name}: {found}\n{self.pods.recent_log(name)}" for name, found in unhealthy.items()
-                    ),
-                    next_step="Fix the problem in the log, then run the same playbook again",
-                )
-            self.sleep(POLL_SECONDS)
+        raise CommandError(
+            f"{', '.join(unhealthy)} did not become healthy within {self.timeout:.0f} s",
+            where="/etc/kubernetes/manifests",
+            found="\n".join(f"{name}: {found}\n{self.pods.recent_log(name)}" for name, found in unhealthy.items()),
+            next_step="Fix the problem in the log, then run the same playbook again",
+        )
 
     def _stop(self, plan: StaticPodPlan, names: Sequence[str]) -> None:
         for name in names:
@@ -159,7 +156,10 @@ class StaticPodRunner:
         whether the API still has them. This happens when all API servers are down.
         """
         began = self.clock()
-        while running := [name for name in names if self.pods.is_running(name)]:
+        for _attempt in polling.attempts_with_pauses(itertools.repeat(POLL_SECONDS), self.sleep):
+            running = [name for name in names if self.pods.is_running(name)]
+            if not running:
+                return
             waited = self.clock() - began
             if waited >= self.timeout:
                 raise CommandError(
@@ -170,7 +170,6 @@ class StaticPodRunner:
                 )
             for name in running if waited >= kubelet_seconds else ():
                 self.pods.stop_processes(name, by_force=waited >= kubelet_seconds + TERMINATE_SECONDS)
-            self.sleep(POLL_SECONDS)
 
     def _roll_back(self, error: CommandError, undo: Callable[[], None]) -> None:
         """Start the saved manifests. Always raises, because the desired ones did not work."""

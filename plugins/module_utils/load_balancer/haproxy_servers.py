@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
+from ..common import polling
 from ..errors import KubeadmError, RefusedError
 
 # Bits of HAProxy's srv_admin_state. Maintenance: forced, inherited, or because the name did not resolve.
@@ -128,15 +129,7 @@ class ServerRequest:
         return server.in_service if self.state == "ready" else not server.sessions
 
 
-@dataclass(frozen=True)
-class Timer:
-    """An injectable clock and sleep function."""
-
-    now: Callable[[], float]
-    sleep: Callable[[float], None]
-
-
-def set_state(send: SendCommand, request: ServerRequest, timer: Timer, effects: bool) -> dict[str, Any]:
+def set_state(send: SendCommand, request: ServerRequest, clock: polling.Clock, effects: bool) -> dict[str, Any]:
     """Set the state and wait for it to take effect. Without `effects`, only predict the result."""
     servers = read_servers(send, request.backend)
     server = request.find(servers)
@@ -146,7 +139,7 @@ def set_state(send: SendCommand, request: ServerRequest, timer: Timer, effects: 
         return report(servers, server.name, changes)
     if changes:
         run_command(send, f"set server {request.backend}/{server.name} state {request.admin}", request.backend)
-    return report(_wait_for_state(send, request, timer), server.name, changes)
+    return report(_wait_for_state(send, request, clock), server.name, changes)
 
 
 def run_command(send: SendCommand, command: str, backend: str) -> None:
@@ -157,14 +150,12 @@ def run_command(send: SendCommand, command: str, backend: str) -> None:
         raise KubeadmError(f"HAProxy refused: {command}", where=f"backend {backend}", found=refusal, next_step=step)
 
 
-def _wait_for_state(send: SendCommand, request: ServerRequest, timer: Timer) -> dict[str, BackendServer]:
-    deadline = timer.now() + request.wait
-    while True:
+def _wait_for_state(send: SendCommand, request: ServerRequest, clock: polling.Clock) -> dict[str, BackendServer]:
+    for _attempt in polling.attempts(request.wait, POLL_SECONDS, clock):
         servers = read_servers(send, request.backend)
         server = request.find(servers)
-        if request.is_finished(server) or timer.now() >= deadline:
+        if request.is_finished(server):
             break
-        timer.sleep(POLL_SECONDS)
     if request.state == "ready" and request.wait and not server.in_service:
         raise KubeadmError(
             f"{server.name} is not back in service after {request.wait:g} s: its health check is failing",

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import socket
-import time
 
+from ..common import polling
 from ..errors import UnreachableError
 
 CONNECT_SECONDS, PAUSE_SECONDS = 3.0, 0.5
@@ -25,17 +25,17 @@ OWN_ADVICE = (
 
 def wait_for_endpoint(address: str, port: int, timeout: float, *, keepalived: bool) -> None:
     """Connect, retrying while keepalived elects the VIP's holder or a load balancer discovers its backend."""
-    deadline = time.monotonic() + timeout
-    while True:
-        try:
-            with socket.create_connection((address, port), timeout=CONNECT_SECONDS):
-                return
-        except OSError as exc:
-            if time.monotonic() >= deadline:
-                raise UnreachableError(
-                    "This machine cannot connect to the API endpoint",
-                    where=f"kube_vip {address}, port {port}",
-                    found=f"no connection within {timeout:g} s: {exc}",
-                    next_step=VIP_ADVICE if keepalived else OWN_ADVICE,
-                ) from exc
-        time.sleep(PAUSE_SECONDS)
+    try:
+        polling.retry(
+            lambda: socket.create_connection((address, port), timeout=CONNECT_SECONDS).close(),
+            OSError,
+            timeout,
+            PAUSE_SECONDS,
+        )
+    except OSError as exc:
+        raise UnreachableError(
+            "This machine cannot connect to the API endpoint",
+            where=f"kube_vip {address}, port {port}",
+            found=f"no connection within {timeout:g} s: {exc}",
+            next_step=VIP_ADVICE if keepalived else OWN_ADVICE,
+        ) from exc

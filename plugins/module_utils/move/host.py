@@ -10,7 +10,6 @@ import os
 import socket
 import stat
 import tempfile
-import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -19,6 +18,7 @@ from urllib.parse import urlsplit
 from ..certificates.chain import append_chain
 from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
+from ..common import polling
 from ..common.unchecked import items
 from ..common.x509 import names_of
 from ..errors import CommandError, KubeadmError, RefusedError
@@ -130,14 +130,8 @@ class MoveHost:
             return {f"{PKI}/{name}.{kind}": self._host.read(f"{folder}/{name}.{kind}") for kind in ("key", "crt")}
 
     def set_peer_urls(self, urls: Sequence[str], *, wait: bool) -> bool:
-        deadline = time.monotonic() + (self._settings.timeout if wait else 0)
-        while True:
-            try:
-                return self._update_member(list(urls))
-            except KubeadmError:
-                if time.monotonic() >= deadline:
-                    raise
-            time.sleep(1)
+        seconds = self._settings.timeout if wait else 0
+        return polling.retry(lambda: self._update_member(list(urls)), KubeadmError, seconds)
 
     def _update_member(self, urls: list[str]) -> bool:
         connect = connector({name: option["default"] for name, option in OPTIONS.items()})

@@ -9,11 +9,11 @@ cannot tell which pods are outdated.
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote
 
+from ..common import polling
 from ..errors import CommandError
 from ..kube.client import KubeApi, node_path
 from ..kube.node import is_ready
@@ -21,7 +21,6 @@ from ..kubeadm.node_settled import MIRROR_ANNOTATION
 from .rewrite import canonical
 
 Object = Mapping[str, Any]
-POLL_SECONDS = 1.0
 
 
 def node_addresses(node: Object) -> set[str]:
@@ -56,13 +55,6 @@ def awaited_daemon_sets(deleted: Sequence[Object], now: Sequence[Object]) -> lis
     return sorted({one["name"] for one in owners if one["kind"] == "DaemonSet" and one["uid"] not in ready})
 
 
-def _wait(pending: Callable[[], list[str]], seconds: float) -> list[str]:
-    deadline = time.monotonic() + seconds
-    while (found := pending()) and time.monotonic() < deadline:
-        time.sleep(POLL_SECONDS)
-    return found
-
-
 def recreate_pods(api: KubeApi, node: str, old: Sequence[str], wait_seconds: float) -> dict[str, Any]:
     """A pod gets its address from the Node, so the Node must be up to date first."""
 
@@ -70,7 +62,7 @@ def recreate_pods(api: KubeApi, node: str, old: Sequence[str], wait_seconds: flo
         return [*api.list("/api/v1/pods", {"fieldSelector": f"spec.nodeName={node}"})]
 
     seconds = 0.0 if api.dry_run else wait_seconds
-    kept = _wait(lambda: sorted(node_addresses(api.get(node_path(node))) & set(old)), seconds)
+    kept = polling.wait(lambda: sorted(node_addresses(api.get(node_path(node))) & set(old)), seconds)
     if kept and not api.dry_run:
         raise CommandError(
             f"The Node {node} still has its old address after {wait_seconds:.0f} s",
@@ -82,7 +74,7 @@ def recreate_pods(api: KubeApi, node: str, old: Sequence[str], wait_seconds: flo
     for pod in outdated:
         metadata = pod["metadata"]
         api.delete(f"/api/v1/namespaces/{quote(metadata['namespace'])}/pods/{quote(metadata['name'])}", metadata["uid"])
-    unready = _wait(lambda: awaited_daemon_sets(outdated, pods()), seconds)
+    unready = polling.wait(lambda: awaited_daemon_sets(outdated, pods()), seconds)
     if unready and not api.dry_run:
         raise CommandError(
             f"The host-network pods on {node} are not ready after {wait_seconds:.0f} s, so it stays cordoned",

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
+from ..common import polling
 from ..errors import CommandError, RefusedError
 from ..kube.client import node_path
 from ..kube.drain_plan import Pod
@@ -128,15 +129,12 @@ class NodeSwitch:
 
     def _wait(self, problem: Callable[[], str], command: str) -> None:
         """In a dry run nothing changes, so there is nothing to wait for."""
-        deadline = self.clock() + self.seconds
-        found = problem()
-        while found and not self.api.dry_run:
-            if self.clock() >= deadline:
-                raise CommandError(
-                    f"{self.node} does not use {self.target} after {self.seconds:.0f} s. It stays cordoned",
-                    where=self.node,
-                    found=found,
-                    next_step=f"Find the cause ({command}), then run the same playbook again",
-                )
-            self.sleep(POLL_SECONDS)
-            found = problem()
+        seconds = 0 if self.api.dry_run else self.seconds
+        found = polling.wait(problem, seconds, POLL_SECONDS, polling.Clock(self.clock, self.sleep))
+        if found and not self.api.dry_run:
+            raise CommandError(
+                f"{self.node} does not use {self.target} after {self.seconds:.0f} s. It stays cordoned",
+                where=self.node,
+                found=found,
+                next_step=f"Find the cause ({command}), then run the same playbook again",
+            )

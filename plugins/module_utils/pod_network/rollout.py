@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Protocol
 
+from ..common import polling
 from ..errors import RefusedError
 from ..kube.node import condition, is_ready
 from ..kube.pod_templates import label_selector
@@ -100,16 +101,14 @@ class RolloutWatch:
 
     def wait(self, seconds: float) -> Object:
         """Wait for up to `seconds`. Raises RefusedError if client requests fail or a pod does not start."""
-        deadline = self.clock() + seconds
-        while True:
+        for _attempt in polling.attempts(seconds, POLL_SECONDS, polling.Clock(self.clock, self.sleep)):
             found = {one: progress(self.api.get(one.path)) for one in self.workloads}
             problem = self.clients()
             if problem:
                 self._stop(problem, found)
             finished = all(one.is_done for one in found.values())
-            if finished or self.clock() >= deadline:
+            if finished:
                 break
-            self.sleep(POLL_SECONDS)
         if not finished:
             self._refuse_late([one for one, state in found.items() if not state.is_done])
         return {"finished": finished, "progress": [_text(one, state) for one, state in found.items()]}

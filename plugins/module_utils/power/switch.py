@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 
+from ..common import polling
 from ..errors import CommandError
 from ..host.host import Host
 from ..host.systemd import read_units
@@ -31,10 +32,9 @@ def stop_api_server(host: Host, running: Processes = processes, sleep: Callable[
     pids = set(running("kube-apiserver"))
     if pids:
         host.run(["sh", "-c", f"kill -TERM {' '.join(map(str, sorted(pids)))}"])
-    for _poll in range(int(API_STOP_SECONDS / POLL_SECONDS)):
+    for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * int(API_STOP_SECONDS / POLL_SECONDS), sleep):
         if not pids & set(running("kube-apiserver")):
             return
-        sleep(POLL_SECONDS)
 
 
 def schedule(host: Host, verb: str) -> None:

@@ -8,12 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from ..common import polling
 from ..errors import RefusedError
 from ..host.host import Host
 from ..host.systemd import UnitPlan, apply_units, read_units
 
 KEEPALIVED = "keepalived.service"
-UNIT_SECONDS, TRIES, POLL_SECONDS = 60.0, 50, 0.2
+UNIT_SECONDS, RETRIES, POLL_SECONDS = 60.0, 50, 0.2
 
 
 def can_take_over(machine: Mapping[str, Any]) -> bool:
@@ -46,10 +47,9 @@ def release_vip(host: Host, is_served: Callable[[], bool], sleep: Callable[[floa
     if not effects:
         return running
     apply_units(host, UnitPlan((("stop", (KEEPALIVED,)),)), UNIT_SECONDS)
-    for _try in range(TRIES):
+    for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * RETRIES, sleep):
         if is_served():
             return running
-        sleep(POLL_SECONDS)
     start_keepalived(host, effects=True)
     raise RefusedError(
         "No other load balancer took over the VIP, so this one is back in service",

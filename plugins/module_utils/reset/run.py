@@ -10,9 +10,9 @@ import errno
 import os
 import shutil
 import signal
-import time
 from collections.abc import Callable, Sequence
 
+from ..common import polling
 from ..errors import CommandError
 from ..firewall import host as firewall
 from ..host.atomic_write import write_file
@@ -90,10 +90,8 @@ class ResetRunner:
         for pid in pids:
             with contextlib.suppress(ProcessLookupError):
                 self._kill(pid, how)
-        deadline = time.monotonic() + seconds
-        while pids and time.monotonic() < deadline:
-            time.sleep(PAUSE)
-            pids = find(self._host)
+        if pids:
+            polling.wait(lambda: find(self._host), seconds, PAUSE)
 
     def _vip(self, items: Sequence[str]) -> None:
         for item in items:
@@ -136,9 +134,9 @@ class ResetRunner:
     def _ip_sets(self, names: Sequence[str]) -> None:
         """The kernel releases the sets of deleted rules with a delay."""
         for name in names:
-            if self._host.run(["ipset", "destroy", name]).code:
-                time.sleep(5 * PAUSE)
-                self._host.run(["ipset", "destroy", name])
+            for _attempt in polling.attempts_with_pauses([5 * PAUSE]):
+                if not self._host.run(["ipset", "destroy", name]).code:
+                    break
 
     def _rules(self, tools: Sequence[str]) -> None:
         texts = iptables_saves(self._host)

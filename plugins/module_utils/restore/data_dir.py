@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
+from ..common import polling
 from ..errors import CommandError, RefusedError
 from ..host.atomic_write import move, new_file, sync_path
 from ..host.host import Host
@@ -105,10 +106,9 @@ class DataDir:
         return self._cached_log[1]
 
     def _read_wal(self, read: Callable[[Iterator[tuple[str, bytes]]], WalSummary]) -> tuple[WalSummary | None, str]:
-        found = ""
-        for attempt in range(READ_ATTEMPTS if os.path.isdir(self.member_dir) else 0):
-            if attempt:
-                time.sleep(RETRY_SECONDS)
+        if not os.path.isdir(self.member_dir):
+            return None, ""
+        for _attempt in polling.attempts_with_pauses([RETRY_SECONDS] * (READ_ATTEMPTS - 1)):
             try:
                 return read(self._segments()), ""
             except RefusedError as exc:

@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
+from ..common import polling
 from ..common.keep_alive import KeepAlive
 from ..errors import KubeadmError, RefusedError
 from ..kube.client import KubeApi
@@ -96,11 +98,12 @@ class LeaseHolder:
 
     def require(self) -> None:
         """Call this before each change. Raises RefusedError when another run may have the lock."""
-        deadline = self._clock() + WAIT_SECONDS
-        while not self._lost and self._clock() - self._confirmed >= run_lock.TRUST_SECONDS:
-            if self._clock() >= deadline:
-                self._lost = f"it could not be renewed for {self._clock() - self._confirmed:.0f} s"
-            self._sleep(POLL_SECONDS)
+
+        def is_unconfirmed() -> bool:
+            return not self._lost and self._clock() - self._confirmed >= run_lock.TRUST_SECONDS
+
+        if polling.wait(is_unconfirmed, WAIT_SECONDS, POLL_SECONDS, polling.Clock(self._clock, self._sleep)):
+            self._lost = f"it could not be renewed for {self._clock() - self._confirmed:.0f} s"
         if self._lost:
             raise run_lock.lost_error(run_lease.LEASE_TEXT, self._lost)
 
@@ -109,13 +112,8 @@ class LeaseHolder:
         self._renewal.stop(WAIT_SECONDS)
         if not self._token:
             return
-        deadline = self._clock() + WAIT_SECONDS
-        while True:
-            try:
-                run_lease.release(self._open_api(), self._run)
-            except KubeadmError:
-                if self._clock() >= deadline:
-                    return
-                self._sleep(RETRY_SECONDS)
-            else:
-                return
+        clock = polling.Clock(self._clock, self._sleep)
+        with contextlib.suppress(KubeadmError):
+            polling.retry(
+                lambda: run_lease.release(self._open_api(), self._run), KubeadmError, WAIT_SECONDS, RETRY_SECONDS, clock
+            )

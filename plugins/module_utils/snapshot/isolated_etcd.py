@@ -15,10 +15,10 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+from ..common import polling
 from ..common.http_client import Connection, answered
 from ..common.paths import STATIC_PODS as MANIFESTS
 from ..common.paths import STATIC_PODS_KEPT as KEPT
@@ -88,18 +88,19 @@ def _api(path: str, seconds: float) -> EtcdApi:
 
 
 def _wait(process: subprocess.Popen[str], path: str, seconds: float, log: str, next_step: str) -> None:
-    deadline = time.monotonic() + seconds
-    while not _is_ready(path):
-        if process.poll() is not None or time.monotonic() > deadline:
-            code = process.poll()
-            status = f"it exited with status {code}" if code is not None else f"it is not ready after {seconds:.0f} s"
-            raise CommandError(
-                "etcd failed to start on the copy of the data",
-                where=log,
-                found=f"{status}; {_tail(log)}",
-                next_step=next_step,
-            )
-        time.sleep(POLL_SECONDS)
+    for _attempt in polling.attempts(seconds, POLL_SECONDS):
+        if _is_ready(path):
+            return
+        if process.poll() is not None:
+            break
+    code = process.poll()
+    status = f"it exited with status {code}" if code is not None else f"it is not ready after {seconds:.0f} s"
+    raise CommandError(
+        "etcd failed to start on the copy of the data",
+        where=log,
+        found=f"{status}; {_tail(log)}",
+        next_step=next_step,
+    )
 
 
 def _tail(log: str) -> str:

@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from typing import Optional
 from urllib.error import HTTPError, URLError
 
+from ..common import polling
 from ..errors import RefusedError, UnreachableError
 from ..host.file_cache import file_sha256
 from .downloads import Download, UnusableAnswerError, check_answer, check_content, checksum_in, partial_path
@@ -121,8 +122,7 @@ class Fetcher:
     def _fetch_from(self, item: Download, url: str) -> int:
         """Download from one URL, with retries. Returns the number of bytes."""
         received, part = [0], self._path(partial_path(item.path))
-        for attempt in range(ATTEMPTS):
-            time.sleep(PAUSE * attempt)
+        for attempt in polling.attempts_with_pauses(PAUSE * number for number in range(1, ATTEMPTS)):
             try:
                 self._attempt(item, url, part, received)
                 break

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 
+from ..common import polling
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..host.file_specs import check_path
 from ..host.host import Host
@@ -69,12 +70,10 @@ def pull_images(
 
 def _pull(containerd: Containerd, ref: str, hosts_dir: str, sleep: Callable[[float], None]) -> str:
     """Pull one image, with retries. Returns the last error, or ""."""
-    error = _attempt(containerd, ref, hosts_dir)
-    for pause in PAUSES:
+    for _number in polling.attempts_with_pauses(PAUSES, sleep):
+        error = _attempt(containerd, ref, hosts_dir)
         if not error or any(words in error for words in FINAL_ERRORS):
             break
-        sleep(pause)
-        error = _attempt(containerd, ref, hosts_dir)
     return error
 
 

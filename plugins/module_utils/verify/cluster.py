@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common import polling
 from ..common.report_rows import Row
 from ..common.urls import https_url
 from ..errors import ApiError, InputError, UnreachableError
@@ -168,15 +169,19 @@ def wait_until_settled(
 ) -> VerificationResult:
     """Repeat the checks until nothing fails that may still recover, for at most `timeout` seconds."""
     start, progress = clock(), CheckProgress()
-    while True:
+
+    def pause() -> float:
+        """Listing the nodes of a large cluster is expensive, so pause for twice as long as the round took."""
+        return min(max(0.5, 2 * (clock() - started)), 5.0)
+
+    for _attempt in polling.attempts_until(start + timeout, pause, polling.Clock(clock, sleep)):
         started = clock()
         rows = run_checks(started - start)
         elapsed = clock() - start
         progress.record(rows, elapsed)
-        if elapsed >= timeout or not any(progress.may_recover(row, elapsed) for row in rows):
-            return VerificationResult(rows, dict(sorted(progress.passed.items())))
-        # Listing the nodes of a large cluster is expensive, so pause for twice as long as the round took.
-        sleep(min(max(0.5, 2 * (clock() - started)), 5.0))
+        if not any(progress.may_recover(row, elapsed) for row in rows):
+            break
+    return VerificationResult(rows, dict(sorted(progress.passed.items())))
 
 
 def parse_token(raw: Mapping[str, Any]) -> BootstrapTokenStatus:

@@ -10,13 +10,13 @@ through the API server's proxy, so only the API has to be reachable.
 from __future__ import annotations
 
 import contextlib
-import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 from urllib.parse import urlencode
 
+from ..common import polling
 from ..common.report_rows import Row, names
 from ..errors import ApiError, KubeadmError, UnreachableError
 from ..kube.agnhost import network_policy
@@ -221,11 +221,10 @@ class ProbePods:
             going, left = left[: self.spec.at_once], left[self.spec.at_once :]
             for name in going:
                 api.delete(self._path(f"pods/{name}"))
-            deadline = time.monotonic() + DELETE_SECONDS
-            while time.monotonic() < deadline and set(going) & {
-                raw["metadata"]["name"] for raw in api.get(self._path("pods")).get("items") or []
-            }:
-                time.sleep(POLL_SECONDS)
+            for _attempt in polling.attempts(DELETE_SECONDS, POLL_SECONDS):
+                present = {raw["metadata"]["name"] for raw in api.get(self._path("pods")).get("items") or []}
+                if present.isdisjoint(going):
+                    break
 
     def _path(self, kind: str) -> str:
         return f"{NAMESPACES}/{self.spec.namespace}/{kind}"

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Optional
 
+from ..common import polling
 from ..common.report_rows import Row
 from ..errors import ApiError, InputError, UnreachableError
 from ..kube.admission import is_denial
@@ -76,14 +77,14 @@ def run_trials(
     trials: Sequence[Trial], clock: Callable[[], float], sleep: Callable[[float], None], timeout: float
 ) -> list[Row]:
     """Return one row for what each add-on has passed, and one for each statement that was not proven."""
-    start, running = clock(), list(trials)
-    while running := [trial for trial in running if trial.advance(clock)]:
-        if clock() - start >= timeout:
-            for trial in running:
-                if trial.obstacle:
-                    trial.obstacle = replace(trial.obstacle, found=f"{trial.obstacle.found} (after {timeout:.0f} s)")
+    running = list(trials)
+    for _attempt in polling.attempts(timeout, POLL_SECONDS, polling.Clock(clock, sleep)):
+        running = [trial for trial in running if trial.advance(clock)]
+        if not running:
             break
-        sleep(POLL_SECONDS)
+    for trial in running:
+        if trial.obstacle:
+            trial.obstacle = replace(trial.obstacle, found=f"{trial.obstacle.found} (after {timeout:.0f} s)")
     passed: dict[str, list[str]] = {}
     rows = []
     for trial in trials:

@@ -22,6 +22,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
@@ -108,12 +109,11 @@ class LockProcess:
         """Take the lock. Raises RefusedError, which names the holder, when another run has it. Returns the state."""
         job = self._job
         holder = {"run": job.run, "playbook": job.playbook, "since": job.since}
-        other = controller_lock.acquire(job.locks, job.cluster, holder)
-        deadline = time.monotonic() + EXIT_GRACE_SECONDS + RETRY_SECONDS
-        # If the other run has exited, its lock process is about to exit too.
-        while isinstance(other, LockHolder) and run_state.has_ended(other.run) and time.monotonic() < deadline:
-            time.sleep(POLL_SECONDS)
+        for _attempt in polling.attempts(EXIT_GRACE_SECONDS + RETRY_SECONDS, POLL_SECONDS):
             other = controller_lock.acquire(job.locks, job.cluster, holder)
+            # If the other run has exited, its lock process is about to exit too.
+            if not (isinstance(other, LockHolder) and run_state.has_ended(other.run)):
+                break
         if isinstance(other, LockHolder):
             raise run_lock.refused_error(other, f"this controller, {job.cluster}", "Wait until that run has ended")
         self._place = controller_lock.directory_id(job.locks)
@@ -156,12 +156,11 @@ class LockProcess:
     def end(self, reason: str, sleep: Callable[[float], None] = time.sleep) -> None:
         """Stop the run's tasks first, then release the Lease. If the release fails, the Lease simply expires."""
         self.stop(reason)
-        for _attempt in range(RELEASE_ATTEMPTS if self._token else 0):
-            try:
+        if not self._token:
+            return
+        for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * (RELEASE_ATTEMPTS - 1), sleep):
+            with contextlib.suppress(KubeadmError):
                 run_lease.release(self._open_client(), self._run)
-            except KubeadmError:
-                sleep(POLL_SECONDS)
-            else:
                 return
 
     def _confirm(self) -> None:

@@ -20,6 +20,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import new_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 
@@ -124,8 +125,7 @@ def require_held(
     directory: str, *, clock: Callable[[], float] = now, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, Any] | None:
     """The state, or None when this run uses no lock. Raises RefusedError when the lock is lost."""
-    deadline = clock() + WAIT_SECONDS
-    while True:
+    for _attempt in polling.attempts(WAIT_SECONDS, POLL_SECONDS, polling.Clock(clock, sleep)):
         state = read(directory)
         if state is None:
             return None
@@ -136,6 +136,5 @@ def require_held(
         confirmed = f"it was confirmed {clock() - state['confirmed']:.0f} s ago"
         if not is_alive(state["pid"]):
             raise run_lock.lost_error(state["cluster"], f"{confirmed}, and the process that renews it has exited")
-        if clock() >= deadline:
-            raise run_lock.lost_error(state["cluster"], f"{confirmed}, and no API server renews it")
-        sleep(POLL_SECONDS)
+        cluster = state["cluster"]
+    raise run_lock.lost_error(cluster, f"{confirmed}, and no API server renews it")

@@ -9,11 +9,11 @@ from dataclasses import replace
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.haproxy_servers import (
     BackendServer,
     ServerRequest,
-    Timer,
     read_servers,
     report,
     set_state,
@@ -61,7 +61,7 @@ class HAProxy:
             self.servers[server.name] = server
 
     def set_state(self, server: str, state: str, wait: float = 5, effects: bool = True) -> dict[str, object]:
-        return set_state(self, ServerRequest(server, state, wait=wait), Timer(lambda: self.time, self.sleep), effects)
+        return set_state(self, ServerRequest(server, state, wait=wait), Clock(lambda: self.time, self.sleep), effects)
 
 
 UP = BackendServer("cp1", "UP", "ready", up=True, sessions=2, check="Layer7 check passed")

@@ -12,13 +12,13 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import drain_node, find_blocked, set_cordon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_obstacles import SEVERAL_BUDGETS_MESSAGE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import CORDON_ANNOTATION, DrainError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction import EvictionClock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
 
 Object = dict[str, Any]
@@ -133,8 +133,8 @@ class DrainedCluster:
             self, ["https://192.0.2.1:6443"], dry_run=dry_run, timeout=5, clock=lambda: self.time, sleep=self.sleep
         )
 
-    def clock(self) -> EvictionClock:
-        return EvictionClock(lambda: self.time, self.sleep)
+    def clock(self) -> Clock:
+        return Clock(lambda: self.time, self.sleep)
 
     @property
     def cordon(self) -> tuple[bool, bool]:
