@@ -16,11 +16,10 @@ from typing import Any
 
 from ..host.atomic_write import copy_file, move, write_file
 from ..host.host import Host
-from ..host.kubeadm_files import KUBELET_CONFIG, MANIFESTS
+from ..host.kubeadm_files import KUBELET_CONFIG
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..kubeadm.component_files import ROOT as COMPONENT_FILES
 from ..reset.owned import PKI
-from ..site.running_settings import SCHEDULER
 from ..software.bundle_files import RUNTIME
 from . import kubespray
 from .kubespray import BIN, KUBELET_ENV, KUBELET_FILE, SCHEDULER_COPY, SSL
@@ -125,12 +124,8 @@ def remove_unused(host: Host) -> None:
 
 
 def still_needed(host: Host) -> set[str]:
-    """The new files that a rollback keeps, because a package or a regenerated manifest depends on them."""
-    needed = {
-        DROP_IN: any(map(host.exists, PACKAGE_DROP_INS)),
-        SCHEDULER_COPY: SCHEDULER_COPY in (host.read_text(f"{MANIFESTS}/{SCHEDULER}.yaml") or ""),
-    }
-    return {path for path, is_needed in needed.items() if is_needed}
+    """The new files that a rollback keeps, because they override those of a package."""
+    return {DROP_IN} if any(map(host.exists, PACKAGE_DROP_INS)) else set()
 
 
 def revert(host: Host, found: Mapping[str, Any]) -> None:

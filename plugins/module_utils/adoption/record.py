@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import os
 import shutil
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -16,6 +16,7 @@ from ..errors import CommandError, RefusedError
 from ..host import source_files as sources
 from ..host.atomic_write import copy_file, move, new_file, write_file
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
+from ..host.containerd_runtimes import imported_files, read_runtimes
 from ..host.containerd_settings import selected_settings
 from ..host.etcd_manifest import has_uid, without_guard
 from ..host.etcd_start import MANIFEST as ETCD_MANIFEST
@@ -29,7 +30,7 @@ from ..kubeadm.config import AUDIT_POLICY
 from ..reset import owned
 from ..software.bundle_files import CONTAINERD
 from ..software.other_sources import SOURCES_DIRECTORY, SOURCES_FILE
-from . import kubespray, layout
+from . import kubespray, layout, ownership
 from .services import CARRIED_FILE, carried_settings
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN
 
@@ -47,8 +48,9 @@ FILES = (
     *(BACKUP_TIMER, BACKUP_TIMER.replace(".timer", ".service")),
     *(AUDIT_POLICY, BUNDLE_STATE, *BINARIES),
 )
-# A rollback also removes the files that are new in these directories.
-TREES = ("/etc/containerd", "/opt/cni/bin", "/var/lib/kubelet/config.d", "/var/lib/quorum-kubeadm/receipts")
+# A rollback also removes the files that the collection has added to these directories.
+TREES = ("/etc/containerd", ownership.CNI_BIN, "/var/lib/kubelet/config.d", ownership.RECEIPTS)
+SET_ASIDE = ".rolled-back"
 
 
 def read_record(host: Host) -> dict[str, Any]:
@@ -181,21 +183,44 @@ def _restore_etcd_manifest(host: Host) -> None:
             stream.write(old.encode())
 
 
+def _added_files(host: Host, record: Mapping[str, Any]) -> list[str]:
+    """The files to remove. A registry's hosts.toml comes last, because it marks the files next to it as ours."""
+    found = record["found"]
+    written = [path for path in _tree_files(host) if ownership.is_written_by_collection(host, path)]
+    added = {*_files(found), *written} - set(record["saved"])
+    added -= ownership.in_use(host, added)
+    if found.get(kubespray.NAME):
+        added -= layout.still_needed(host)
+    return sorted(added, key=lambda path: (path.endswith("/hosts.toml"), path))
+
+
+def _set_aside_newer_dropins(host: Host, saved: Collection[str]) -> None:
+    """containerd misreads or refuses its configuration if an import has a higher version than the main file."""
+    version = read_runtimes(host.read_text(CONTAINERD_CONFIG) or "").version
+    for path, text in imported_files(host).items():
+        is_added = path.startswith(f"{os.path.dirname(CONTAINERD_CONFIG)}/") and path not in saved
+        if version and is_added and (read_runtimes(text).version or 1) > version:
+            move(host.real(path), host.real(path + SET_ASIDE))
+
+
 def restore(host: Host) -> None:
     """Put the saved files back, and remove those that adopt has added. The caller restarts the services."""
-    saved, missing = read_record(host)["saved"], missing_copies(host)
+    record, missing = read_record(host), missing_copies(host)
+    saved, found = record["saved"], record["found"]
     if missing:
         step = "Restore these files from a backup of the machine, or finish the adoption instead"
         raise RefusedError("Saved files are missing", where=COPIES, found=", ".join(missing[:5]), next_step=step)
     if host.exists(BACKUP_TIMER) and BACKUP_TIMER not in saved:
         host.run(["systemctl", "disable", "--now", os.path.basename(BACKUP_TIMER)])
-    found = read_record(host)["found"]
+    added = _added_files(host, record)
+    # The pod network may have been upgraded since, so its own plugin stays as it is.
+    replaced = {path for path in saved if path != ETCD_MANIFEST and not ownership.is_other_plugin(path)}
     # kubespray's binaries come first, because until then they are links to those in /usr/bin.
-    for path in sorted(set(saved) - {ETCD_MANIFEST}, key=lambda path: not path.startswith(kubespray.BIN)):
+    for path in sorted(replaced, key=lambda path: not path.startswith(kubespray.BIN)):
         _copy(host.real(COPIES + path), host.real(path))
-    kept = layout.still_needed(host) if found.get(kubespray.NAME) else set()
-    for path in {*_files(found), *_tree_files(host)} - set(saved) - kept:
+    for path in added:
         _remove(host.real(path))
+    _set_aside_newer_dropins(host, saved)
     if found.get(kubespray.NAME):
         layout.revert(host, found)
     _restore_etcd_manifest(host)

@@ -95,3 +95,64 @@ def test_a_rollback_without_all_copies_changes_nothing(node: Any) -> None:
     with pytest.raises(RefusedError, match=CONFIG):
         node.reach("restored", effects=True)
     assert files(node.host) == before
+
+
+POLICY, API_MANIFEST = "/etc/kubernetes/audit/policy.yaml", "/etc/kubernetes/manifests/kube-apiserver.yaml"
+
+
+def roll_back_after(node: Any, written: dict[str, str]) -> None:
+    for target in ("started", "taken", "finished"):
+        node.reach(target, effects=True)
+    for path, text in written.items():
+        node.host.write(path, text)
+    for target in ("reverting", "restored", "absent"):
+        node.reach(target, effects=True)
+
+
+@pytest.mark.parametrize(
+    ("manifest", "stays"),
+    [
+        (f"hostPath:\n  path: {POLICY}\n  type: File\n", True),
+        ("- --audit-policy-file=/etc/audit/policy.yaml\nhostPath:\n  path: /etc/kubernetes/audit/\n", True),
+        ("hostPath:\n  path: /etc/kubernetes/pki\n", False),
+    ],
+)
+def test_a_rollback_keeps_a_file_that_a_manifest_mounts(node: Any, manifest: str, stays: bool) -> None:
+    roll_back_after(node, {POLICY: "rules: []", API_MANIFEST: manifest})
+    assert node.host.exists(POLICY) is stays
+
+
+def test_a_rollback_deletes_only_what_the_collection_wrote(node: Any) -> None:
+    node.host.write("/opt/cni/bin/calico", "old")
+    mark = "# Kept by quorum.kubeadm.\n"
+    theirs = {
+        "/opt/cni/bin/calico": "upgraded",
+        "/opt/cni/bin/cilium-cni": "new",
+        "/etc/containerd/certs.d/a.example/hosts.toml": "server = 'a'",
+        "/etc/containerd/certs.d/a.example/ca-1.pem": "theirs",
+        "/etc/containerd/conf.d/gpu.toml": "version = 3",
+        "/var/lib/kubelet/config.d/90-own.conf": "maxPods: 200",
+    }
+    ours = {
+        "/opt/cni/bin/tap": "new",
+        "/etc/containerd/certs.d/b.example/hosts.toml": mark,
+        "/etc/containerd/certs.d/b.example/ca-1.pem": "ours",
+        "/etc/containerd/conf.d/runtime-kata.toml": f"# Moved here from {CONFIG} by quorum.kubeadm.",
+        "/var/lib/kubelet/config.d/50-inventory.conf": mark,
+        "/var/lib/quorum-kubeadm/receipts/containerd.json": "{}",
+    }
+    roll_back_after(node, theirs | ours)
+    assert {path: node.host.read_text(path) for path in theirs} == theirs
+    assert [path for path in ours if node.host.exists(path)] == []
+
+
+def test_a_rollback_keeps_the_plugins_of_a_newer_pod_network(node: Any) -> None:
+    plugins = {"/opt/cni/bin/flannel": "new", "/opt/cni/bin/host-local": "new"}
+    roll_back_after(node, {**plugins, "/etc/cni/net.d/10-flannel.conflist": '{"plugins": [{"type": "flannel"}]}'})
+    assert all(map(node.host.exists, plugins))
+
+
+def test_a_rollback_sets_aside_a_drop_in_that_the_old_configuration_cannot_import(node: Any) -> None:
+    node.host.write(CONFIG, "version = 2\n")
+    roll_back_after(node, {CONFIG: "version = 3\n", "/etc/containerd/conf.d/gpu.toml": "version = 3\n"})
+    assert node.host.names("/etc/containerd/conf.d") == ["gpu.toml.rolled-back"]
