@@ -16,3 +16,4 @@ argument_specs:
         type: str
         required: true
         metavar: w4,w5
+        selects: machines

@@ -14,6 +14,7 @@ argument_specs:
       First set kube_vip, kube_api_port or kube_control_plane_endpoint to the new value in the inventory. To resume, run the
       same command again. To roll back, restore the old values and run it again.
     imports: [site, verify]
+    changes_all_machines: true
     examples: |-
       ansible-playbook quorum.kubeadm.change_endpoint -i INVENTORY
       ansible-playbook quorum.kubeadm.change_endpoint -i INVENTORY -e endpoint_retire=true

@@ -30,6 +30,7 @@ argument_specs:
           VIP, the node that holds the ingress address, or the first worker.
         type: str
         metavar: HOST
+        selects: machines
       drill_service:
         description: For V(ingress), the Service of the ingress controller.
         type: str

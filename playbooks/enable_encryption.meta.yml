@@ -12,6 +12,7 @@ argument_specs:
       First set kube_control_plane_encryption_at_rest to true in the inventory. If the run is interrupted, run the same
       command again to resume. Encryption cannot be disabled again.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.enable_encryption -i INVENTORY
     options:
       upgrade_allow_downtime:

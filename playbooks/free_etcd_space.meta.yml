@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the free_etcd_space playbook
     changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
     check_mode: Show what would be done.
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.free_etcd_space -i INVENTORY
     options:
       free_allow_downtime:

@@ -12,6 +12,7 @@ argument_specs:
     check_mode: Print all findings and the plan.
     notes: If the run is interrupted, run the same command again to resume.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.migrate_cni -i INVENTORY
     options:
       migrate_until:
@@ -19,6 +20,7 @@ argument_specs:
         type: str
         default_text: all
         metavar: NODE
+        selects: last
       migrate_batch:
         description: Number or percentage of nodes to migrate at a time.
         type: raw
@@ -36,6 +38,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: ingress
+        selects: groups
       roll_batches:
         description: "Batch size of each inventory group, as a mapping. For example, C({ingress: 1, general: 25%})."
         type: raw

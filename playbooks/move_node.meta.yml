@@ -21,6 +21,7 @@ argument_specs:
         type: str
         required: true
         metavar: w1
+        selects: machines
       move_allow_downtime:
         description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
         type: bool

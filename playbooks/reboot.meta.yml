@@ -9,6 +9,7 @@ argument_specs:
     changes: Every machine, or every machine that you select, is taken out of service and rebooted in turn.
     check_mode: Print all findings and the plan.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.reboot -i INVENTORY -e reboot_upgrade_packages=true -e reboot_only_if_needed=true
     options:
       reboot_hosts:
@@ -17,6 +18,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: cp1,w1
+        selects: machines
       reboot_only_if_needed:
         description: Reboot only machines on which installed updates are waiting for it.
         type: bool
@@ -62,6 +64,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: ingress
+        selects: groups
       roll_batches:
         description: "Batch size of each inventory group, as a mapping. For example, C({ingress: 1, general: 25%})."
         type: raw

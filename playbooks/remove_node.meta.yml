@@ -17,6 +17,7 @@ argument_specs:
         type: str
         required: true
         metavar: cp2,cp3
+        selects: machines
       remove_confirm_even:
         description: Continue even if an even number of etcd voters remains.
         type: bool

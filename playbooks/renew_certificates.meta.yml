@@ -10,6 +10,7 @@ argument_specs:
     changes: Certificates that are due, and components that still use older ones.
     check_mode: Print the plan.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.renew_certificates -i INVENTORY
     options:
       renew_within_days:

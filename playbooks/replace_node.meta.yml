@@ -16,6 +16,7 @@ argument_specs:
         type: str
         required: true
         metavar: cp1
+        selects: machines
       replacement:
         description: The new machine, if it has a different name. It must be in the same inventory groups.
         type: str

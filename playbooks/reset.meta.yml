@@ -18,6 +18,7 @@ argument_specs:
         type: str
         required: true
         metavar: w1,w2
+        selects: machines
       reset_confirm:
         description: The cluster name, C(kube_cluster_name), as confirmation.
         type: str

@@ -10,6 +10,7 @@ argument_specs:
     changes: Components that run with outdated settings. Every node, or every node that you name, is drained in turn.
     check_mode: Print all findings and the plan.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.rolling_restart -i INVENTORY
     options:
       restart_nodes:
@@ -17,6 +18,7 @@ argument_specs:
         type: str
         default_text: all
         metavar: cp1,w1
+        selects: machines
       restart_pods:
         description: Static pods to restart even if their manifests are unchanged, separated by commas.
         type: str
@@ -34,6 +36,7 @@ argument_specs:
         description: Stop after this node.
         type: str
         metavar: HOST
+        selects: last
       upgrade_batch:
         description: Number or percentage of workers to take out of service at a time.
         type: raw
@@ -51,6 +54,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: ingress
+        selects: groups
       roll_batches:
         description: "Batch size of each inventory group, as a mapping. For example, C({ingress: 1, general: 25%})."
         type: raw

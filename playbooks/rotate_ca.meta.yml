@@ -12,6 +12,7 @@ argument_specs:
     check_mode: Print the plan, and what still depends on the old keys.
     notes: If the run is interrupted, run the same command again to resume.
     imports: [backup_etcd, verify]
+    changes_all_machines: true
     examples: |-
       ansible-playbook quorum.kubeadm.rotate_ca -i INVENTORY
       ansible-playbook quorum.kubeadm.rotate_ca -i INVENTORY -e rotate_drop=true

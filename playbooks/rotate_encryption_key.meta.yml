@@ -12,6 +12,7 @@ argument_specs:
       If the run is interrupted, run the same command again to resume. On a cluster with a single key, each run starts a
       new rotation.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.rotate_encryption_key -i INVENTORY
     options:
       upgrade_allow_downtime:

@@ -15,3 +15,4 @@ argument_specs:
           Members to remove, separated by commas. Their service is stopped and their data directory is renamed.
         type: str
         metavar: etcd4,etcd5
+        selects: machines

@@ -10,6 +10,7 @@ argument_specs:
     check_mode: Print all findings and the plan.
     imports: [backup_etcd]
     notes: To return the cluster to service, power on its machines and run C(startup).
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.shutdown -i INVENTORY -e shutdown_confirm=NAME
     options:
       shutdown_confirm:

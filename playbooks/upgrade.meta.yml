@@ -9,6 +9,7 @@ argument_specs:
     changes: The versions of Kubernetes, stacked etcd, CoreDNS and kube-proxy.
     check_mode: Print all findings and the plan.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=VERSION
     options:
       kube_version:
@@ -20,6 +21,7 @@ argument_specs:
         description: Stop after this node.
         type: str
         metavar: HOST
+        selects: last
       upgrade_batch:
         description: Number or percentage of workers to take out of service at a time.
         type: raw
@@ -43,6 +45,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: ingress
+        selects: groups
       roll_batches:
         description: "Batch size of each inventory group, as a mapping. For example, C({ingress: 1, general: 25%})."
         type: raw

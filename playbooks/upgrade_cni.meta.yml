@@ -11,6 +11,7 @@ argument_specs:
     changes: The pod network.
     check_mode: Print the plan and validate the manifest.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_cni -i INVENTORY
     options:
       kube_cni_client_seconds:

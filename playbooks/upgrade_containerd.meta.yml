@@ -10,6 +10,7 @@ argument_specs:
     changes: The container runtime.
     check_mode: Print all findings and the plan.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_containerd -i INVENTORY
     options:
       kube_bundle_containerd_version:
@@ -21,6 +22,7 @@ argument_specs:
         description: Stop after this node.
         type: str
         metavar: HOST
+        selects: last
       upgrade_batch:
         description: Number or percentage of workers to take out of service at a time.
         type: raw
@@ -38,6 +40,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: ingress
+        selects: groups
       roll_batches:
         description: "Batch size of each inventory group, as a mapping. For example, C({ingress: 1, general: 25%})."
         type: raw

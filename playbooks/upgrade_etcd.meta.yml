@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the upgrade_etcd playbook
     changes: Members that run a different version.
     imports: [verify]
+    changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_etcd -i INVENTORY -e kube_version=VERSION
     options:
       kube_version:
@@ -21,6 +22,7 @@ argument_specs:
         elements: str
         default_text: all
         metavar: zone_a
+        selects: groups
       roll_before_tasks:
         description: Task files to run on each machine before it is taken out of service, separated by commas.
         type: list

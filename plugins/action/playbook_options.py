@@ -20,12 +20,15 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.modules.playbook_options import SPEC
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import deprecate
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES, deprecate
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
 
 MINIMUM_ANSIBLE = (2, 19)
 MAX_HOSTS_SHOWN = 3
@@ -136,7 +139,11 @@ class ActionModule(ActionBase):
         given = self._given_values(list(specs.by_spelling(specs.accepted_options(playbook))), hosts, variables)
         warn_about_aliases(playbook, given)
         check_values(playbook, given, len(hosts))
-        for text in check_cluster_wide(playbook, variables):
+        extra = read_extra_variables(self._loader)
+        inventory_names = {*variables["groups"], *variables["groups"]["all"]}
+        unknown = UnknownOptions(playbook, extra, {*all_options(), *VARIABLES}, inventory_names)
+        with_value = [name for name, values in given.items() if any(map(json.loads, values))]
+        for text in (*unknown.check(with_value), *check_cluster_wide(playbook, variables)):
             Display().warning(text)
         if limit := variables.get("ansible_limit"):
             values = {name: list(map(json.loads, given.get(name, ()))) for name in specs.accepted_options(playbook)}

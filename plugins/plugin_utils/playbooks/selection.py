@@ -11,7 +11,12 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import PLAYBOOKS, SUFFIX
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import (
+    PLAYBOOKS,
+    SUFFIX,
+    entry,
+    selector_usage,
+)
 
 CORE = ("kube_control_plane", "etcd", "kube_lb")
 EVERY = (*CORE, "kube_node")
@@ -33,14 +38,6 @@ NAMING_OPTIONS = {
     "remove_node": ("node",),
     "replace_node": ("node", "replacement"),
     "reset": ("reset_hosts",),
-}
-# The options that select hosts instead of --limit, in order of preference.
-SELECTORS = {
-    "reboot_hosts": "NAME,NAME",
-    "restart_nodes": "NAME,NAME",
-    "roll_only": "GROUP",
-    "upgrade_until": "HOST",
-    "migrate_until": "HOST",
 }
 
 
@@ -96,7 +93,7 @@ def check_limit(
     needed = {host for group in needed_groups for host in groups.get(group, ())}
     needed |= {host for group in EVERY for host in groups.get(group, ()) if host in named}
     if excluded := needed - set(included):
-        instead = " or ".join(f"-e {name}={value}" for name, value in SELECTORS.items() if name in options)
+        instead = selector_usage(playbook) if entry(playbook).get("changes_all_machines") else ""
         raise InputError(
             f"--limit excludes hosts that {playbook} must inspect. Nothing was changed",
             where=f"--limit {limit}",

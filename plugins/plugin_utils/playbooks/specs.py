@@ -6,15 +6,17 @@
 The files use the format of ansible-core's `validate_argspec`, with one entry named after the playbook. The format
 allows extra keys, and we use these:
 
-- In the entry: `imports` (public playbooks whose options also apply), and for the docs `changes`, `check_mode`
-  and `notes`.
-- In an option: `minimum` and `format` (see option_checks.FORMATS), and `metavar` and `default_text` for the docs.
+- In the entry: `imports` (public playbooks whose options also apply), `changes_all_machines` (unless a selector
+  narrows the run), and for the docs `changes`, `check_mode` and `notes`.
+- In an option: `minimum` and `format` (see option_checks.FORMATS), `selects` (see SELECTOR_VALUES), and `metavar` and
+  `default_text` for the docs.
 
 Every name in `aliases` is deprecated.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -23,6 +25,10 @@ from ansible.module_utils.common.yaml import yaml_load
 
 PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
 SUFFIX = ".meta.yml"
+# The kinds of selectors in order of preference, each with the placeholder that messages show.
+SELECTOR_VALUES = {"machines": "NAME", "groups": "GROUP", "last": "HOST"}
+# Other software uses these too, as in `etcd_hosts` and `kube_nodes`.
+FOREIGN_PREFIXES = ("etcd", "kube", "monitoring", "pki", "site")
 
 
 def public_playbooks() -> list[str]:
@@ -30,22 +36,57 @@ def public_playbooks() -> list[str]:
 
 
 @cache
+def entry(playbook: str) -> dict[str, Any]:
+    document = yaml_load((PLAYBOOKS / f"{playbook}{SUFFIX}").read_text(encoding="utf-8"))
+    return dict(document["argument_specs"][playbook])
+
+
+def own_options(playbook: str) -> dict[str, dict[str, Any]]:
+    return dict(entry(playbook)["options"])
+
+
+@cache
 def accepted_options(playbook: str) -> dict[str, dict[str, Any]]:
     """Return the playbook's own options and those of the playbooks that it imports."""
-    document = yaml_load((PLAYBOOKS / f"{playbook}{SUFFIX}").read_text(encoding="utf-8"))
-    spec = document["argument_specs"][playbook]
     options: dict[str, dict[str, Any]] = {}
-    for imported in spec.get("imports", ()):
+    for imported in entry(playbook).get("imports", ()):
         options |= accepted_options(imported)
-    return options | dict(spec["options"])
+    return options | own_options(playbook)
+
+
+def spellings(name: str, option: Mapping[str, Any]) -> tuple[str, ...]:
+    return (name, *option.get("aliases", ()))
 
 
 def by_spelling(options: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
     """Return the options under their names and under their aliases."""
-    return {spelling: option for name, option in options.items() for spelling in (name, *option.get("aliases", ()))}
+    return {spelling: option for name, option in options.items() for spelling in spellings(name, option)}
 
 
 @cache
 def all_playbook_options() -> dict[str, dict[str, Any]]:
     """Return the options of all playbooks, including aliases."""
-    return {name: option for one in public_playbooks() for name, option in by_spelling(accepted_options(one)).items()}
+    return {
+        name: option for playbook in public_playbooks() for name, option in by_spelling(own_options(playbook)).items()
+    }
+
+
+def playbooks_with(spelling: str) -> list[str]:
+    return [playbook for playbook in public_playbooks() if spelling in by_spelling(own_options(playbook))]
+
+
+@cache
+def option_prefixes() -> frozenset[str]:
+    """Return the prefixes that options have, or that a user would derive from a playbook's name."""
+    first_words = {name.partition("_")[0] for name in all_playbook_options() if "_" in name}
+    return frozenset(f"{word}_" for word in (*first_words, *public_playbooks()) if word not in FOREIGN_PREFIXES)
+
+
+def selector_usage(playbook: str) -> str:
+    """Return the ways to select machines, as in `-e roll_only=GROUP or -e roll_until=HOST`, or ""."""
+    return " or ".join(
+        f"-e {name}={placeholder}"
+        for kind, placeholder in SELECTOR_VALUES.items()
+        for name, option in own_options(playbook).items()
+        if option.get("selects") == kind
+    )

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""--tags and --limit, through Ansible."""
+"""--tags, --limit and selectors, through Ansible."""
 
 from __future__ import annotations
 
@@ -52,3 +52,13 @@ def test_the_tags_of_a_wrapper_select_whole_playbooks(tmp_path: Path) -> None:
     assert "quorum.kubeadm.backup_etcd is skipped because of --tags check" in " ".join(plays.output.split())
     assert "verify is skipped" not in plays.output
     assert plays.of("cluster_verify")
+
+
+def test_a_misspelled_selector_stops_the_run_before_any_host_is_contacted(tmp_path: Path) -> None:
+    plays = serving(tmp_path)
+    (tmp_path / "shared.yml").write_text("node: cp1\n")
+    for words in (("-e", "restart_hosts=w1"), ("-e", '{"restart_hosts": ["w1"]}'), ("-e", f"@{tmp_path}/shared.yml")):
+        assert plays.play("rolling_restart", *words) != 0
+        assert "would run on every machine" in plays.output, plays.output
+        assert ("machine, remove it" in plays.output) is ("restart_hosts" in words[1])
+        assert not plays.calls

@@ -46,7 +46,7 @@ def test_no_task_has_a_tag_that_would_select_a_part_of_a_playbook() -> None:
     files += specs.PLAYBOOKS.parent.glob("roles/*/tasks/*.yml")
     lines = {(path.name, line.strip()) for path in files for line in path.read_text().splitlines()}
     tagged = {(name, line) for name, line in lines if line.startswith("tags:")}
-    assert tagged == {("start.yml", "tags: [always]"), ("roll_options.yml", "tags: [never]")}
+    assert tagged == {("start.yml", "tags: [always]"), ("options.yml", "tags: [never]")}
 
 
 @pytest.mark.parametrize(
