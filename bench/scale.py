@@ -32,7 +32,7 @@ FIRST = 7
 RECEIPTS = {*prepared.RECEIPTS, *prepared.NODE_RECEIPTS, *prepared.LB_RECEIPTS}
 # Writes the digests of the plan's inputs, which the receipts of prepared hosts must contain.
 INPUTS = """
-- ansible.builtin.import_playbook: site_prepare.yml
+- ansible.builtin.import_playbook: phases/site_prepare.yml
   vars: {site_new: []}
 - hosts: kube_site_present
   gather_facts: false

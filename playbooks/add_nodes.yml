@@ -7,7 +7,7 @@
 # `make docs` generates this comment from add_nodes.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: add_nodes
 

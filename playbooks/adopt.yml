@@ -9,7 +9,7 @@
 # `make docs` generates this comment from adopt.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: adopt
 
@@ -57,7 +57,7 @@
       run_once: true
 
 - name: Plan | Derive the layout from the new inventory
-  ansible.builtin.import_playbook: layout.yml
+  ansible.builtin.import_playbook: phases/layout.yml
 
 # A control plane comes first, because the tasks that run once read its variables.
 - name: Plan | Run the checks of site
@@ -106,13 +106,8 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: &os_family "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Prepare | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Prepare | Save the files, and hold the packages that would overwrite binaries
       quorum.kubeadm.adopt_node:
         state: started
@@ -133,13 +128,8 @@
     etcd_backup_enabled: false
     etcd_backup_peers: false
     etcd_backup_destinations: []
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Backup | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Backup | Install etcd's tools
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"

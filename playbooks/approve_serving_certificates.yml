@@ -7,24 +7,19 @@
 # `make docs` generates this comment from approve_serving_certificates.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: approve_serving_certificates
 
 - name: Serving certificates | Approve
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Serving certificates | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Serving certificates | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Serving certificates | Approve requests that match the inventory
       ansible.builtin.import_tasks: tasks/cluster/approve_serving.yml

@@ -8,24 +8,19 @@
 # `make docs` generates this comment from backup_etcd.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: backup_etcd
 
 - name: Check | Find a host for the backup
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Check | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Check | Read the host's facts
       quorum.kubeadm.node_info:

@@ -10,7 +10,7 @@
 # `make docs` generates this comment from certificates.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: certificates
 
@@ -19,13 +19,8 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Certificates | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Certificates | Read the host's certificates
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_certificates

@@ -13,7 +13,7 @@
 # `make docs` generates this comment from change_endpoint.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: change_endpoint
 
@@ -113,7 +113,7 @@
       run_once: true
 
 - name: Check the new endpoint as site would
-  ansible.builtin.import_playbook: site_prepare.yml
+  ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     __imported: true
     site_prepared: "{{ 'kube_endpoint_checked' not in groups }}"
@@ -134,7 +134,7 @@
 
 # This plan finds the record, so the firewalls and the load balancers get both endpoints.
 - name: Open the firewalls and prepare new load balancers
-  ansible.builtin.import_playbook: site_prepare.yml
+  ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     __imported: true
     site_prepared: "{{ 'kube_endpoint_all' not in groups }}"
@@ -194,13 +194,8 @@
   hosts: "{{ groups['kube_endpoint_api'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Cluster | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Cluster | Update kubeadm-config and cluster-info
       quorum.kubeadm.endpoint_cluster: *stored
       delegate_to: "{{ kube_api_via }}"
@@ -234,13 +229,8 @@
   hosts: "{{ groups['kube_endpoint_switched'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Pod network | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Pod network | Roll out the new endpoint
       quorum.kubeadm.endpoint_cluster:
         <<: *api

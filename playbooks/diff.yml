@@ -9,7 +9,7 @@
 # `make docs` generates this comment from diff.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: diff
 

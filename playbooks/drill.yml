@@ -16,7 +16,7 @@
 # `make docs` generates this comment from drill.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: drill
 
@@ -25,15 +25,10 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Plan | Check the options
       quorum.kubeadm.drill_plan:
@@ -61,13 +56,8 @@
 - name: Plan | Check that the drill is safe
   hosts: [kube_control_plane, kube_lb, kube_node]
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Plan | Find the node that holds the ingress address
       quorum.kubeadm.drill_probe:
         state: queried
@@ -167,13 +157,8 @@
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_gate_seconds: 10
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Drill | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Drill | Silence the machine's alerts
       ansible.builtin.include_tasks: tasks/service/silence.yml
       when: __cluster.monitors is truthy
@@ -315,13 +300,8 @@
   hosts: "{{ groups['kube_drill'] | default([]) }}"
   gather_facts: false
   vars: *drilled
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Report | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Report | Read which alerts fired
       ansible.builtin.uri:
         url: >-

@@ -9,7 +9,7 @@
 # `make docs` generates this comment from enable_encryption.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: enable_encryption
 
@@ -17,15 +17,10 @@
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Check | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Check | Return the API server of an interrupted run to service
       ansible.builtin.import_tasks: tasks/encryption/resume.yml
@@ -96,13 +91,8 @@
   vars:
     __encryption_step: decrypting
     <<: *safety_check
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Decrypt | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Decrypt | Give the key to one control plane
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
@@ -134,13 +124,8 @@
   vars:
     __encryption_step: encrypting
     <<: *safety_check
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Encrypt | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Encrypt | Switch one control plane
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
@@ -148,13 +133,8 @@
   hosts: "{{ groups['kube_encryption_all'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Rewrite | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Rewrite | Read the state
       ansible.builtin.import_tasks: tasks/encryption/read.yml
 

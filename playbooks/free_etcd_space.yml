@@ -7,25 +7,20 @@
 # `make docs` generates this comment from free_etcd_space.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: free_etcd_space
 
 - name: Check | Find an etcd member that has quorum
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     # While etcd refuses writes, the lock is only valid on this controller.
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Check | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Check | Read the state of etcd
       quorum.kubeadm.etcd_info:

@@ -14,7 +14,7 @@
 # `make docs` generates this comment from kubeconfig.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: kubeconfig
 
@@ -22,15 +22,10 @@
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Access | Find the route to the API
       ansible.builtin.import_tasks: tasks/cluster/api_route.yml
-
-    - name: Access | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Access | Issue, list or revoke credentials
       quorum.kubeadm.user_kubeconfig:

@@ -28,7 +28,7 @@
 # `make docs` generates this comment from migrate_cni.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: migrate_cni
 
@@ -172,13 +172,8 @@
     kube_cni_nodes: "{{ __cluster.nodes | length }}"
     kube_cni_upgrades: true
     kube_cni_workload_image: *image
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Cilium | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Cilium | Start the agents on all nodes
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_cni
@@ -208,13 +203,8 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Nodes | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Nodes | Run the user's tasks after the change
       ansible.builtin.import_tasks: tasks/roll/after.yml
 

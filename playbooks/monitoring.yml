@@ -7,7 +7,7 @@
 # `make docs` generates this comment from monitoring.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: monitoring
 
@@ -19,17 +19,12 @@
                                                              'Put one or two machines that watch the cluster into the group kube_monitor'))
             + (['kube_control_plane', 'kube_node', 'kube_lb', 'etcd'] | select('in', groups) | list) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Monitoring | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Monitoring | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Monitoring | Read the host's facts
       quorum.kubeadm.node_info:

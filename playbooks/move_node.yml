@@ -17,7 +17,7 @@
 # `make docs` generates this comment from move_node.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: move_node
 

@@ -26,7 +26,7 @@
 # `make docs` generates this comment from reboot.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: reboot
 
@@ -35,17 +35,12 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Plan | Read the pools and task files
       ansible.builtin.import_tasks: tasks/roll/options.yml
@@ -131,13 +126,8 @@
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Reboot | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Reboot | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:

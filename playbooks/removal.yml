@@ -5,7 +5,7 @@
 #   removal_turn   first, middle or last. The plays have hosts only if the plan has chosen this turn
 
 - name: Start | Leave the machines out of the layout
-  ansible.builtin.import_playbook: layout.yml
+  ansible.builtin.import_playbook: phases/layout.yml
 
 # Behind a jump host, a control plane calls the API, and so far it may have been the one that is leaving.
 - name: Start | Call the API from a control plane that stays
@@ -24,13 +24,8 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Drain | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Drain | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
@@ -189,13 +184,8 @@
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_through'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Nodes | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Nodes | Delete the Node and its Lease
       quorum.kubeadm.kube_node_absent:
         kubeconfig: "{{ __kube_api_kubeconfig }}"

@@ -10,7 +10,7 @@
 # `make docs` generates this comment from remove_addon.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: remove_addon
 
@@ -18,17 +18,12 @@
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Add-on | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Add-on | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Add-on | Remove the add-on
       quorum.kubeadm.addon_remove:

@@ -11,7 +11,7 @@
 # `make docs` generates this comment from renew_certificates.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: renew_certificates
 
@@ -34,15 +34,10 @@
     kube_control_plane_renew_within_days: "{{ renew_within_days | default(90) }}"
     kube_control_plane_renew_valid_days: "{{ renew_valid_days | default(0) }}"
     kube_control_plane_renew_all: "{{ renew_all | default(false) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Check | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Check | Read the certificates, and plan the renewal
       ansible.builtin.import_tasks: tasks/renewal/plan.yml

@@ -17,7 +17,7 @@
 # `make docs` generates this comment from replace_node.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: replace_node
 
@@ -34,7 +34,7 @@
       ansible.builtin.import_tasks: tasks/removal/plan.yml
 
 - name: Check the join before the old machine is removed
-  ansible.builtin.import_playbook: site_prepare.yml
+  ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     # This comes from the options, because the layout is also derived on hosts that the plan has not run on.
     removal_nodes: &retired "{{ node if replacement | default(node, true) != node else '' }}"
@@ -74,7 +74,7 @@
     removal_turn: first
 
 - name: Prepare the new machine
-  ansible.builtin.import_playbook: site_prepare.yml
+  ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     removal_nodes: *retired
     site_hosts: "{{ groups['kube_replace_hosts'] | default([]) }}"
@@ -98,7 +98,7 @@
 
 # removal.yml leaves the old machine out of the layout, but one that keeps its name belongs in it.
 - name: Derive the layout after the replacement
-  ansible.builtin.import_playbook: layout.yml
+  ansible.builtin.import_playbook: phases/layout.yml
   vars:
     removal_nodes: *retired
 
@@ -120,7 +120,7 @@
     removal_turn: last
 
 - name: Derive the layout after the replacement
-  ansible.builtin.import_playbook: layout.yml
+  ansible.builtin.import_playbook: phases/layout.yml
   vars:
     removal_nodes: *retired
 

@@ -12,7 +12,7 @@
 # `make docs` generates this comment from reset.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: reset
 
@@ -21,17 +21,12 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) + groups['kube_monitor'] | default([]) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Plan | Plan the run
       quorum.kubeadm.reset_plan:
@@ -59,13 +54,8 @@
 - name: Reset | Check all hosts
   hosts: "{{ groups['kube_reset'] | default([]) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Reset | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Reset | Check that no cluster needs the host
       quorum.kubeadm.node_reset: &reset_this_host
         name: "{{ inventory_hostname }}"
@@ -93,13 +83,8 @@
 - name: Reset | Reset the hosts
   hosts: "{{ groups['kube_reset'] | default([]) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Reset | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     # The cluster's lock is not enough, because the reset may stop the API.
     - name: Reset | Lock the host
       quorum.kubeadm.run_lock:

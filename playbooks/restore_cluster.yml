@@ -14,7 +14,7 @@
 # `make docs` generates this comment from restore_cluster.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: restore_cluster
     # Without kube_version, the cluster gets the version of the backup.
@@ -59,7 +59,7 @@
 
 # The plan of site refuses machines that are not fresh, or that trust another CA, before any key is copied to them.
 - name: Check and prepare the machines
-  ansible.builtin.import_playbook: site_prepare.yml
+  ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     __imported: true
     site_restores: *first

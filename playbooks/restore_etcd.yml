@@ -14,7 +14,7 @@
 # `make docs` generates this comment from restore_etcd.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: restore_etcd
 
@@ -24,17 +24,12 @@
   any_errors_fatal: true
   vars:
     __restore_copy: /var/lib/quorum-kubeadm/restore/snapshot.db
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Plan | Examine the etcd data and services, and verify the snapshot
       quorum.kubeadm.etcd_restore:

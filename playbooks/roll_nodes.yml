@@ -8,13 +8,8 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Nodes | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Nodes | Return the node to service
       ansible.builtin.include_tasks: tasks/roll/return_to_service.yml
 
@@ -37,13 +32,8 @@
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
     kube_control_plane_allow_downtime: "{{ upgrade_allow_downtime | default(false) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Control planes | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Control planes | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:
@@ -76,13 +66,8 @@
     kubelet_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
     kubelet_stable_seconds: "{{ upgrade_worker_stable_seconds | default(5) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Workers | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Workers | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addons/gates.yml
       vars:

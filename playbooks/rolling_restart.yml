@@ -34,7 +34,7 @@
 # `make docs` generates this comment from rolling_restart.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: rolling_restart
 
@@ -61,13 +61,8 @@
 - name: Serving certificates | Approve the requests of restarted kubelets
   hosts: kube_control_plane
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Serving certificates | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Serving certificates | Approve the requests
       ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
       when: kube_kubelet_serving_certificates | bool

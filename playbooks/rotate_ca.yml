@@ -18,7 +18,7 @@
 # `make docs` generates this comment from rotate_ca.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: rotate_ca
 
@@ -31,17 +31,12 @@
   module_defaults: &host
     quorum.kubeadm.ca_rotation_host:
       roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role: &inputs
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Plan | Read the hosts and the cluster
       quorum.kubeadm.ca_rotation_info:
@@ -148,10 +143,8 @@
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Leak | Load the cluster's inputs
-      ansible.builtin.import_role: *inputs
-
     - name: Leak | Reissue admin.conf with a temporary group
       quorum.kubeadm.ca_rotation_host:
         step: admit
@@ -201,10 +194,8 @@
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Leak | Load the cluster's inputs
-      ansible.builtin.import_role: *inputs
-
     - name: Leak | Bind the usual group, and reissue admin.conf
       quorum.kubeadm.ca_rotation_host:
         step: readmit

@@ -54,13 +54,8 @@
   module_defaults: *host
   vars:
     kube_lb_server: "{{ inventory_hostname }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Control planes | Load the cluster's inputs
-      ansible.builtin.import_role: &inputs
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Control planes | Take the control plane out of service
       when: inventory_hostname not in __rotation.plan.down[rotate_ca_pass]
       block:
@@ -118,10 +113,8 @@
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Cluster | Load the cluster's inputs
-      ansible.builtin.import_role: *inputs
-
     - name: Cluster | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
@@ -143,10 +136,8 @@
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Proof | Load the cluster's inputs
-      ansible.builtin.import_role: *inputs
-
     - name: Proof | Try the old and the new keys
       quorum.kubeadm.ca_rotation_host:
         step: prove

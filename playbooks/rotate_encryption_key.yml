@@ -9,7 +9,7 @@
 # `make docs` generates this comment from rotate_encryption_key.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: rotate_encryption_key
 
@@ -17,15 +17,10 @@
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Check | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Check | Return the API server of an interrupted run to service
       ansible.builtin.import_tasks: tasks/encryption/resume.yml
@@ -93,13 +88,8 @@
     kube_control_plane_keys_make: "{{ __rotate.plan.new if inventory_hostname == __rotate.plan.donor else '' }}"
     kube_control_plane_keys_source_host: "{{ __rotate.plan.donor }}"
     <<: *safety_check
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Add | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Add | Add the key on one control plane
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
@@ -126,13 +116,8 @@
   vars:
     kube_control_plane_keys: "{{ __rotate.plan.promoted[inventory_hostname] }}"
     <<: *safety_check
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Promote | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Promote | Promote the key on one control plane
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
@@ -140,13 +125,8 @@
   hosts: "{{ groups['kube_rotate_rewrite'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Rewrite | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Rewrite | Read the keys
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
@@ -195,13 +175,8 @@
     kube_control_plane_keys: ["{{ __rotate.plan.new }}"]
     kube_control_plane_keys_unused: "{{ __rotate.plan.old }}"
     <<: *safety_check
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Drop | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Drop | Remove the key on one control plane
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 

@@ -7,7 +7,7 @@
 # `make docs` generates this comment from scale_etcd.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: scale_etcd
     site_etcd_remove: "{{ etcd_remove | default('') }}"

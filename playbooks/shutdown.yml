@@ -13,7 +13,7 @@
 # `make docs` generates this comment from shutdown.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: shutdown
 
@@ -22,17 +22,12 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Plan | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Plan | Read the state of the machines
       ansible.builtin.import_tasks: tasks/power/facts.yml
@@ -60,13 +55,8 @@
   hosts: "{{ groups['kube_shutdown_cordon'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Add-ons | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Add-ons | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addons/gates.yml
 
@@ -80,13 +70,8 @@
   hosts: "{{ groups['kube_shutdown'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Cordon | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     # Ansible continues with the other hosts when a play fails on only some.
     - name: Cordon | Stop if the backup has failed
       ansible.builtin.assert:

@@ -9,7 +9,7 @@
 # `make docs` generates this comment from startup.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: startup
 
@@ -59,17 +59,12 @@
 - name: Service | Return the healthy machines to service
   hosts: "{{ groups['kube_startup'] | default([]) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Service | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
       vars:
         __during_ca_rotation: true
-
-    - name: Service | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Service | Remove the shutdown's cordon
       quorum.kubeadm.kube_drain:

@@ -32,7 +32,7 @@
 # `make docs` generates this comment from upgrade.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: upgrade
     version_required_by: upgrade
@@ -135,13 +135,8 @@
 - name: End | Unpin the old version's images and complete the record
   hosts: "{{ groups['kube_upgrade_nodes'] | default([]) }}"
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: End | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: End | Unpin the old images
       quorum.kubeadm.image_pins:
         unpinned: "{{ __upgrade.plan.old_images[__roll.role] }}"

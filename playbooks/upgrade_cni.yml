@@ -11,7 +11,7 @@
 # `make docs` generates this comment from upgrade_cni.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: upgrade_cni
 

@@ -30,7 +30,7 @@
 # `make docs` generates this comment from upgrade_containerd.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: upgrade_containerd
 
@@ -53,15 +53,10 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Software | Copy the binaries
       ansible.builtin.import_tasks: tasks/software/fetch.yml
-
-    - name: Software | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     - name: Software | Check that the bundle has the planned containerd
       quorum.kubeadm.bundle_files:

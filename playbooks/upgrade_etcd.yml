@@ -10,7 +10,7 @@
 # `make docs` generates this comment from upgrade_etcd.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: upgrade_etcd
     version_required_by: upgrade_etcd
@@ -101,13 +101,8 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Etcd | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Etcd | Run the user's tasks after the change
       ansible.builtin.import_tasks: tasks/roll/after.yml
 

@@ -11,7 +11,7 @@
 # `make docs` generates this comment from verify.meta.yml.
 
 - name: Start
-  ansible.builtin.import_playbook: start.yml
+  ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: verify
 
@@ -30,6 +30,7 @@
          ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd']
          | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all))) }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Verify | Find the route to the API
       ansible.builtin.import_tasks: tasks/cluster/api_route.yml
@@ -41,12 +42,6 @@
       register: __kube_verify_node
       ignore_unreachable: true
       ignore_errors: true  # noqa: ignore-errors - the report names every host that failed
-
-    - name: Verify | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
 
     # Skipped when another playbook only needs a quick check of its changes.
     - name: Verify | Read the host's certificates
@@ -76,13 +71,8 @@
   hosts: "{{ verify_scope | default(site_hosts | default(['kube_control_plane', 'kube_node', 'kube_lb'])) }}"
   gather_facts: false
   run_once: true
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Verify | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Verify | Decide what to check
       quorum.kubeadm.verify_plan:
         cluster: "{{ __cluster.layout }}"

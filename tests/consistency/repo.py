@@ -31,9 +31,21 @@ def load(path: Path) -> Any:
     return yaml.load(path.read_text(), Loader) if path.exists() else None
 
 
-def playbook_files(pattern: str = "*.yml") -> list[Path]:
-    """The YAML files under playbooks/ that match the pattern, without the argument specifications."""
-    return sorted(path for path in (ROOT / "playbooks").glob(pattern) if not path.name.endswith(".meta.yml"))
+def playbook_files(*patterns: str) -> list[Path]:
+    """The playbooks and their phases, or the files under playbooks/ that match a pattern. Omits specifications."""
+    paths = [path for pattern in patterns or ("*.yml", "phases/*.yml") for path in (ROOT / "playbooks").glob(pattern)]
+    return sorted(path for path in paths if not path.name.endswith(".meta.yml"))
+
+
+def entry_playbooks() -> list[Path]:
+    """The playbooks that a user can run."""
+    return [path for path in playbook_files() if path.with_suffix(".meta.yml").exists()]
+
+
+def imported_playbook(path: Path, entry: dict[str, Any]) -> Path | None:
+    """The file that an entry of this playbook imports, or None if the entry is a play."""
+    name = entry.get("ansible.builtin.import_playbook")
+    return (path.parent / name).resolve() if name else None
 
 
 def specs(role: str) -> dict[str, Any]:

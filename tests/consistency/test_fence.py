@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import module_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
-from tests.consistency.repo import MODULES, ROOT, load, playbook_files, tasks
+from tests.consistency.repo import MODULES, ROOT, entry_playbooks, imported_playbook, load, tasks
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
@@ -31,13 +31,12 @@ LOOKS = {
     "recover_plan", "removal_plan", "renewal_plan", "reset_plan", "reset_report", "restore_plan", "run_lock",
     "restore_cluster_plan", "restore_report", "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
 }  # fmt: skip
-# These playbooks change no cluster, are imported by ones that do, or only validate before importing one (add_nodes).
-WITHOUT = {"bundle", "certificates", "diff", "verify", "roll_nodes", "removal", "add_nodes", "start", "layout"}
+# These playbooks change no cluster, or only validate before importing one (add_nodes).
+WITHOUT = {"bundle", "certificates", "diff", "verify", "add_nodes"}
 # This touches no machine, and must be able to revoke access while another run holds the lock.
 WITHOUT |= {"kubeconfig"}
-# Only rotate_ca imports this.
-WITHOUT |= {"rotate_ca_stage"}
-PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in WITHOUT)
+PHASES = ROOT / "playbooks" / "phases"
+PLAYBOOKS = [path for path in (*entry_playbooks(), PHASES / "site_prepare.yml") if path.stem not in WITHOUT]
 TAKES = "tasks/cluster/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
 SHARED = "kubeadm"
@@ -69,17 +68,15 @@ def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
         before = {name.rpartition(".")[2] for name in names[: steps.index(TAKES)] if name.startswith("quorum.")}
         assert before <= LOOKS
         return
-    play = next(
-        play for play in load(path) if play.get("ansible.builtin.import_playbook") not in ("start.yml", "layout.yml")
-    )
-    imported = play.get("ansible.builtin.import_playbook")
+    imports = (imported_playbook(path, play) for play in load(path))
+    imported = next(other for other in imports if other not in (PHASES / "start.yml", PHASES / "layout.yml"))
     if imported:
-        assert ROOT / "playbooks" / imported in PLAYBOOKS, "the first play is another's, which takes it"
+        assert imported in PLAYBOOKS, "the first play is another's, which takes it"
         return
     first = next(tasks(path))
     named = first["ansible.builtin.import_tasks"]
-    (inner, *_others) = tasks(ROOT / "playbooks" / named)
-    assert named == TAKES or inner.get("ansible.builtin.import_tasks") == "../cluster/take_run_lock.yml"
+    (inner, *_others) = tasks(path.parent / named)
+    assert named.endswith(TAKES) or inner.get("ansible.builtin.import_tasks") == "../cluster/take_run_lock.yml"
 
 
 def test_the_lock_is_one_task_of_the_run() -> None:

@@ -6,10 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.consistency.repo import load, playbook_files
+from tests.consistency.repo import entry_playbooks, load
 
-PARTS = {"layout", "removal", "roll_nodes", "rotate_ca_stage", "site_prepare", "start"}
-PLAYBOOKS = sorted(path for path in playbook_files() if path.stem not in PARTS)
+PLAYBOOKS = entry_playbooks()
 
 
 def requires_hosts(path: Path) -> bool:
@@ -19,7 +18,7 @@ def requires_hosts(path: Path) -> bool:
         hosts = str(play.get("hosts") or (play.get("vars") or {}).get("site_hosts"))
         if "quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all" in hosts:
             return True
-        if imported in ("start.yml", "layout.yml"):
+        if imported and Path(imported).stem in ("start", "layout"):
             continue
         if imported:
             return requires_hosts(path.parent / imported)

@@ -195,8 +195,9 @@ def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> Non
 
 
 def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
-    """Uses the variables of the play in site.yml, not test-specific ones."""
-    (play,) = (play for play in load(ROOT / "playbooks" / "site.yml") if "kube_lb_backends" in play.get("vars", {}))
+    """Uses the variables of the play of site, not test-specific ones."""
+    phase = load(ROOT / "playbooks" / "phases" / "site_first_control_plane.yml")
+    (play,) = (play for play in phase if "kube_lb_backends" in play.get("vars", {}))
     role = ROOT / "roles" / "kube_lb"
     files = ("haproxy.cfg", "keepalived.conf")
     play |= {

@@ -12,6 +12,7 @@ from typing import Any
 from tests.consistency.repo import ROOT, load, playbook_files, tasks
 
 PLAYBOOKS = ROOT / "playbooks"
+LATER_PHASES = {path.stem for path in playbook_files("phases/*.yml")} - {"start", "layout", "site_prepare"}
 STOPS = {"ansible.builtin.assert", "ansible.builtin.fail"}
 INCLUDES = ("ansible.builtin.import_tasks", "ansible.builtin.include_tasks")
 LOCK = "cluster | take_run_lock | Take the cluster's lock"
@@ -46,11 +47,11 @@ def names(entries: list[dict[str, Any]], directory: Path) -> Iterator[str]:
 
 def planning_tasks(playbook: Path) -> set[str]:
     """The tasks of the first plays, up to the one that takes the run lock and builds the plan."""
-    if playbook.stem in ("removal", "roll_nodes", "site"):
+    if playbook.stem in ("removal", "roll_nodes", "site") or playbook.stem in LATER_PHASES:
         return set()
     found: set[str] = set()
-    for play in (play for play in load(playbook) if play.get("ansible.builtin.import_playbook") != "start.yml"):
-        found |= set(names(play.get("tasks", []), PLAYBOOKS))
+    for play in (play for play in load(playbook) if play.get("ansible.builtin.import_playbook") != "phases/start.yml"):
+        found |= set(names(play.get("tasks", []), playbook.parent))
         if LOCK in found or "tasks" not in play:
             break
     return found

@@ -119,7 +119,7 @@ def test_package_holds_every_role_and_module(names: list[str]) -> None:
         assert f"plugins/modules/{module}.py" in names
         assert f"plugins/action/{module}.py" in names
     for path in playbook_files():
-        assert f"playbooks/{path.name}" in names
+        assert str(path.relative_to(ROOT)) in names
 
 
 def test_links_of_the_package_resolve(unpacked: Path) -> None:

@@ -119,7 +119,7 @@ def test_a_plays_variable_reaches_only_those_that_say_so() -> None:
         imports = [
             play
             for play in load(ROOT / "playbooks" / f"{name}.yml")
-            if play.get("ansible.builtin.import_playbook") in ("layout.yml", "removal.yml", "site_prepare.yml")
+            if Path(play.get("ansible.builtin.import_playbook", "")).stem in ("layout", "removal", "site_prepare")
         ]
         assert imports
         assert all("removal_nodes" in play["vars"] for play in imports)

@@ -14,12 +14,12 @@ import pytest
 from jinja2 import Environment, nodes
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
-from tests.consistency.repo import ROOT, load, playbook_files
+from tests.consistency.repo import ROOT, entry_playbooks, imported_playbook, load, playbook_files
 
 PLAYBOOKS = playbook_files()
 FILES = [*PLAYBOOKS, *sorted((ROOT / "playbooks" / "tasks").rglob("*.yml"))]
 ROLE_TASKS = sorted(ROOT.glob("roles/*/tasks/*.yml"))
-PUBLIC = [path for path in PLAYBOOKS if path.with_suffix(".meta.yml").exists()]
+PUBLIC = entry_playbooks()
 IMPORT = "ansible.builtin.import_playbook"
 CONDITIONS = ("when", "until", "failed_when", "changed_when", "that")
 MAX_FILTERS = 3
@@ -60,7 +60,12 @@ def filters_in(template: str) -> Iterator[int]:
 
 def test_the_collection_sets_no_group_variables() -> None:
     """Ansible ranks group_vars next to a playbook above those of the user's inventory."""
-    assert not list(ROOT.glob("playbooks/*_vars"))
+    assert not list(ROOT.glob("playbooks/**/*_vars"))
+
+
+def test_no_directory_hides_a_playbook() -> None:
+    """Ansible would resolve quorum.kubeadm.site to a directory playbooks/site."""
+    assert not [path.stem for path in PUBLIC if path.with_suffix("").exists()]
 
 
 def test_filters_are_counted() -> None:
@@ -77,8 +82,8 @@ def test_playbooks_compute_nothing(path: Path) -> None:
 def test_the_first_task_validates_the_options(path: Path) -> None:
     first = load(path)[0]
     if IMPORT in first:
-        assert (first[IMPORT], first["vars"]["start_playbook"]) == ("start.yml", path.stem)
-        first = load(path.with_name("start.yml"))[0]
+        assert (first[IMPORT], first["vars"]["start_playbook"]) == ("phases/start.yml", path.stem)
+        first = load(path.parent / first[IMPORT])[0]
     assert "quorum.kubeadm.playbook_options" in first["tasks"][0]
 
 
@@ -86,9 +91,10 @@ def test_the_first_task_validates_the_options(path: Path) -> None:
 def test_an_imported_playbook_keeps_the_layout(path: Path) -> None:
     """A second start would derive the layout again, and a skipped one would overwrite it."""
     for entry in load(path):
-        if path.with_name(entry.get(IMPORT, "none")) in PUBLIC:
+        imported = imported_playbook(path, entry)
+        if imported in PUBLIC:
             assert entry.get("vars", {}).get("__imported") is True, entry["name"]
-        if entry.get(IMPORT) in ("start.yml", "layout.yml", "removal.yml"):
+        if imported and imported.name in ("start.yml", "layout.yml", "removal.yml"):
             assert "when" not in entry, entry["name"]
 
 

@@ -187,7 +187,7 @@ def contains(output: str, part: str) -> bool:
 )
 def test_an_inventory_that_runs(make: Make, text: str, addresses: dict[str, str]) -> None:
     plays = make(text, addresses)
-    assert plays.play("site_prepare", *HERE, *PLAN) == 0, plays.output
+    assert plays.play("phases/site_prepare", *HERE, *PLAN) == 0, plays.output
     assert "starts a new cluster" in plays.output
 
 
@@ -226,7 +226,7 @@ def test_false_as_text_is_false(make: Make, words: tuple[str, ...]) -> None:
     """Lower-case `false` is a string in an INI file, as is everything passed with -e."""
     text = EVERYTHING if not words else EVERYTHING.replace("hostname=false", "hostname=true")
     plays = make(text, {f"node{number}": f"10.0.0.2{number}" for number in (1, 2, 3)})
-    plays.play("site_prepare", *HERE, "-e", "kube_source=bundle", *words)
+    plays.play("phases/site_prepare", *HERE, "-e", "kube_source=bundle", *words)
     calls = [call for call in plays.of("host_config", "node1") if "sysctls" in call.arguments]
     assert calls, plays.output
     assert not any("hostname" in call.arguments for call in calls)

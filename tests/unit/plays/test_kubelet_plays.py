@@ -37,7 +37,7 @@ def test_a_worker_joins_with_its_own_settings_and_the_defaults_of_its_cluster(tm
     (plays.folder / "kubeconfig").write_bytes(admin_conf(plays.world.kubernetes("cp1")["ca_pem"], VIP))
     plays.world.answers(VIP, plays.world.hosts["cp2"]["ansible_host"])
     plays.answers["node_info"]["cp2"]["node"]["kubernetes"]["kubelet"] = {"cluster_defaults": ["graceful_shutdown"]}
-    assert plays.play("site_prepare", "--limit", "w3", "-e", "kube_api_via=cp2") == 0, plays.output
+    assert plays.play("phases/site_prepare", "--limit", "w3", "-e", "kube_api_via=cp2") == 0, plays.output
     assert {call.host for call in plays.of("node_info")} == {"w3", "cp2"}
     (call,) = [call.arguments for call in plays.of("host_config", "w3") if call.arguments.get("kubelet_config")]
     assert call["kubelet_config"] == {
@@ -54,7 +54,7 @@ def test_a_worker_joins_with_its_own_settings_and_the_defaults_of_its_cluster(tm
 def test_a_new_cluster_gets_the_defaults(tmp_path: Path) -> None:
     plays = Rehearsal(tmp_path, World())
     plays.settle()
-    assert plays.play("site_prepare") == 0, plays.output
+    assert plays.play("phases/site_prepare") == 0, plays.output
     written = {call.host: call.arguments.get("kubelet_config") for call in plays.of("host_config")}
     for name in (*PLANES, *WORKERS):
         assert (written[name] or {})["cluster_defaults"] == ["graceful_shutdown", "reserve_resources"]

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.consistency.repo import playbook_files
+from tests.consistency.repo import entry_playbooks
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.power_world import machine_state
 from tests.unit.preflight_world import MACHINES, PLANES, VIP, WORKERS, World
@@ -35,9 +35,9 @@ MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
     "rotate_encryption_key": ((), False),
     "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes"), False),
 }
-# These are read-only, are imported by others, touch only an explicitly named and confirmed host (test_node_reset), or
+# These are read-only, touch only an explicitly named and confirmed host (test_node_reset), or
 # perform the recovery.
-OTHERS = {"layout", "start", "bundle", "verify", "roll_nodes", "removal", "site_prepare", "reset", "recover_quorum"}
+OTHERS = {"bundle", "verify", "reset", "recover_quorum"}
 # This changes only the monitoring, and must work while etcd is down.
 OTHERS |= {"monitoring"}
 # These are meant for a cluster whose API is down, or are read-only.
@@ -49,7 +49,7 @@ OTHERS |= {"adopt"}
 # This also repairs a single control plane whose API is down. test_move_plan has its refusals without quorum.
 OTHERS |= {"move_node"}
 # This also extends an expired CA while the API is down. test_ca_rotation_plan has its refusal without an API.
-OTHERS |= {"rotate_ca", "rotate_ca_stage"}
+OTHERS |= {"rotate_ca"}
 NOBODY = "no API server answers: etcd has no leader"
 
 
@@ -91,7 +91,7 @@ def test_fault_15_and_19_nothing_is_changed_without_a_majority(tmp_path: Path, p
 
 
 def test_every_playbook_that_changes_a_cluster_is_tried() -> None:
-    assert {path.stem for path in playbook_files()} - OTHERS == set(MUTATING)
+    assert {path.stem for path in entry_playbooks()} - OTHERS == set(MUTATING)
 
 
 def test_a_recovery_that_was_killed_when_etcd_had_just_started_is_finished(tmp_path: Path) -> None:

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.consistency.repo import playbook_files
+from tests.consistency.repo import entry_playbooks
 from tests.unit import rotation_world
 from tests.unit.plays import test_restore_plays as restores
 from tests.unit.plays.rehearsal import Rehearsal, serving
@@ -43,8 +43,6 @@ ONE_STAGE = {
     "free_etcd_space": "one module call, which plans all of its steps",
     "startup": "only uncordons, after its plan and its health checks",
     "verify": "only reads",
-    **dict.fromkeys(("layout", "removal", "roll_nodes", "site_prepare", "start"), "a part of other playbooks"),
-    "rotate_ca_stage": "a part of rotate_ca",
 }
 READS = {"api_route", "cluster_verify", "etcd_gate", "run_lock"}
 READING_STATES = ("checked", "examined", "queried")
@@ -292,7 +290,7 @@ CASES = (
 
 
 def test_every_playbook_is_covered() -> None:
-    playbooks = {path.stem for path in playbook_files()}
+    playbooks = {path.stem for path in entry_playbooks()}
     covered = {case.playbook for case in CASES}
     assert not covered & set(ONE_STAGE)
     assert playbooks == covered | set(ONE_STAGE), "give a new playbook a case, or a reason in ONE_STAGE"

@@ -54,7 +54,7 @@ def test_a_new_cluster_stops_when_its_first_control_plane_fails(tmp_path: Path) 
 def test_behind_a_jump_host_hosts_outside_the_limit_stay_outside_the_run(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     plays.answers["api_route"] = {"*": {"reached": False}}
-    assert plays.play("site_prepare", "--limit", "cp2,w1", "-e", '{"site_checks_only": true}') == 0, plays.output
+    assert plays.play("phases/site_prepare", "--limit", "cp2,w1", "-e", '{"site_checks_only": true}') == 0, plays.output
     assert "Preflight of 2 hosts: 0 fatal, 0 warnings" in plays.output
 
 

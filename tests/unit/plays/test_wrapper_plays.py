@@ -76,7 +76,7 @@ def test_a_required_version_never_falls_back_to_the_default(tmp_path: Path) -> N
     Path(plays.inventory_file).write_text(yaml.safe_dump(inventory))
     variables = {"start_playbook": "upgrade_etcd", "version_required_by": "upgrade_etcd", "version_required_on": ["w1"]}
     show = {"hosts": "w2", "tasks": [{"ansible.builtin.debug": {"msg": "Target: {{ kube_version }}"}}]}
-    assert plays.play(wrap(plays, {"import_playbook": "start.yml", "vars": variables}, show)) == 0, plays.output
+    assert plays.play(wrap(plays, {"import_playbook": "phases/start.yml", "vars": variables}, show)) == 0, plays.output
     assert "Target: 1.35.1" in plays.output
 
 

@@ -42,7 +42,7 @@ def test_a_users_playbook_may_have_tags(arguments: dict[str, Any]) -> None:
 
 
 def test_no_task_has_a_tag_that_would_select_a_part_of_a_playbook() -> None:
-    files = [*specs.PLAYBOOKS.glob("*.yml"), *specs.PLAYBOOKS.glob("tasks/**/*.yml")]
+    files = [path for part in ("*.yml", "phases/*.yml", "tasks/**/*.yml") for path in specs.PLAYBOOKS.glob(part)]
     files += specs.PLAYBOOKS.parent.glob("roles/*/tasks/*.yml")
     lines = {(path.name, line.strip()) for path in files for line in path.read_text().splitlines()}
     tagged = {(name, line) for name, line in lines if line.startswith("tags:")}

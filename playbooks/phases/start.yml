@@ -31,7 +31,7 @@
   gather_facts: false
   tasks:
     - name: Start | Stop if kube_version is not set
-      ansible.builtin.import_tasks: tasks/cluster/layout.yml
+      ansible.builtin.import_tasks: ../tasks/cluster/layout.yml
 
 - name: Start | Derive the cluster's layout
   ansible.builtin.import_playbook: layout.yml

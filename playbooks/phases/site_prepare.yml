@@ -35,7 +35,7 @@
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   tasks:
     - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
+      ansible.builtin.import_tasks: ../tasks/cluster/take_run_lock.yml
       vars:
         api_route_creates: true
 
@@ -87,20 +87,20 @@
       run_once: true
 
     - name: Plan | Check etcd membership changes, backups and monitoring
-      ansible.builtin.import_tasks: tasks/cluster/check_stages.yml
+      ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml
       vars:
         later_stages: "{{ __schedule.stages }}"
         later_stages_replaced: "{{ site_removed_first | default('') }}"
 
     - name: Plan | Find manual changes to API servers that get other etcd endpoints
-      ansible.builtin.include_tasks: tasks/diff/manual_changes.yml
+      ansible.builtin.include_tasks: ../tasks/diff/manual_changes.yml
       vars:
         manual_operation: etcd_servers
         manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
       when: __kube_preflight_plan.plan.etcd_outdated is truthy
 
     - name: Plan | Check the settings of CoreDNS
-      ansible.builtin.include_tasks: tasks/cluster/core_addons.yml
+      ansible.builtin.include_tasks: ../tasks/cluster/core_addons.yml
       vars:
         core_addons_state: checked
         kube_api_via: localhost
@@ -111,12 +111,12 @@
           or kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict is truthy
 
     - name: Plan | Check that the API accepts the pod network and the add-ons
-      ansible.builtin.include_tasks: tasks/site/dry_run.yml
+      ansible.builtin.include_tasks: ../tasks/site/dry_run.yml
       when: __schedule.dry_run
       run_once: true
 
     - name: Plan | Show the add-ons of a new cluster
-      ansible.builtin.include_tasks: tasks/addons/apply.yml
+      ansible.builtin.include_tasks: ../tasks/addons/apply.yml
       vars:
         addons_new_cluster: true
       when: __schedule.previews_addons and kube_addons | quorum.kubeadm.as_list is truthy
@@ -191,7 +191,7 @@
     kube_bundle_urls: "{{ __site.bundle_urls }}"
   tasks:
     - name: Software | Copy the software
-      ansible.builtin.import_tasks: tasks/software/fetch.yml
+      ansible.builtin.import_tasks: ../tasks/software/fetch.yml
 
 - name: Software | Stop sharing the bundle
   hosts: *sharing
@@ -229,7 +229,7 @@
         rolespec_validate: false
 
     - name: Hosts | Prepare the host for its roles
-      ansible.builtin.include_tasks: tasks/{{ __preparation }}.yml
+      ansible.builtin.include_tasks: ../tasks/{{ __preparation }}.yml
       loop: "{{ __site.preparations }}"
       loop_control:
         loop_var: __preparation

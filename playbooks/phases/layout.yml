@@ -9,12 +9,7 @@
     {{ [] if __imported | default(false)
        else ['kube_control_plane', 'kube_lb', 'kube_node', 'etcd', 'kube_monitor'] | select('in', groups) | list }}
   gather_facts: false
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Start | Load the cluster's inputs
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Start | Derive the layout
-      ansible.builtin.import_tasks: tasks/cluster/layout.yml
+      ansible.builtin.import_tasks: ../tasks/cluster/layout.yml

@@ -1,0 +1,141 @@
+---
+# Internal: a phase of site. Creates the CA, configures the load balancers, starts the first control plane and
+# applies the pod network.
+
+- name: First control plane | Create the CA, which the load balancers need
+  hosts: "{{ groups['kube_site_init'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+    kube_control_plane_restores: "{{ site_restores | default('') is truthy }}"
+  tasks:
+    # The lock file may have expired while the software was being copied.
+    - name: First control plane | Lock the host again
+      quorum.kubeadm.run_lock:
+        state: host_locked
+
+    - name: First control plane | Create the CA
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: ca
+        rolespec_validate: false
+
+- name: First control plane | Check that it has not failed
+  hosts: "{{ groups['kube_site_new_cluster'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: First control plane | Check it
+      ansible.builtin.include_tasks: ../tasks/site/require_seed.yml
+      run_once: true
+
+- name: Load balancers | Configure HAProxy and keepalived for the API servers
+  hosts: "{{ groups['kube_site_load_balancer'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_receipts: "{{ __site.receipts }}"
+    kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
+    # The CA that the plan has found, or the one that this run has created.
+    kube_lb_ca: &ca_pem "{{ __site.ca_pem or hostvars[__site.seed].__kube_control_plane_ca.ca_pem }}"
+    kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
+    kube_lb_second_endpoint: "{{ __site.second_endpoint }}"
+    kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
+    kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
+    kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
+  tasks:
+    - name: Load balancers | Configure HAProxy and keepalived
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_lb
+        rolespec_validate: false
+
+- name: Endpoint | Check that every node of a new cluster reaches the VIP
+  hosts: "{{ groups['kube_site_check_vip'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Endpoint | Check it
+      ansible.builtin.import_tasks: ../tasks/site/check_endpoint.yml
+
+- name: First control plane | Restore etcd's data, for restore_cluster
+  hosts: "{{ groups['kube_site_restore'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    etcd_recover_service: false
+    etcd_recover_snapshot: "{{ site_restore_snapshot }}"
+  tasks:
+    - name: First control plane | Restore the snapshot
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: recover
+        rolespec_validate: false
+      when: __site.restores_snapshot
+
+- name: First control plane | Start the cluster while the other nodes load their images
+  hosts: "{{ groups['kube_site_start'] | default([]) }}"
+  gather_facts: false
+  strategy: free
+  vars:
+    kube_receipts: "{{ __site.receipts }}"
+    kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+    kube_control_plane_schedulable: "{{ __site.schedulable }}"
+    kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+    kube_control_plane_etcd_host: "{{ __site.etcd.ca_host }}"
+  tasks:
+    - name: First control plane | Start the cluster
+      ansible.builtin.include_tasks: ../tasks/site/init_{{ __site.etcd.topology }}.yml
+      when: __site.starts_cluster
+
+    - name: First control plane | Load the images on the other nodes
+      ansible.builtin.import_tasks: ../tasks/software/load_images.yml
+      when: not __site.starts_cluster
+
+- name: First control plane | Check that it has not failed
+  hosts: "{{ groups['kube_site_new_cluster'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: First control plane | Check it
+      ansible.builtin.include_tasks: ../tasks/site/require_seed.yml
+      run_once: true
+
+- name: Cluster | Copy the kubeconfig to the controller and apply the pod network
+  hosts: "{{ groups['kube_site_present'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_cni_kubeconfig: "{{ __kube_api_kubeconfig }}"
+    kube_cni_api_urls: "{{ __cluster.api_urls }}"
+    kube_cni_nodes: "{{ __cluster.nodes | length }}"
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Cluster | Copy the kubeconfig to the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ kube_kubeconfig }}"
+        ca_pem: *ca_pem
+        endpoints: "{{ __cluster.api_urls if kube_api_via == 'localhost' else [] }}"
+      delegate_to: "{{ __site.seed }}"
+      run_once: true
+      no_log: true
+
+    - name: Cluster | Warn about webhooks that can block a restored cluster
+      ansible.builtin.include_tasks: ../tasks/restore/name_webhooks.yml
+      when: site_restores | default('') | length > 0
+      run_once: true
+
+    - name: Cluster | Apply the pod network
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_cni
+        rolespec_validate: false
+      run_once: true
+
+# An external load balancer may refuse connections until it has a backend, so it cannot be checked before kubeadm init.
+- name: Endpoint | Check that every node of a new cluster reaches the external load balancer
+  hosts: "{{ groups['kube_site_check_endpoint'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Endpoint | Check it
+      ansible.builtin.import_tasks: ../tasks/site/check_endpoint.yml

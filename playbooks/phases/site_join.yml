@@ -1,0 +1,105 @@
+---
+# Internal: a phase of site. Joins the control planes one at a time, then the workers in parallel.
+
+# In the restored data these Nodes are still Ready, and kubeadm refuses to join a machine under the name of a Ready Node.
+- name: Cluster | Delete the Nodes of the lost machines, for restore_cluster
+  hosts: "{{ groups['kube_site_stale_node'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Cluster | Delete its Node
+      quorum.kubeadm.kube_node_absent:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        node: "{{ inventory_hostname }}"
+        dead: true
+        wait: 60
+      delegate_to: "{{ kube_api_via }}"
+
+- name: API servers | Store the new etcd endpoints in the cluster's configuration
+  hosts: "{{ groups['kube_site_etcd_outdated'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+  tasks:
+    - name: API servers | Store the new endpoints in the cluster's configuration
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: etcd_config
+        rolespec_validate: false
+      run_once: true
+
+- name: API servers | Restart with the new etcd endpoints, one at a time
+  hosts: "{{ groups['kube_site_etcd_outdated'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  vars:
+    kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+  tasks:
+    - name: API servers | Restart with the new endpoints
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: etcd_servers
+        rolespec_validate: false
+
+- name: Control planes | Create the join credentials
+  hosts: "{{ groups['kube_site_join_control_plane'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars: &join_inputs
+    kube_control_plane_seed: "{{ __site.seed }}"
+    kube_control_plane_seed_address: "{{ __site.seed_address }}"
+    kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+    kube_control_plane_kubeconfig: "{{ __kube_api_kubeconfig }}"
+    kube_control_plane_api_urls: "{{ __cluster.api_urls }}"
+  tasks:
+    - name: Control planes | Create the credentials
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: credentials
+        rolespec_validate: false
+      run_once: true
+
+- name: Control planes | Join one at a time
+  hosts: "{{ groups['kube_site_join_control_plane'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  vars:
+    <<: *join_inputs
+    kube_control_plane_ca_pem: &ca_pem "{{ __site.ca_pem or hostvars[__site.seed].__kube_control_plane_ca.ca_pem }}"
+    kube_control_plane_resumes: "{{ __site.resumes_join }}"
+    kube_control_plane_schedulable: "{{ __site.schedulable }}"
+  tasks:
+    - name: Control planes | Join
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: join
+        rolespec_validate: false
+
+- name: Workers | Join in parallel
+  hosts: "{{ groups['kube_site_join_worker'] | default([]) }}"
+  gather_facts: false
+  serial: "{{ kube_worker_batch | default(100) }}"
+  vars:
+    kube_worker_ca_pem: *ca_pem
+    kube_worker_token: "{{ __worker_token.token }}"
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Workers | Create a join token
+      quorum.kubeadm.bootstrap_token:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+      register: __worker_token
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+      no_log: true
+
+    - name: Workers | Join
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_worker
+        tasks_from: join
+        rolespec_validate: false
