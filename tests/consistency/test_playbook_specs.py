@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from functools import cache
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -34,6 +35,17 @@ UNUSED = {
 }
 
 
+def referenced_files(path: Path, text: str) -> Iterator[Path]:
+    """Yield the playbooks and task files that this file may load. A template in a name matches any text."""
+    text = text.replace("{{ __preparation }}", "site/prepare_*")
+    for name in re.findall(r'(?m)(?:import_playbook|_tasks|file): "?(.*\.yml)"?$', text):
+        if not re.fullmatch(r"\.\./\{\{ \w+ \}\}\.yml", name):
+            yield from (file.resolve() for file in path.parent.glob(re.sub(r"\{\{.*?\}\}", "*", name)))
+    # A variable such as roll_change names a task file without its suffix.
+    for name in re.findall(r'(?m)^ +\w+: "?(\w+/[\w{}. ]+)"?$', text):
+        yield from FOLDER.glob("tasks/" + re.sub(r"\{\{.*?\}\}", "*", name) + ".yml")
+
+
 @cache
 def source(name: str) -> str:
     """Return the text of a playbook, its task files and the internal playbooks that it imports, without comments."""
@@ -43,12 +55,7 @@ def source(name: str) -> str:
         if path in seen:
             continue
         text = seen[path] = re.sub(r"(?m)^ *#.*\n", "", path.read_text())
-        # A mapping key, an attribute or a role's entry point does not refer to a task file of the same name.
-        words = set(re.findall(r"(?<!tasks_from: )(?<!\.)\b\w+\b(?!:)", text))
-        todo += [FOLDER / f"{part}.yml" for part in IMPORT.findall(text) if part not in NAMES]
-        todo += [task for task in FOLDER.glob("tasks/**/*.yml") if task.stem in words]
-        for prefix in re.findall(r'(?:include_tasks|roll_change): "?(?:tasks/)?(\w+_)\{\{', text):
-            todo += FOLDER.glob(f"tasks/{prefix}*.yml")
+        todo += [file for file in referenced_files(path, text) if not file.with_suffix(".meta.yml").exists()]
     return "\n".join(seen.values())
 
 

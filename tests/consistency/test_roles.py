@@ -30,7 +30,7 @@ from tests.consistency.repo import (
     where,
 )
 
-TASK_NAME = re.compile(r"[A-Za-z][\w -]* \| [A-Z][^|]*[^.\s]")
+TASK_NAME = re.compile(r"(?:[a-z_]+ \| )?[A-Za-z][\w -]* \| [A-Z][^|]*[^.\s]")
 # Names that Ansible itself provides.
 MAGIC = {
     "inventory_hostname",
