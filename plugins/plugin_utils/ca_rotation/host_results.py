@@ -11,9 +11,9 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
+from ...module_utils.ca_rotation.facts import ClusterObjects, RotationFacts, RotationMachine
+from ...module_utils.ca_rotation.record import FINISH, PREPARE, parse_record
 from ...module_utils.certificates.own_ca_variables import VARIABLES
-from ...module_utils.rotation.facts import ClusterObjects, RotationFacts, RotationMachine
-from ...module_utils.rotation.record import FINISH, PREPARE, parse_record
 from ..actions.host_results import result_of, untemplated
 from ..actions.plain_values import plain
 from ..actions.registers import CA_ROTATION_STATE

@@ -34,6 +34,10 @@ def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa
         elif mode == EXTEND and not (is_same and pem.expires(target) > pem.expires(current[subject])):
             step = f"Have its issuer renew it with the same key, or leave {subject} out of rotate"
             yield fatal("", CHECK, f"{names.cert} is not a renewal of the CA that is in use", step)
+        elif mode == EXTEND and (change := issue.identity_change(current[subject], target)):
+            found = f"{names.cert} has {change}, so it would not verify the existing certificates"
+            step = "Have its issuer renew it with the same subject and key identifier, or rotate to a CA with a new key"
+            yield fatal("", CHECK, found, step)
     if mode != EXTEND and current.get(CLUSTER_CA) and not issue.can_cross_sign(current[CLUSTER_CA]):
         found = "the cluster CA has a path length of 0, so pods that do not reload ca.crt will fail until they restart"
         yield warning("", CHECK, found, "Run rotate_ca with -e rotate_mode=extend first, and restart such pods")

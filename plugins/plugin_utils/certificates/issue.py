@@ -122,6 +122,16 @@ def self_signed(ca: KeyPair, now: datetime | None = None) -> KeyPair:
     return _pair(_signed(_copy_of_ca(old, start, end), ca), _load_key(ca.key))
 
 
+def identity_change(current: str, renewed: str) -> str:
+    """How a renewed CA differs in what certificates name as their issuer, or "". Go compares the encoded subjects."""
+    old, new = load(current), load(renewed)
+    if old.subject.public_bytes() != new.subject.public_bytes():
+        before, after = old.subject.rfc4514_string(), new.subject.rfc4514_string()
+        return f"the subject {after} instead of {before}" if before != after else "its subject in another encoding"
+    before, after = (_key_identifier(certificate).digest.hex(":") for certificate in (old, new))
+    return f"the subject key identifier {after} instead of {before}" if before != after else ""
+
+
 def cross_signed(new: str, old: KeyPair) -> str:
     """The new CA, signed by the old one. A server that sends it is accepted by clients that trust only the old CA."""
     ca = load(new)

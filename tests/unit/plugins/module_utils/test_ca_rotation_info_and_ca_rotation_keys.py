@@ -7,10 +7,13 @@ from __future__ import annotations
 
 import gzip
 import json
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.x509.name import _ASN1Type
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots, usage
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, PKI
@@ -118,6 +121,32 @@ def test_the_inventorys_ca_must_suit_the_mode(mode, target, words):
     ]
     found = [one.found for one in check_targets(mode, {"ca": ca.cert}, {"ca": OwnCa(pair, "")})]
     assert [words in one for one in found] == ([True] if words else [])
+
+
+def renewed(ca, name=None, identifier=None):
+    old, key = issue.load(ca.cert), serialization.load_pem_private_key(ca.key.encode(), None)
+    name = name or old.subject
+    builder = x509.CertificateBuilder(
+        name, name, key.public_key(), 1, old.not_valid_before_utc, old.not_valid_after_utc + timedelta(days=900)
+    )
+    identifier = identifier or x509.SubjectKeyIdentifier.from_public_key(key.public_key()).digest
+    signed = builder.add_extension(x509.SubjectKeyIdentifier(identifier), critical=False).sign(key, hashes.SHA256())
+    return OwnCa(issue.KeyPair(signed.public_bytes(issue.PEM).decode(), ca.key), "")
+
+
+@pytest.mark.parametrize(
+    ("change", "words"),
+    [
+        ({}, ""),
+        ({"name": x509.Name.from_rfc4514_string("O=Corp,CN=ca")}, "the subject O=Corp,CN=ca instead of CN=ca"),
+        ({"name": x509.Name([x509.NameAttribute(x509.OID_COMMON_NAME, "ca", _ASN1Type.PrintableString)])}, "encoding"),
+        ({"identifier": b"\x01\x02"}, "the subject key identifier 01:02 instead of"),
+    ],
+)
+def test_a_renewed_ca_must_keep_the_identity_that_certificates_name(change, words):
+    ca = certificate("ca", days=500)
+    findings = list(check_targets("extend", {"ca": ca.cert}, {"ca": renewed(ca, **change)}))
+    assert [(finding.level, words in finding.found) for finding in findings] == ([("fatal", True)] if words else [])
 
 
 def test_a_ca_that_cannot_cross_sign_is_announced_and_an_extension_lifts_that():
