@@ -17,6 +17,7 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import table
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
@@ -102,7 +103,25 @@ def issue(api: KubeApi, request: AccessRequest, options: Mapping[str, Any], say:
     grant = f"{kind} {credential.role} in {credential.scope}, until {credential.expires}"
     say(f"{'Would issue' if api.dry_run else 'Issued'} a credential for {credential.user}: {grant}.")
     say(f"  file:    {path}\n  context: {context}")
+    report_others(api, credential, say)
     return {"changed": True, "credentials": [vars(credential)], "path": path, "context": context}
+
+
+def report_others(api: KubeApi, credential: IssuedCredential, say: Say) -> None:
+    """A new credential revokes nothing, even if it replaces an earlier one in the file."""
+    now = format_time(api.now())
+    others = [
+        other
+        for other in credentials.read_credentials(api)
+        if other.user == credential.user and other.name != credential.name and other.expires > now
+    ]
+    if others:
+        command = playbook_command("kubeconfig", kubeconfig_action=REVOKE, kubeconfig_user=credential.user)
+        say(f"These earlier credentials of {credential.user} still work:\n{credentials_table(others, now)}")
+        say(
+            f"To revoke all of them and the new one: {command}\n"
+            "Add kubeconfig_role and kubeconfig_namespace to revoke only those that match."
+        )
 
 
 def revoke(api: KubeApi, request: AccessRequest, say: Say) -> dict[str, Any]:

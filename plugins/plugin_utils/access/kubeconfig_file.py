@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Add an issued credential to a kubeconfig without losing anything that it holds. Pure."""
+"""Write an issued credential to a kubeconfig, without losing the entries of other users or clusters. Pure."""
 
 from __future__ import annotations
 
@@ -46,6 +46,10 @@ def with_credential(text: str, target: KubeconfigTarget, credential: IssuedCrede
             found="it has entries for other users or clusters",
             next_step="Add -e kubeconfig_merge=true to add a context to it, or set kubeconfig_file to another path",
         )
+    if not target.merge:
+        # The file is about to be sent to its user, and an earlier token may have broader permissions.
+        document, tree = _parse(EMPTY, target.path)
+        clusters, contexts, users = [], [], []
     cluster = _free_name(target.cluster_name, clusters, lambda entry: entry.get("cluster") == target.cluster)
     own = {user["name"] for user in users if _mark(user) == mark}
     base = "-".join(filter(None, (credential.user, credential.role, credential.namespace)))

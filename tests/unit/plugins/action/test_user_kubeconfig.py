@@ -128,7 +128,21 @@ def test_a_revoked_credential_stays_dead_when_the_user_gets_a_new_one(cluster: C
     assert not [path for path in cluster.objects for name in old if name in path]
     assert [one["name"] for one in cluster.run(action="list")["credentials"]] == [new, other]
     assert len(cluster.of("clusterrolebindings")) == 2
-    assert len(cluster.tree()["users"]) == 2, "one for the namespace, and the replaced one"
+    assert [user["user"]["token"] for user in cluster.tree()["users"]] == [f"secret-{new}"]
+
+
+@pytest.mark.parametrize(("merge", "tokens"), [(False, 1), (True, 2)])
+def test_a_corrected_credential_names_the_broader_one_and_leaves_it_out_of_the_file(
+    cluster: Cluster, merge: bool, tokens: int
+) -> None:
+    broad = cluster.issue()["credentials"][0]["name"]
+    assert "still work" not in str(cluster.said)
+    narrow = cluster.issue(role="deploy", namespace="shop", merge=merge)["credentials"][0]["name"]
+    assert cluster.file.read_text().count("secret-") == len(cluster.tree()["contexts"]) == tokens
+    assert f"secret-{narrow}" in cluster.file.read_text()
+    listed, advice = cluster.said[-2:]
+    assert (broad in listed, narrow in listed) == (True, False)
+    assert "-e kubeconfig_action=revoke -e kubeconfig_user=alice" in advice
 
 
 def test_revoking_a_mistyped_name_fails(cluster: Cluster) -> None:
