@@ -134,3 +134,11 @@ def test_readme_gives_the_commands_that_ci_runs() -> None:
     assert {"suite test", "suite test-cluster-quick"} <= set((ROOT / ".ci" / "run").read_text().splitlines())
     assert re.search(r"^make lab(?: +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
     assert re.search(r"^make test(?: +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
+
+
+def test_the_compromise_runbook_drops_the_stolen_keys() -> None:
+    """Without rotate_mode=leak, rotate_ca pauses while the old keys are still trusted."""
+    runbook = (DOCS / "security.md").read_text().partition("### A compromised control plane")[2].partition("\n#")[0]
+    commands = re.findall(r"ansible-playbook quorum\.kubeadm\.rotate_ca.*", runbook)
+    assert commands
+    assert all("rotate_mode=leak" in command for command in commands)

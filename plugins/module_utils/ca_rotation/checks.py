@@ -45,6 +45,10 @@ def check_request(facts: RotationFacts, request: RotationRequest) -> Iterator[Fi
         yield _refusal("the service account key does not expire", "Remove service-account from rotate")
     if request.mode == LEAK and request.subjects and CLUSTER_CA not in request.subjects:
         yield _refusal("a leaked certificate works until the cluster CA is replaced", "Add ca to rotate")
+    # An earlier release could start such a rotation, and it must remain possible to finish it.
+    if request.mode == LEAK and request.subjects and SERVICE_ACCOUNT not in request.subjects and not facts.rotation:
+        found = "the tokens that an intruder has created work until the service account key is replaced"
+        yield _refusal(found, "Add service-account to rotate")
     if (request.drop or request.rollback) and request.mode not in ("", ROTATE):
         yield _refusal(f"rotate_mode={request.mode} finishes in one run", "Remove rotate_drop and rotate_rollback")
     if facts.rotation:

@@ -35,6 +35,7 @@ def paused(tmp_path):
         ({"drop": True, "rollback": True}, "both set"),
         ({"mode": "extend", "subjects": ("service-account",)}, "does not expire"),
         ({"mode": "leak", "subjects": ("etcd",)}, "until the cluster CA is replaced"),
+        ({"mode": "leak", "subjects": ("ca",)}, "until the service account key is replaced"),
         ({"mode": "leak", "drop": True}, "finishes in one run"),
     ],
 )
