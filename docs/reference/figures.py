@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from bench.recorded import BENCH, FAULTS, Section, has_failed, sections
+from bench.recorded import BENCH, FAULTS, Row, Section, has_failed, sections
 
 from .source import load, page, table
 
@@ -27,7 +27,8 @@ Times vary widely with the host's load, and they do not predict times on real ha
 
 A *gap* is the longest time that a client went without a successful response. Unless noted, clients read and
 write through the VIP ten times a second, over new and persistent connections.
-**Failed** marks a run that exceeded its limit.
+A *target* is the goal for a figure, and a result above it is a miss. **Failed** marks a run in which an assertion
+broke, such as a lost write or a playbook error.
 """
 HEADLINES = {
     "site": "Install and verify a cluster",
@@ -36,6 +37,11 @@ HEADLINES = {
     "upgrade-gap": "API availability during an upgrade",
     "balancer-killed": "Lose the active load balancer",
 }
+# The problems of a row that only miss a target for time or availability. Any other problem is a broken assertion.
+MISSED_TARGET = re.compile(
+    r"no|the (?:API's longest gap|gap during the work) is [\d.]+ s|[\d.]+% of the probes failed"
+    r"|(?:\d+: )?(?:during the failure|when it ended) a client waited [\d.]+ s, and [\d.]+ s was expected"
+)
 README_PART = re.compile(r"(?<=<!-- figures -->\n).*?(?=<!-- end -->)", re.DOTALL)
 
 
@@ -55,8 +61,21 @@ def short(number: float) -> str:
     return str(round(number)) if number >= 10 or number == int(number) else f"{number:.1f}"
 
 
+def is_broken(row: Row) -> bool:
+    """Whether a row reports more than a missed target."""
+    problems = [problem for cell in row.values() if cell.startswith("**") for problem in cell.strip("*").split("; ")]
+    lost_writes = not row.get("acknowledged writes lost", "0 of").startswith("0 of")
+    return lost_writes or not all(map(MISSED_TARGET.fullmatch, problems))
+
+
+def target(figure: Figure, row: Row) -> str:
+    """The target in figures.yml, or else the recorded goal without its remark."""
+    goal = re.match(r"≤ ([^(]+)", row.get("goal", ""))
+    return str(figure.get("target") or (goal[1].strip() if goal else ""))
+
+
 def value(figure: Figure, section: Section) -> str:
-    """The result with its unit. A figure from a failed row is labeled as failed."""
+    """The result with its unit and its target."""
     show, columns = str(figure.get("show", "{} s")), figure.get("take")
     if not columns:
         return show.format(*section.search(figure["pattern"]))
@@ -65,7 +84,14 @@ def value(figure: Figure, section: Section) -> str:
         (values,) = [match.groups() for match in re.finditer(figure["pattern"], rows[0][columns[0]])]
     else:
         values = tuple(short(statistics.median(float(row[column]) for row in rows)) for column in columns)
-    return ("**Failed**: " if any(map(has_failed, rows)) else "") + show.format(*values)
+    result, goal = show.format(*values), target(figure, rows[0])
+    if goal:
+        result += f" (target: {goal})"
+    if any(map(is_broken, rows)):
+        return f"**Failed**: {result}"
+    if any(map(has_failed, rows)) and not goal:
+        raise LookupError(f"{section.name}: {figure.get('row')!r} missed a target; add that target to figures.yml")
+    return result
 
 
 def version(figure: Figure) -> str:
@@ -85,14 +111,15 @@ def drills() -> list[str]:
     for row in section.select("times"):
         # A failed row lists its runs as "**19: problem; 24: problem**".
         failed = len(re.findall(r"(?:^\*\*|; )\d+: ", row["result"]))
-        result = f"**Failed** in {failed} of {row['times']} runs" if has_failed(row) else f"Passed {row['times']} runs"
+        verdict = "**Failed**" if is_broken(row) else "Missed a target"
+        result = f"{verdict} in {failed} of {row['times']} runs" if has_failed(row) else f"Passed {row['times']} runs"
         gaps = (row[column] for column in ("wait", "expected", "wait at its end", "expected then"))
         rows.append((f"`{row['drill']}`", *gaps, result))
     intro = (
         f"Median and longest gap in seconds for each [drill](drills.md), measured with `{section.command}` on "
         f"Kubernetes {section.versions[0]}.\n"
     )
-    head = ("Drill", "During the failure", "Limit", "During recovery", "Limit", "Result")
+    head = ("Drill", "During the failure", "Target", "During recovery", "Target", "Result")
     return ["## Drills\n", intro, *table(head, rows)]
 
 

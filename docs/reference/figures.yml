@@ -5,6 +5,7 @@
 #   row      the start of the first cell of those rows
 #   pattern  a regular expression to apply to that column, or to the section's text if there is no `take`
 #   show     the format of the result
+#   target   the goal to print next to the result, if the row has no `goal` column
 #   upgrade  true to show both Kubernetes versions
 #   before   true if it was measured on the version that upgrades start from
 #   column   the column that has the Kubernetes version, if it differs from row to row
@@ -69,6 +70,7 @@ Upgrades:
       upgrade: true
     upgrade-gap:
       text: "API availability during the upgrade"
+      target: "1 s"
       from: [faults, upgrade]
       take: ["API gap s"]
       row: "an undisturbed upgrade"
@@ -76,6 +78,7 @@ Upgrades:
       upgrade: true
     upgrade-killed:
       text: "API availability during an upgrade that is repeatedly killed and rerun, on a busy host"
+      target: "1 s"
       from: [faults, upgrades-killed]
       take: ["API gap s"]
       row: "the upgrade that was killed"
@@ -84,7 +87,7 @@ Upgrades:
 Routine operations:
   intro: |-
     Each time covers the whole playbook. While the control plane is resized, clients send five requests a second,
-    and the gap limit is 1 s.
+    and the gap target is 1 s.
   figures:
     add-worker:
       text: "Add a worker"
@@ -103,12 +106,14 @@ Routine operations:
       row: "removed"
     grow:
       text: "Grow from 3 control planes to 5"
+      target: "gap 1 s"
       from: [faults, resized]
       take: ["s", "gap then s"]
       row: "two control planes are added"
       show: "{} s, gap {} s"
     shrink:
       text: "Shrink from 5 control planes to 3"
+      target: "gap 1 s"
       from: [faults, resized]
       take: ["s", "gap then s"]
       row: "two of five leave"
@@ -240,7 +245,7 @@ Adoption:
 Reboots and latency:
   intro: |-
     The cluster has 2 load balancers, 3 control planes and 2 workers, which keep both cores of the host busy. During `reboot`, clients
-    send three requests a second, and the gap limit is 1 s. The targets of [`verify`](checks.md#latency-figures) are 500 ms and 5 s.
+    send three requests a second, and the gap target is 1 s. The targets of [`verify`](checks.md#latency-figures) are 500 ms and 5 s.
   figures:
     reboot:
       text: "API availability while all machines reboot, with the run killed halfway and resumed"
@@ -268,8 +273,7 @@ Reboots and latency:
 Failover:
   intro: |-
     Fault rows show the worst of three runs, from the fault until the cluster has fully recovered, with each machine limited to one core.
-    The limits are 2 s for a machine that loses power and for HAProxy, 4 s for a frozen control plane, and 1.5 s for an API server.
-    **Only the frozen control plane meets its limit.** The long gaps occur during recovery, when a starting control plane competes with
+    **Only the frozen control plane meets its target.** The long gaps occur during recovery, when a starting control plane competes with
     the other machines for two cores. `bench/results/details.md` separates the fault from the recovery.
   figures:
     worker-lost:
@@ -381,7 +385,7 @@ Disaster recovery:
       pattern: '; (\d+) s for one command'
 Pod networks:
   intro: |-
-    API availability during a Kubernetes upgrade, with 3 control planes and clients that send three requests a second. The limits are a
+    API availability during a Kubernetes upgrade, with 3 control planes and clients that send three requests a second. The targets are a
     gap of 1 s and 0.1% failed requests. No acknowledged write was lost.
   figures:
     network-flannel-ipv6:
@@ -410,6 +414,7 @@ Pod networks:
       upgrade: true
     network-cilium-ipv6:
       text: "Cilium, IPv6-only"
+      target: "1 s, 0.1%"
       from: [faults, networks]
       take: ["found"]
       row: "Cilium, IPv6"
@@ -418,6 +423,7 @@ Pod networks:
       upgrade: true
     network-cilium-dual:
       text: "Cilium, dual-stack"
+      target: "1 s, 0.1%"
       from: [faults, networks]
       take: ["found"]
       row: "Cilium, both"

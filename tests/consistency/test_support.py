@@ -34,6 +34,20 @@ def test_a_figure_from_a_failed_row_is_labeled() -> None:
     assert figures.value({"take": ["s"], "row": "restore"}, section) == "**Failed**: 12 s"
 
 
+def test_a_missed_target_is_printed_next_to_the_figure_and_is_no_failure() -> None:
+    rows = [
+        {"case": "rerun", "s": "11.3", "goal": "≤ 8 s (a remark)", "met": "**no**"},
+        {"case": "slow", "s": "2.9", "result": "**the gap during the work is 2.875 s**"},
+        {"case": "lossy", "s": "2.9", "result": "**the gap during the work is 2.875 s; 3 writes were lost**"},
+    ]
+    section = Section("life", "", "", rows, "")
+    assert figures.value({"take": ["s"], "row": "rerun"}, section) == "11 s (target: 8 s)"
+    assert figures.value({"take": ["s"], "row": "slow", "target": "1 s"}, section) == "2.9 s (target: 1 s)"
+    assert figures.value({"take": ["s"], "row": "lossy", "target": "1 s"}, section).startswith("**Failed**")
+    with pytest.raises(LookupError, match="add that target"):
+        figures.value({"take": ["s"], "row": "slow"}, section)
+
+
 def test_a_claim_without_a_result_is_an_error() -> None:
     with pytest.raises(LookupError, match="renew"):
         list(support.proven([{"text": "renewed", "from": "life", "row": "renew"}], RESULTS))
