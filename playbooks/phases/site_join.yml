@@ -80,6 +80,18 @@
         tasks_from: join
         rolespec_validate: false
 
+- name: Control planes | Prevent evictions during an outage of the API endpoint
+  hosts: "{{ groups['kube_site_eviction_guard'] | default([]) }}"
+  gather_facts: false
+  vars:
+    kube_receipts: "{{ __site.receipts }}"
+  tasks:
+    - name: Control planes | Install the eviction guard
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: eviction_guard
+        rolespec_validate: false
+
 - name: Workers | Join in parallel
   hosts: "{{ groups['kube_site_join_worker'] | default([]) }}"
   gather_facts: false

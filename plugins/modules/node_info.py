@@ -191,13 +191,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import read_units
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import eviction_guard
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import compare_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, host_queries, running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_upgrade
 
-UNITS = ("containerd", "kubelet", "haproxy", "keepalived", "etcd")
+UNITS = ("containerd", "kubelet", "haproxy", "keepalived", "etcd", eviction_guard.SERVICE)
 SPEC: dict[str, Any] = {
     "packages": {"type": "list", "elements": "str", "default": []},
     "disk_paths": {"type": "list", "elements": "str", "default": []},

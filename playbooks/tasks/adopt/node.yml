@@ -45,6 +45,12 @@
     - name: adopt | node | Keep etcd from starting without its data, without a restart
       quorum.kubeadm.etcd_guard:
 
+    - name: adopt | node | Install the eviction guard
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: eviction_guard
+        rolespec_validate: false
+
 - name: adopt | node | Record that the node is taken over
   quorum.kubeadm.adopt_node:
     state: taken

@@ -63,6 +63,13 @@
           ansible.builtin.include_tasks: ../kubelet/configure.yml
           when: inventory_hostname in __cluster.nodes
 
+        - name: diff | host | Compare the eviction guard
+          ansible.builtin.include_role:
+            name: quorum.kubeadm.kube_control_plane
+            tasks_from: eviction_guard
+            rolespec_validate: false
+          when: inventory_hostname in __cluster.control_planes
+
         - name: diff | host | Compare the external etcd's service
           ansible.builtin.include_role:
             name: quorum.kubeadm.etcd

@@ -46,6 +46,7 @@ FILES = (
     *("/etc/default/kubelet", "/etc/sysconfig/kubelet"),
     *("/etc/quorum-kubeadm/etcd-backup.json", "/usr/local/lib/quorum-kubeadm/etcd-backup.pyz"),
     *(BACKUP_TIMER, BACKUP_TIMER.replace(".timer", ".service")),
+    *(owned.UNIT_FILES[owned.EVICTION_GUARD], owned.EVICTION_GUARD_PROGRAM),
     *(AUDIT_POLICY, BUNDLE_STATE, *BINARIES),
 )
 # A rollback also removes the files that the collection has added to these directories.
@@ -210,8 +211,9 @@ def restore(host: Host) -> None:
     if missing:
         step = "Restore these files from a backup of the machine, or finish the adoption instead"
         raise RefusedError("Saved files are missing", where=COPIES, found=", ".join(missing[:5]), next_step=step)
-    if host.exists(BACKUP_TIMER) and BACKUP_TIMER not in saved:
-        host.run(["systemctl", "disable", "--now", os.path.basename(BACKUP_TIMER)])
+    for unit in (BACKUP_TIMER, owned.UNIT_FILES[owned.EVICTION_GUARD]):
+        if host.exists(unit) and unit not in saved:
+            host.run(["systemctl", "disable", "--now", os.path.basename(unit)])
     added = _added_files(host, record)
     # The pod network may have been upgraded since, so its own plugin stays as it is.
     replaced = {path for path in saved if path != ETCD_MANIFEST and not ownership.is_other_plugin(path)}

@@ -17,15 +17,20 @@ LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 SILENT_SECONDS = 50.0
 
 
-def lease_age(lease: Mapping[str, Any] | None, now: datetime) -> float | None:
-    """Seconds since the kubelet renewed its Lease; None without a valid Lease."""
+def renewal_time(lease: Mapping[str, Any] | None) -> datetime | None:
+    """When the kubelet renewed its Lease, on its own clock; None without a valid Lease."""
     text = str(((lease or {}).get("spec") or {}).get("renewTime") or "")
     try:
         renewed = datetime.fromisoformat(text.replace("Z", "+00:00"))
     except ValueError:
         return None
-    renewed = renewed if renewed.tzinfo else renewed.replace(tzinfo=timezone.utc)
-    return max(round((now - renewed).total_seconds(), 1), 0.0)
+    return renewed if renewed.tzinfo else renewed.replace(tzinfo=timezone.utc)
+
+
+def lease_age(lease: Mapping[str, Any] | None, now: datetime) -> float | None:
+    """Seconds since the kubelet renewed its Lease; None without a valid Lease."""
+    renewed = renewal_time(lease)
+    return None if renewed is None else max(round((now - renewed).total_seconds(), 1), 0.0)
 
 
 def lease_ages(leases: Iterable[Mapping[str, Any]], now: datetime) -> dict[str, float | None]:

@@ -19,12 +19,15 @@ HAPROXY, KEEPALIVED = "haproxy.service", "keepalived.service"
 RENEWAL, RENEWAL_RESUME = "quorum-kubeadm-certificates.timer", "quorum-kubeadm-certificates-resume.service"
 # An interrupted drill must be stopped, or it would restart static pods and services.
 DRILL, DRILL_TIMER = "quorum-kubeadm-drill.service", "quorum-kubeadm-drill.timer"
+EVICTION_GUARD = "quorum-kubeadm-eviction-guard.service"
+EVICTION_GUARD_PROGRAM = "/usr/local/lib/quorum-kubeadm/eviction-guard.pyz"
 # A unit was installed by this collection if this file has the marker. The file is removed once the unit has stopped.
 UNIT_FILES = {
     DRILL_TIMER: f"/etc/systemd/system/{DRILL_TIMER}",
     DRILL: f"/etc/systemd/system/{DRILL}",
     RENEWAL: f"/etc/systemd/system/{RENEWAL}",
     RENEWAL_RESUME: f"/etc/systemd/system/{RENEWAL_RESUME}",
+    EVICTION_GUARD: f"/etc/systemd/system/{EVICTION_GUARD}",
     KUBELET: "/etc/systemd/system/kubelet.service",
     KEEPALIVED: "/etc/keepalived/keepalived.conf",
     HAPROXY: "/etc/haproxy/haproxy.cfg",
@@ -50,6 +53,7 @@ MARKED = (
     UNIT_FILES[RENEWAL],
     UNIT_FILES[DRILL_TIMER],
     UNIT_FILES[DRILL],
+    UNIT_FILES[EVICTION_GUARD],
     "/etc/keepalived/check-haproxy",
     "/usr/libexec/keepalived/check-haproxy",
     UNIT_FILES[KEEPALIVED],
@@ -77,6 +81,7 @@ UNMARKED = (
     "/etc/quorum-kubeadm/certificate-renewal.json",
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
+    EVICTION_GUARD_PROGRAM,
     "/var/lib/quorum-kubeadm/drill.json",
     "/var/lib/quorum-kubeadm/endpoint.json",
     "/var/lib/quorum-kubeadm/endpoint-restart",

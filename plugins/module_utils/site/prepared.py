@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 from .facts import NodeInfo
-from .inputs import LB, HostInputs
+from .inputs import CONTROL_PLANE, LB, HostInputs
 
 # The receipts that the roles write on a prepared host.
 RECEIPTS = ("kube_host",)
 NODE_RECEIPTS = ("kube_bundle_files", "containerd", "kube_bundle_images", "kubelet")
+CONTROL_PLANE_RECEIPTS = ("eviction_guard",)
 LB_RECEIPTS = ("kube_lb",)
 ETCD_RECEIPTS = ("kube_bundle_files", "etcd")
 
@@ -18,5 +19,5 @@ ETCD_RECEIPTS = ("kube_bundle_files", "etcd")
 def is_prepared(host: HostInputs, node: NodeInfo) -> bool:
     """Whether every preparation task last ran with the inputs that it would get in this run."""
     needed = RECEIPTS + NODE_RECEIPTS * host.is_kubernetes + LB_RECEIPTS * (LB in host.groups)
-    needed += ETCD_RECEIPTS * host.is_etcd_machine
+    needed += ETCD_RECEIPTS * host.is_etcd_machine + CONTROL_PLANE_RECEIPTS * (CONTROL_PLANE in host.groups)
     return bool(host.inputs) and all(node.receipts.get(name) == host.inputs for name in needed)

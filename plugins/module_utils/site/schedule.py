@@ -70,6 +70,7 @@ class SiteSchedule:
         monitored = present | set(layout["monitors"]) if layout["monitors"] and not request.check_mode else set()
         return {
             "etcd_guard": {name for name in present.intersection(layout["control_planes"]) if self._is_unguarded(name)},
+            "eviction_guard": self._in(PREPARE).intersection(layout["control_planes"]),
             "etcd_configured": self._in(PREPARE) & self._in(f"etcd_{ETCD_KEEP}"),
             "new_cluster": present if first else set(),
             "load_balancer": present.intersection(layout["load_balancers"]),

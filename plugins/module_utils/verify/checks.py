@@ -16,6 +16,7 @@ from typing import Any
 from ..common.commands import playbook_command
 from ..common.report_rows import Row, names
 from ..etcd.diagnosis import ALARM_STEPS
+from ..kube import eviction_guard
 
 # Description of the bootstrap tokens that this collection creates.
 OWN_DESCRIPTION = "quorum.kubeadm"
@@ -157,6 +158,15 @@ def check_services(hosts: HostResults) -> list[Row]:
                 step = f"On {name}: journalctl -u {unit}, then systemctl start {unit}"
                 rows.append(Row("services", name, "fail", f"{unit} is {state}", step))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
+
+
+def check_eviction_guard(hosts: HostResults) -> list[Row]:
+    """Every control plane should run the guard, because any of them may be the one that is left."""
+    facts = {name: node for name, node in hosts.results.items() if node}
+    planes = [name for name in facts if "kube-apiserver" in (facts[name].get("kubernetes") or {}).get("manifests", ())]
+    unguarded = [name for name in planes if eviction_guard.is_missing(facts[name])]
+    found = f"{eviction_guard.SERVICE} is not running, so an outage of the API endpoint can evict pods"
+    return [Row("eviction guard", names(unguarded), "warn", found, SITE)] if unguarded else []
 
 
 def check_vip(hosts: HostResults, vip: str) -> list[Row]:

@@ -13,6 +13,7 @@ PREFLIGHT_FACTS = "__kube_preflight_node"
 SITE_PLAN = "__kube_preflight_plan"
 CONTAINERD_CONFIG = "__containerd_config"
 ETCD_CONFIG = "__etcd_config"
+EVICTION_GUARD = "__kube_control_plane_eviction_guard"
 KUBELET_CONFIG = "__kubelet_config"
 # The tasks of site that can change a host without joining it.
 HOST_CHANGES = (
@@ -25,6 +26,7 @@ HOST_CHANGES = (
     "__kube_lb_config",
     CONTAINERD_CONFIG,
     ETCD_CONFIG,
+    EVICTION_GUARD,
     KUBELET_CONFIG,
 )
 
@@ -41,6 +43,7 @@ DIFF_TASKS = {
 }
 DIFF_ROLES = {
     "containerd": CONTAINERD_CONFIG,
+    "eviction-guard": EVICTION_GUARD,
     "external-etcd": ETCD_CONFIG,
     "host": "__kube_host_config",
     "kubelet": KUBELET_CONFIG,

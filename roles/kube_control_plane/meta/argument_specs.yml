@@ -231,6 +231,9 @@ argument_specs:
       - Rewrites the API server's manifest if the members have changed, and waits until the API server is ready. Run it
         on one host at a time.
     options: *options
+  eviction_guard:
+    short_description: (Internal) Install the service that prevents evictions while the API endpoint is down
+    description: Restarts no Kubernetes component.
   gate:
     short_description: (Internal) Check whether it is safe to stop this control plane
     description:

@@ -151,3 +151,4 @@ __kube_control_plane_desired:
   files: "{{ __kube_control_plane_component_files }}"
   join_endpoint: "{{ kube_control_plane_endpoint | default('') }}"
   vip: "{{ kube_vip | default('') }}"
+__kube_control_plane_guard_program: /usr/local/lib/quorum-kubeadm/eviction-guard.pyz

@@ -532,3 +532,15 @@ def test_in_a_restored_cluster_the_nodes_of_all_blank_machines_are_deleted_befor
     joined = ["cp2", "cp3", *WORKERS]
     assert [order.index(f"kube_node_absent {name}") < order.index(f"kubeadm {name}") for name in joined] == [True] * 4
     assert "kube_node_absent cp1" not in order
+
+
+def test_site_installs_the_eviction_guard_on_a_running_cluster_and_restarts_nothing_else(make: Make) -> None:
+    plays = make()
+    assert plays.play("site") == 0, plays.output
+    calls = [call for call in plays.of("host_config") if call.arguments["receipt"]["name"] == "eviction_guard"]
+    assert sorted(call.host for call in calls) == sorted(PLANES)
+    (unit,) = calls[0].arguments["units"]
+    assert (unit["name"], unit["enabled"], unit["state"]) == ("quorum-kubeadm-eviction-guard.service", True, "started")
+    program, service = calls[0].arguments["files"]
+    assert f"ExecStart=/usr/bin/python3 -I {program['path']}\n" in service["content"]
+    assert not plays.of("static_pods") + plays.of("kubeadm")

@@ -109,6 +109,14 @@ def roll_back_after(node: Any, written: dict[str, str]) -> None:
         node.reach(target, effects=True)
 
 
+def test_a_rollback_stops_and_removes_the_eviction_guard(node: Any) -> None:
+    unit = "quorum-kubeadm-eviction-guard.service"
+    paths = (f"/etc/systemd/system/{unit}", "/usr/local/lib/quorum-kubeadm/eviction-guard.pyz")
+    roll_back_after(node, dict.fromkeys(paths, "# Kept by quorum.kubeadm.\n"))
+    assert f"systemctl disable --now {unit}" in node.host.commands()
+    assert not any(map(node.host.exists, paths))
+
+
 @pytest.mark.parametrize(
     ("manifest", "stays"),
     [

@@ -36,7 +36,8 @@ def groups(world: World, new: list[str] | None = None, **software: bool) -> dict
 
 def proven(world: World, *names: str) -> World:
     """Give these hosts receipts that show everything is up to date."""
-    receipts = ("kube_host", "kube_bundle_files", "containerd", "kube_bundle_images", "kubelet", "kube_lb", "etcd")
+    receipts = ["kube_host", "kube_bundle_files", "containerd", "kube_bundle_images", "kubelet", "kube_lb", "etcd"]
+    receipts.append("eviction_guard")
     for name in names:
         world.hosts[name]["inputs"] = "same"
         world.nodes[name]["receipts"] = {receipt: {"inputs": "same"} for receipt in receipts}

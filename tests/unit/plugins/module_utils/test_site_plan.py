@@ -351,6 +351,7 @@ def test_fault_29_the_clusters_own_ca(name: str) -> None:
 
 
 NODE = ("kube_host", "kube_bundle_files", "containerd", "kube_bundle_images", "kubelet")
+CONTROL_PLANE = (*NODE, "eviction_guard")
 
 
 def proven(world: World, host: str, *names: str, inputs: str = "i1") -> None:
@@ -361,7 +362,7 @@ def proven(world: World, host: str, *names: str, inputs: str = "i1") -> None:
 def test_a_host_is_prepared_when_everything_is_proven_with_todays_inputs() -> None:
     world = existing()
     for name in (*PLANES, *WORKERS):
-        proven(world, name, *NODE)
+        proven(world, name, *(CONTROL_PLANE if name in PLANES else NODE))
     proven(world, "lb1", "kube_host", "kube_lb")
     assert plan_of(world).prepared == (*PLANES, "lb1", *WORKERS)
 
@@ -385,9 +386,9 @@ def test_a_host_that_was_prepared_from_other_inputs_or_with_secrets_is_not_prepa
 def test_a_load_balancer_on_a_control_plane_needs_both_kinds_of_proof() -> None:
     world = existing()
     world.hosts["cp1"]["groups"].append("lb")
-    proven(world, "cp1", *NODE)
+    proven(world, "cp1", *CONTROL_PLANE)
     assert plan_of(world).prepared == ()
-    proven(world, "cp1", *NODE, "kube_lb")
+    proven(world, "cp1", *CONTROL_PLANE, "kube_lb")
     assert plan_of(world).prepared == ("cp1",)
 
 

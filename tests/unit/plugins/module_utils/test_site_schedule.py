@@ -142,3 +142,12 @@ def test_derived_facts(system: str, version: str | None, subsecond: bool) -> Non
         "installed_packages": ["socat"],
         "keepalived_subsecond_checks": subsecond,
     }
+
+
+def test_the_eviction_guard_is_installed_on_control_planes_until_a_receipt_proves_it() -> None:
+    assert hosts_of(schedule(blank()), "eviction_guard") == set(PLANES)
+    world = existing()
+    del proven(world, *world.hosts).nodes["cp2"]["receipts"]["eviction_guard"]
+    found = schedule(world)
+    assert hosts_of(found, "eviction_guard") == {"cp2"}
+    assert not found.inputs("cp2")["restarts"]

@@ -154,6 +154,17 @@ def test_services(name: str, units: Mapping[str, str], found: list[str]) -> None
     assert any(row.status == "ok" for row in rows) is not bool(found)
 
 
+def test_a_control_plane_without_the_eviction_guard_is_a_warning() -> None:
+    def host(guard: str, *manifests: str) -> dict[str, Any]:
+        units = {"quorum-kubeadm-eviction-guard": {"active": guard}}
+        return {"units": units, "kubernetes": {"manifests": {name: {} for name in manifests}}}
+
+    guarded = {"cp1": host("active", "kube-apiserver"), "cp3": None, "w1": host("unknown")}
+    assert subject.check_eviction_guard(HostResults(guarded)) == []
+    (row,) = subject.check_eviction_guard(HostResults({**guarded, "cp2": host("unknown", "kube-apiserver")}))
+    assert (row.status, row.subject) == ("warn", "cp2")
+
+
 def test_a_host_that_is_both_needs_all_services() -> None:
     hosts = HostResults({"cp1": machine(containerd="active", kubelet="active")}, nodes=("cp1",), balancers=("cp1",))
     assert len([row for row in subject.check_services(hosts) if row.status == "fail"]) == 2

@@ -67,7 +67,8 @@ def test_one_call_tells_everything() -> None:
     assert node["kubernetes"]["api"]["https://127.0.0.1:1"]["status"] is None
     assert node["arp"]["answered"] is False
     assert node["vrrp"] == []
-    assert set(node["units"]) == {"containerd", "kubelet", "haproxy", "keepalived", "etcd"}
+    services = {"containerd", "kubelet", "haproxy", "keepalived", "etcd", "quorum-kubeadm-eviction-guard"}
+    assert set(node["units"]) == services
     assert {"active", "enabled", "main_pid", "started_at"} == set(node["units"]["kubelet"])
     assert node["kernel"]["features"]["overlay"] in (True, False)
 
