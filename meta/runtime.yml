@@ -27,6 +27,57 @@ action_groups:
     - pod_network_rollout
     - user_kubeconfig
 plugin_routing:
+  action:
+    # These steps were released as plugins. A new step needs no entry.
+    adopt_plan: &step
+      redirect: quorum.kubeadm.step
+      deprecation:
+        removal_version: 1.0.0
+        warning_text: Use quorum.kubeadm.step with the options `name` and `args` instead.
+    api_host: *step
+    api_route: *step
+    backup_plan: *step
+    bundle_make: *step
+    ca_rotation_keys: *step
+    ca_rotation_plan: *step
+    certificate_report: *step
+    cluster_layout: *step
+    cluster_version: *step
+    diff_report: *step
+    drain_options: *step
+    drift_plan: *step
+    drill_plan: *step
+    drill_report: *step
+    encryption_plan: *step
+    endpoint_plan: *step
+    etcd_space_plan: *step
+    migration_check: *step
+    monitoring_plan: *step
+    move_plan: *step
+    playbook_options: *step
+    pod_network_plan: *step
+    power_plan: *step
+    recover_plan: *step
+    removal_plan: *step
+    renewal_plan: *step
+    reset_plan: *step
+    reset_report: *step
+    restore_cluster_plan: *step
+    restore_plan: *step
+    restore_report: *step
+    roll_options: *step
+    roll_scope: *step
+    run_credentials: *step
+    site_outcome: *step
+    site_plan: *step
+    site_schedule: *step
+    stage_check: *step
+    thanos_plan: *step
+    upgrade_etcd_plan: *step
+    upgrade_plan: *step
+    upgrade_record: *step
+    verify_plan: *step
+    verify_report: *step
   callback:
     call_budget:
       deprecation:
@@ -40,49 +91,49 @@ plugin_routing:
     api_via:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.api_host module instead.
+        warning_text: Use quorum.kubeadm.step with the step api_host instead.
     changed_hosts:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.site_outcome module instead.
+        warning_text: Use quorum.kubeadm.step with the step site_outcome instead.
     cluster_layout:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.cluster_layout module instead.
+        warning_text: Use quorum.kubeadm.step with the step cluster_layout instead.
     control_plane_schedulable:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.site_schedule module instead.
+        warning_text: Use quorum.kubeadm.step with the step site_schedule instead.
     etcd_from_plan:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.verify_plan module instead.
+        warning_text: Use quorum.kubeadm.step with the step verify_plan instead.
     etcd_seen:
       redirect: quorum.kubeadm.etcd_from_plan
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.verify_plan module instead.
+        warning_text: Use quorum.kubeadm.step with the step verify_plan instead.
     etcd_upgrade_refusal:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.upgrade_etcd_plan module instead.
+        warning_text: Use quorum.kubeadm.step with the step upgrade_etcd_plan instead.
     foreign_refusal:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.stage_check module instead.
+        warning_text: Use quorum.kubeadm.step with the step stage_check instead.
     monitored_hosts:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.monitoring_plan module instead.
+        warning_text: Use quorum.kubeadm.step with the step monitoring_plan instead.
     node_settings:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.site_outcome module instead.
+        warning_text: Use quorum.kubeadm.step with the step site_outcome instead.
     site_groups:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.site_schedule module instead.
+        warning_text: Use quorum.kubeadm.step with the step site_schedule instead.
     staying_scope:
       deprecation:
         removal_version: 1.0.0
-        warning_text: Use the quorum.kubeadm.removal_plan module instead.
+        warning_text: Use quorum.kubeadm.step with the step removal_plan instead.

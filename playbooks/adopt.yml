@@ -29,19 +29,23 @@
       ignore_errors: true # noqa: ignore-errors - the plan names the hosts that could not be read
 
     - name: Plan | Plan the run and write the inventory
-      quorum.kubeadm.adopt_plan:
-        hosts: "{{ ansible_play_hosts_all }}"
-        rollback: "{{ adopt_rollback | default(omit) }}"
+      quorum.kubeadm.step:
+        name: adopt_plan
+        args:
+          hosts: "{{ ansible_play_hosts_all }}"
+          rollback: "{{ adopt_rollback | default(omit) }}"
       run_once: true
 
     - name: Plan | Read the inventory again
       ansible.builtin.meta: refresh_inventory
 
     - name: Plan | Check that the inventory describes the cluster
-      quorum.kubeadm.adopt_plan:
-        hosts: "{{ ansible_play_hosts_all }}"
-        rollback: "{{ adopt_rollback | default(omit) }}"
-        reloaded: true
+      quorum.kubeadm.step:
+        name: adopt_plan
+        args:
+          hosts: "{{ ansible_play_hosts_all }}"
+          rollback: "{{ adopt_rollback | default(omit) }}"
+          reloaded: true
       register: __adopt
       run_once: true
 
@@ -71,8 +75,10 @@
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   module_defaults:
-    quorum.kubeadm.site_plan:
-      adopting: true
+    quorum.kubeadm.step:
+      name: site_plan
+      args:
+        adopting: true
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml

@@ -46,10 +46,12 @@
       failed_when: false # the host that takes the backup checks again, and reports the problem
 
     - name: Check | Choose the hosts that take the backup
-      quorum.kubeadm.backup_plan:
-        cluster: "{{ __cluster.layout }}"
-        hosts: "{{ ansible_play_hosts }}"
-        followers: "{{ __backup_etcd.etcd.followers | default(omit) }}"
+      quorum.kubeadm.step:
+        name: backup_plan
+        args:
+          cluster: "{{ __cluster.layout }}"
+          hosts: "{{ ansible_play_hosts }}"
+          followers: "{{ __backup_etcd.etcd.followers | default(omit) }}"
       register: __backup_plan
       run_once: true
 

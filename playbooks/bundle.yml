@@ -20,8 +20,10 @@
   gather_facts: false
   tasks:
     - name: Bundle | Validate the options
-      quorum.kubeadm.playbook_options:
-        playbook: bundle
+      quorum.kubeadm.step:
+        name: playbook_options
+        args:
+          playbook: bundle
 
     - name: Bundle | Create it with the defaults of the shared inputs
       ansible.builtin.import_role:

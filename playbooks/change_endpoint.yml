@@ -56,17 +56,19 @@
       run_once: true
 
     - name: Plan | Find the addresses to retire
-      quorum.kubeadm.endpoint_plan:
-        <<: &request
-          <<: *target
-          roles: "{{ __cluster.host_roles }}"
-          places: "{{ __endpoint_cluster.places }}"
-          certificate_names: "{{ kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
-          provider: "{{ kube_cni }}"
-          uses_proxy: "{{ kube_source_proxy is truthy }}"
-          retire: "{{ endpoint_retire | default(false) }}"
-          force: "{{ endpoint_force | default(false) }}"
-        preview: true
+      quorum.kubeadm.step:
+        name: endpoint_plan
+        args:
+          <<: &request
+            <<: *target
+            roles: "{{ __cluster.host_roles }}"
+            places: "{{ __endpoint_cluster.places }}"
+            certificate_names: "{{ kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
+            provider: "{{ kube_cni }}"
+            uses_proxy: "{{ kube_source_proxy is truthy }}"
+            retire: "{{ endpoint_retire | default(false) }}"
+            force: "{{ endpoint_force | default(false) }}"
+          preview: true
       register: __endpoint_preview
       run_once: true
 
@@ -81,9 +83,11 @@
       run_once: true
 
     - name: Plan | Plan the run
-      quorum.kubeadm.endpoint_plan:
-        <<: *request
-        references: "{{ __endpoint_search.references | default([]) }}"
+      quorum.kubeadm.step:
+        name: endpoint_plan
+        args:
+          <<: *request
+          references: "{{ __endpoint_search.references | default([]) }}"
       register: __endpoint
       run_once: true
 

@@ -33,8 +33,10 @@
     kubelet_restarts: false
     __plan: "{{ __kube_preflight_plan.plan }}"
   module_defaults:
-    quorum.kubeadm.site_plan:
-      report_only: true
+    quorum.kubeadm.step:
+      name: site_plan
+      args:
+        report_only: true
   tasks:
     - name: Diff | Find the route to the API
       ansible.builtin.import_tasks: tasks/cluster/api_route.yml
@@ -69,18 +71,20 @@
       run_once: true
 
     - name: Diff | Report
-      quorum.kubeadm.diff_report:
-        cluster: "{{ __cluster.layout }}"
-        plan: "{{ __kube_preflight_plan }}"
-        version: "{{ kube_version }}"
-        api: "{{ __diff_cluster | default(omit) }}"
-        labels: "{{ __diff_labels | default(omit) }}"
-        pod_network: "{{ __kube_cni_running if __kube_cni_running.failed | default(false) else __kube_cni_applied | default({}) }}"
-        core_addons: "{{ __core_addons | default(omit) }}"
-        addons: "{{ __addons | default(omit) }}"
-        ignore: "{{ diff_ignore | default(omit) }}"
-        fail: "{{ diff_fail | default(omit) }}"
-        output: "{{ diff_output | default(omit) }}"
-        output_file: "{{ diff_output_file | default(omit) }}"
+      quorum.kubeadm.step:
+        name: diff_report
+        args:
+          cluster: "{{ __cluster.layout }}"
+          plan: "{{ __kube_preflight_plan }}"
+          version: "{{ kube_version }}"
+          api: "{{ __diff_cluster | default(omit) }}"
+          labels: "{{ __diff_labels | default(omit) }}"
+          pod_network: "{{ __kube_cni_running if __kube_cni_running.failed | default(false) else __kube_cni_applied | default({}) }}"
+          core_addons: "{{ __core_addons | default(omit) }}"
+          addons: "{{ __addons | default(omit) }}"
+          ignore: "{{ diff_ignore | default(omit) }}"
+          fail: "{{ diff_fail | default(omit) }}"
+          output: "{{ diff_output | default(omit) }}"
+          output_file: "{{ diff_output_file | default(omit) }}"
       register: __diff_report
       run_once: true

@@ -31,18 +31,20 @@
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Plan | Check the options
-      quorum.kubeadm.drill_plan:
-        <<: &drill_options
-          drill: "{{ drill | default('') }}"
-          host: "{{ drill_host | default('') }}"
-          service: "{{ drill_service | default('') }}"
-          seconds: "{{ drill_seconds | default(0) }}"
-          rate: "{{ drill_rate | default(10) }}"
-          cluster: "{{ kube_cluster_name }}"
-          control_planes: "{{ __cluster.control_planes }}"
-          workers: "{{ __cluster.workers }}"
-          balancers: "{{ __cluster.load_balancers }}"
-        only_options: true
+      quorum.kubeadm.step:
+        name: drill_plan
+        args:
+          <<: &drill_options
+            drill: "{{ drill | default('') }}"
+            host: "{{ drill_host | default('') }}"
+            service: "{{ drill_service | default('') }}"
+            seconds: "{{ drill_seconds | default(0) }}"
+            rate: "{{ drill_rate | default(10) }}"
+            cluster: "{{ kube_cluster_name }}"
+            control_planes: "{{ __cluster.control_planes }}"
+            workers: "{{ __cluster.workers }}"
+            balancers: "{{ __cluster.load_balancers }}"
+          only_options: true
       register: __drill_scope
       run_once: true
 
@@ -120,19 +122,21 @@
       failed_when: false # the plan reports all problems together
 
     - name: Plan | Plan the drill
-      quorum.kubeadm.drill_plan:
-        <<: *drill_options
-        confirm: "{{ drill_confirm | default('') }}"
-        allowed: "{{ kube_drill_allowed | default(false) }}"
-        etcd_hosts: "{{ __cluster.etcd_hosts }}"
-        vip: "{{ kube_vip }}"
-        via: "{{ kube_api_via }}"
-        verified: "{{ __kube_verify_report }}"
-        cluster_result: "{{ __kube_verify_cluster }}"
-        etcd: "{{ __kube_verify_etcd }}"
-        drain: "{{ __drill_moves }}"
-        ingress: "{{ __drill_ingress.ingress | default({}) }}"
-        closed_gates: "{{ __addon_gates.closed | default([]) }}"
+      quorum.kubeadm.step:
+        name: drill_plan
+        args:
+          <<: *drill_options
+          confirm: "{{ drill_confirm | default('') }}"
+          allowed: "{{ kube_drill_allowed | default(false) }}"
+          etcd_hosts: "{{ __cluster.etcd_hosts }}"
+          vip: "{{ kube_vip }}"
+          via: "{{ kube_api_via }}"
+          verified: "{{ __kube_verify_report }}"
+          cluster_result: "{{ __kube_verify_cluster }}"
+          etcd: "{{ __kube_verify_etcd }}"
+          drain: "{{ __drill_moves }}"
+          ingress: "{{ __drill_ingress.ingress | default({}) }}"
+          closed_gates: "{{ __addon_gates.closed | default([]) }}"
       register: __drill
       run_once: true
 
@@ -321,16 +325,18 @@
       when: __cluster.monitors is truthy
 
     - name: Report | Evaluate the drill and write the report
-      quorum.kubeadm.drill_report:
-        plan: "{{ __drill_plan }}"
-        measurement: "{{ __drill_measured.measurement }}"
-        ended: "{{ __drill_ended }}"
-        verified: "{{ __kube_verify_report }}"
-        alerts: "{{ __drill_alerts.results | selectattr('json', 'defined') | list }}"
-        earlier: "{{ __drill_prober.earlier }}"
-        cluster: "{{ kube_cluster_name }}"
-        version: "{{ kube_version }}"
-        directory: "{{ drill_directory | default(lookup('quorum.kubeadm.record_directory', '.drills', kube_cluster_name)) }}"
+      quorum.kubeadm.step:
+        name: drill_report
+        args:
+          plan: "{{ __drill_plan }}"
+          measurement: "{{ __drill_measured.measurement }}"
+          ended: "{{ __drill_ended }}"
+          verified: "{{ __kube_verify_report }}"
+          alerts: "{{ __drill_alerts.results | selectattr('json', 'defined') | list }}"
+          earlier: "{{ __drill_prober.earlier }}"
+          cluster: "{{ kube_cluster_name }}"
+          version: "{{ kube_version }}"
+          directory: "{{ drill_directory | default(lookup('quorum.kubeadm.record_directory', '.drills', kube_cluster_name)) }}"
       register: __drill_report
 
     - name: Report | Store the result in the cluster, for verify and the next drill

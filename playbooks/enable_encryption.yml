@@ -37,11 +37,13 @@
       run_once: true
 
     - name: Check | Plan the run
-      quorum.kubeadm.encryption_plan:
-        operation: enable
-        stage: begin
-        hosts: "{{ __cluster.control_planes }}"
-        cluster: "{{ __enable_cluster.cluster }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          operation: enable
+          stage: begin
+          hosts: "{{ __cluster.control_planes }}"
+          cluster: "{{ __enable_cluster.cluster }}"
       register: __enable
       run_once: true
 
@@ -105,10 +107,12 @@
       ansible.builtin.import_tasks: tasks/encryption/read.yml
 
     - name: Encrypt | Check the state
-      quorum.kubeadm.encryption_plan:
-        operation: enable
-        stage: promote
-        hosts: "{{ __cluster.control_planes }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          operation: enable
+          stage: promote
+          hosts: "{{ __cluster.control_planes }}"
       run_once: true
 
     - name: Encrypt | Store the settings for control planes that join later
@@ -139,10 +143,12 @@
       ansible.builtin.import_tasks: tasks/encryption/read.yml
 
     - name: Rewrite | Check that every API server encrypts
-      quorum.kubeadm.encryption_plan:
-        operation: enable
-        stage: rewrite
-        hosts: "{{ __cluster.control_planes }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          operation: enable
+          stage: rewrite
+          hosts: "{{ __cluster.control_planes }}"
       run_once: true
 
     - name: Rewrite | Write every object again
@@ -162,12 +168,14 @@
       run_once: true
 
     - name: Rewrite | Check that no Secret is left in plaintext
-      quorum.kubeadm.encryption_plan:
-        operation: enable
-        stage: finish
-        hosts: "{{ __cluster.control_planes }}"
-        stored: "{{ __enable_stored.counts }}"
-        names: "{{ __enable_stored.names }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          operation: enable
+          stage: finish
+          hosts: "{{ __cluster.control_planes }}"
+          stored: "{{ __enable_stored.counts }}"
+          names: "{{ __enable_stored.names }}"
       run_once: true
 
     - name: Rewrite | Remove the marker of an unfinished run

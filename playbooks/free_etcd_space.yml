@@ -31,8 +31,10 @@
       failed_when: false # another member may respond
 
     - name: Check | Choose a member that has quorum
-      quorum.kubeadm.etcd_space_plan:
-        hosts: "{{ __cluster.etcd_hosts }}"
+      quorum.kubeadm.step:
+        name: etcd_space_plan
+        args:
+          hosts: "{{ __cluster.etcd_hosts }}"
       register: __space
       run_once: true
 

@@ -84,7 +84,8 @@
       run_once: true
 
     - name: Plan | Read the drain options
-      quorum.kubeadm.drain_options:
+      quorum.kubeadm.step:
+        name: drain_options
       register: __drain
 
     - name: Plan | Check the pools and task files
@@ -111,17 +112,19 @@
       ansible.builtin.import_tasks: tasks/addons/check_gates.yml
 
     - name: Plan | Plan the migration
-      quorum.kubeadm.pod_network_plan:
-        operation: migrate
-        running: "{{ __migration_running.network }}"
-        variables: "{{ __kube_cni_variables }}"
-        control_planes: "{{ __cluster.control_planes }}"
-        workers: "{{ __cluster.workers }}"
-        others: "{{ __cluster.addresses | combine({'kube_pod_cidr': kube_pod_cidr, 'kube_service_cidr': kube_service_cidr}) }}"
-        last: "{{ migrate_until | default(omit) }}"
-        drains: "{{ __migration_drains.blocked }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        image_repository: "{{ kube_image_repository }}"
+      quorum.kubeadm.step:
+        name: pod_network_plan
+        args:
+          operation: migrate
+          running: "{{ __migration_running.network }}"
+          variables: "{{ __kube_cni_variables }}"
+          control_planes: "{{ __cluster.control_planes }}"
+          workers: "{{ __cluster.workers }}"
+          others: "{{ __cluster.addresses | combine({'kube_pod_cidr': kube_pod_cidr, 'kube_service_cidr': kube_service_cidr}) }}"
+          last: "{{ migrate_until | default(omit) }}"
+          drains: "{{ __migration_drains.blocked }}"
+          policy: "{{ __drain.options.policy | default(omit) }}"
+          image_repository: "{{ kube_image_repository }}"
       register: __migration
       run_once: true
 

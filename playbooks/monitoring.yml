@@ -38,8 +38,10 @@
           monitoring: "{{ ansible_play_hosts }}"
 
     - name: Monitoring | Plan the run
-      quorum.kubeadm.monitoring_plan:
-        cluster: "{{ __cluster.layout }}"
+      quorum.kubeadm.step:
+        name: monitoring_plan
+        args:
+          cluster: "{{ __cluster.layout }}"
       register: __monitoring
       run_once: true
 
@@ -93,8 +95,10 @@
       when: kube_monitor_thanos | default(false) | bool
 
     - name: Monitors | Plan Thanos and place its compactor
-      quorum.kubeadm.thanos_plan:
-        monitors: "{{ __cluster.monitors }}"
+      quorum.kubeadm.step:
+        name: thanos_plan
+        args:
+          monitors: "{{ __cluster.monitors }}"
       register: __thanos_plan
       when: kube_monitor_thanos | default(false) | bool
 

@@ -35,8 +35,10 @@
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   # The move's plan reports the findings, except those that the move resolves.
   module_defaults:
-    quorum.kubeadm.site_plan:
-      report_only: true
+    quorum.kubeadm.step:
+      name: site_plan
+      args:
+        report_only: true
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
@@ -88,7 +90,8 @@
       failed_when: false # the plan reports this with everything else
 
     - name: Plan | Read the drain options
-      quorum.kubeadm.drain_options:
+      quorum.kubeadm.step:
+        name: drain_options
       register: __drain
 
     - name: Plan | Check the drain
@@ -114,15 +117,17 @@
           ansible.builtin.import_tasks: tasks/addons/check_gates.yml
 
     - name: Plan | Plan the run
-      quorum.kubeadm.move_plan:
-        node: "{{ node }}"
-        cluster: "{{ __cluster.layout }}"
-        preflight: "{{ __kube_preflight_plan }}"
-        api: "{{ __move_cluster }}"
-        vip: "{{ kube_vip }}"
-        drains: "{{ __move_drains.blocked | default([]) }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        allow_downtime: "{{ move_allow_downtime | default(false) }}"
+      quorum.kubeadm.step:
+        name: move_plan
+        args:
+          node: "{{ node }}"
+          cluster: "{{ __cluster.layout }}"
+          preflight: "{{ __kube_preflight_plan }}"
+          api: "{{ __move_cluster }}"
+          vip: "{{ kube_vip }}"
+          drains: "{{ __move_drains.blocked | default([]) }}"
+          policy: "{{ __drain.options.policy | default(omit) }}"
+          allow_downtime: "{{ move_allow_downtime | default(false) }}"
       register: __move
       run_once: true
 
@@ -130,9 +135,11 @@
       when: __move.plan.moves and not __move.plan.api_down
       block:
         - name: Plan | Find the hosts of each stage
-          quorum.kubeadm.site_schedule:
-            cluster: "{{ __cluster.layout }}"
-            source: "{{ kube_source }}"
+          quorum.kubeadm.step:
+            name: site_schedule
+            args:
+              cluster: "{{ __cluster.layout }}"
+              source: "{{ kube_source }}"
           register: __move_schedule
           run_once: true
 

@@ -48,7 +48,8 @@
         roll_default_batch: "{{ reboot_batch | default(1) }}"
 
     - name: Plan | Read the drain options
-      quorum.kubeadm.drain_options:
+      quorum.kubeadm.step:
+        name: drain_options
       register: __drain
 
     - name: Plan | Read the state of the machines
@@ -61,18 +62,20 @@
       ansible.builtin.import_tasks: tasks/power/cluster.yml
 
     - name: Plan | Select the nodes to drain
-      quorum.kubeadm.power_plan:
-        <<: &request
-          operation: reboot
-          roles: "{{ __cluster.host_roles }}"
-          vip: "{{ kube_vip }}"
-          cluster: "{{ __power_cluster }}"
-          hosts: "{{ reboot_hosts | default(omit) }}"
-          only_if_needed: "{{ reboot_only_if_needed | default(false) }}"
-          upgrade_packages: "{{ reboot_upgrade_packages | default(false) }}"
-          allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
-          resume: "{{ reboot_resume | default(true) }}"
-        preview: true
+      quorum.kubeadm.step:
+        name: power_plan
+        args:
+          <<: &request
+            operation: reboot
+            roles: "{{ __cluster.host_roles }}"
+            vip: "{{ kube_vip }}"
+            cluster: "{{ __power_cluster }}"
+            hosts: "{{ reboot_hosts | default(omit) }}"
+            only_if_needed: "{{ reboot_only_if_needed | default(false) }}"
+            upgrade_packages: "{{ reboot_upgrade_packages | default(false) }}"
+            allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
+            resume: "{{ reboot_resume | default(true) }}"
+          preview: true
       register: __reboot_preview
       run_once: true
 
@@ -93,11 +96,13 @@
       run_once: true
 
     - name: Plan | Plan the run
-      quorum.kubeadm.power_plan:
-        <<: *request
-        drains: "{{ __reboot_drains.blocked | default([]) }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        addons: "{{ __addon_gates }}"
+      quorum.kubeadm.step:
+        name: power_plan
+        args:
+          <<: *request
+          drains: "{{ __reboot_drains.blocked | default([]) }}"
+          policy: "{{ __drain.options.policy | default(omit) }}"
+          addons: "{{ __addon_gates }}"
       register: __power
       run_once: true
 

@@ -55,17 +55,19 @@
       ignore_errors: true # noqa: ignore-errors - members that do not respond are expected here
 
     - name: Plan | Plan the run
-      quorum.kubeadm.recover_plan:
-        hosts: "{{ __cluster.etcd_hosts }}"
-        control_planes: "{{ __cluster.control_planes }}"
-        workers: "{{ __cluster.workers }}"
-        addresses: "{{ __cluster.addresses }}"
-        survivor: "{{ survivor | default('') }}"
-        snapshot: "{{ snapshot | default('') }}"
-        lost: "{{ recover_lost | default('') }}"
-        acknowledge: "{{ recover_acknowledge | default('') }}"
-        min_revision: "{{ restore_min_revision | default('') | string }}"
-        ignore_keys: "{{ restore_ignore_keys | default('') }}"
+      quorum.kubeadm.step:
+        name: recover_plan
+        args:
+          hosts: "{{ __cluster.etcd_hosts }}"
+          control_planes: "{{ __cluster.control_planes }}"
+          workers: "{{ __cluster.workers }}"
+          addresses: "{{ __cluster.addresses }}"
+          survivor: "{{ survivor | default('') }}"
+          snapshot: "{{ snapshot | default('') }}"
+          lost: "{{ recover_lost | default('') }}"
+          acknowledge: "{{ recover_acknowledge | default('') }}"
+          min_revision: "{{ restore_min_revision | default('') | string }}"
+          ignore_keys: "{{ restore_ignore_keys | default('') }}"
       register: __recover
       run_once: true
 
@@ -206,10 +208,12 @@
   run_once: true
   tasks:
     - name: Report | Summarize the recovery
-      quorum.kubeadm.restore_report:
-        operation: recovery
-        plan: "{{ __recover.plan }}"
-        cluster: "{{ __recover_cluster }}"
+      quorum.kubeadm.step:
+        name: restore_report
+        args:
+          operation: recovery
+          plan: "{{ __recover.plan }}"
+          cluster: "{{ __recover_cluster }}"
       register: __recover_report
 
     - name: Report | Show the next steps

@@ -29,14 +29,16 @@
         __during_ca_rotation: true
 
     - name: Plan | Plan the run
-      quorum.kubeadm.reset_plan:
-        names: "{{ reset_hosts | default('') }}"
-        confirm: "{{ reset_confirm | default('') }}"
-        cluster: "{{ kube_cluster_name }}"
-        hosts: "{{ __cluster.nodes + __cluster.load_balancers + __cluster.etcd_machines }}"
-        balancers: "{{ __cluster.load_balancers }}"
-        monitors: "{{ __cluster.monitors }}"
-        cni_files: "{{ reset_cni_files | default(omit) }}"
+      quorum.kubeadm.step:
+        name: reset_plan
+        args:
+          names: "{{ reset_hosts | default('') }}"
+          confirm: "{{ reset_confirm | default('') }}"
+          cluster: "{{ kube_cluster_name }}"
+          hosts: "{{ __cluster.nodes + __cluster.load_balancers + __cluster.etcd_machines }}"
+          balancers: "{{ __cluster.load_balancers }}"
+          monitors: "{{ __cluster.monitors }}"
+          cni_files: "{{ reset_cni_files | default(omit) }}"
       register: __reset_plan
       run_once: true
 
@@ -74,10 +76,12 @@
       ignore_errors: true # noqa: ignore-errors - the next task reports all refused hosts, and stops
 
     - name: Reset | Stop if a host was refused
-      quorum.kubeadm.reset_report:
-        hosts: "{{ groups['kube_reset'] }}"
-        registers: [__reset_checked]
-        before: true
+      quorum.kubeadm.step:
+        name: reset_report
+        args:
+          hosts: "{{ groups['kube_reset'] }}"
+          registers: [__reset_checked]
+          before: true
       run_once: true
 
 - name: Reset | Reset the hosts
@@ -99,8 +103,10 @@
       ignore_errors: true # noqa: ignore-errors - the report lists all hosts, and then fails
 
     - name: Reset | Report the results
-      quorum.kubeadm.reset_report:
-        hosts: "{{ groups['kube_reset'] }}"
-        registers: [__reset_checked, __reset_result]
+      quorum.kubeadm.step:
+        name: reset_report
+        args:
+          hosts: "{{ groups['kube_reset'] }}"
+          registers: [__reset_checked, __reset_result]
       when: not ansible_check_mode
       run_once: true

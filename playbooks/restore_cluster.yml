@@ -41,19 +41,21 @@
       register: __recover_data
 
     - name: Plan | Check the snapshot, the PKI archive and the confirmation
-      quorum.kubeadm.restore_cluster_plan:
-        snapshot: "{{ snapshot | default('') }}"
-        pki_archive: "{{ pki_archive | default('') }}"
-        first: &first "{{ restore_host | default(__cluster.control_planes[0]) }}"
-        kube_version: "{{ kube_version }}"
-        hosts: "{{ __cluster.etcd_hosts }}"
-        control_planes: "{{ __cluster.control_planes }}"
-        addresses: "{{ __cluster.addresses }}"
-        acknowledge: "{{ restore_acknowledge | default('') }}"
-        min_revision: "{{ restore_min_revision | default('') | string }}"
-        ignore_keys: "{{ restore_ignore_keys | default('') }}"
-        encryption_at_rest: "{{ kube_control_plane_encryption_at_rest }}"
-        custom_encryption: "{{ 'encryption-provider-config' in kube_control_plane_api_server_args | quorum.kubeadm.as_dict }}"
+      quorum.kubeadm.step:
+        name: restore_cluster_plan
+        args:
+          snapshot: "{{ snapshot | default('') }}"
+          pki_archive: "{{ pki_archive | default('') }}"
+          first: &first "{{ restore_host | default(__cluster.control_planes[0]) }}"
+          kube_version: "{{ kube_version }}"
+          hosts: "{{ __cluster.etcd_hosts }}"
+          control_planes: "{{ __cluster.control_planes }}"
+          addresses: "{{ __cluster.addresses }}"
+          acknowledge: "{{ restore_acknowledge | default('') }}"
+          min_revision: "{{ restore_min_revision | default('') | string }}"
+          ignore_keys: "{{ restore_ignore_keys | default('') }}"
+          encryption_at_rest: "{{ kube_control_plane_encryption_at_rest }}"
+          custom_encryption: "{{ 'encryption-provider-config' in kube_control_plane_api_server_args | quorum.kubeadm.as_dict }}"
       register: __restore
       run_once: true
 

@@ -66,19 +66,21 @@
       when: groups['kube_restore_quorum'] is defined
 
     - name: Plan | Plan the run
-      quorum.kubeadm.restore_plan:
-        hosts: "{{ __cluster.etcd_hosts }}"
-        control_planes: "{{ __cluster.control_planes }}"
-        workers: "{{ __cluster.workers }}"
-        addresses: "{{ __cluster.addresses }}"
-        snapshot: "{{ snapshot }}"
-        snapshot_host: "{{ snapshot_host | default('') }}"
-        copy_path: "{{ __restore_copy }}"
-        cluster: "{{ kube_cluster_name }}"
-        lost: "{{ restore_lost | default('') }}"
-        acknowledge: "{{ restore_acknowledge | default('') }}"
-        min_revision: "{{ restore_min_revision | default('') | string }}"
-        ignore_keys: "{{ restore_ignore_keys | default('') }}"
+      quorum.kubeadm.step:
+        name: restore_plan
+        args:
+          hosts: "{{ __cluster.etcd_hosts }}"
+          control_planes: "{{ __cluster.control_planes }}"
+          workers: "{{ __cluster.workers }}"
+          addresses: "{{ __cluster.addresses }}"
+          snapshot: "{{ snapshot }}"
+          snapshot_host: "{{ snapshot_host | default('') }}"
+          copy_path: "{{ __restore_copy }}"
+          cluster: "{{ kube_cluster_name }}"
+          lost: "{{ restore_lost | default('') }}"
+          acknowledge: "{{ restore_acknowledge | default('') }}"
+          min_revision: "{{ restore_min_revision | default('') | string }}"
+          ignore_keys: "{{ restore_ignore_keys | default('') }}"
       register: __restore
       run_once: true
 
@@ -256,11 +258,13 @@
   run_once: true
   tasks:
     - name: Report | Summarize the restore
-      quorum.kubeadm.restore_report:
-        operation: restore
-        plan: "{{ __restore.plan }}"
-        cluster: "{{ __restore_cluster }}"
-        nodes: "{{ __cluster.nodes }}"
+      quorum.kubeadm.step:
+        name: restore_report
+        args:
+          operation: restore
+          plan: "{{ __restore.plan }}"
+          cluster: "{{ __restore_cluster }}"
+          nodes: "{{ __cluster.nodes }}"
       register: __restore_report
 
     - name: Report | Show the next steps

@@ -49,14 +49,16 @@
       failed_when: false # the plan reports this with everything else
 
     - name: Plan | Plan the run
-      quorum.kubeadm.ca_rotation_plan:
-        roles: "{{ __cluster.host_roles }}"
-        subjects: "{{ rotate | default([]) | quorum.kubeadm.as_list }}"
-        mode: "{{ rotate_mode | default(omit) }}"
-        drop: "{{ rotate_drop | default(false) }}"
-        rollback: "{{ rotate_rollback | default(false) }}"
-        force: "{{ rotate_force | default(false) }}"
-        reissue_secrets: "{{ rotate_token_secrets | default(false) }}"
+      quorum.kubeadm.step:
+        name: ca_rotation_plan
+        args:
+          roles: "{{ __cluster.host_roles }}"
+          subjects: "{{ rotate | default([]) | quorum.kubeadm.as_list }}"
+          mode: "{{ rotate_mode | default(omit) }}"
+          drop: "{{ rotate_drop | default(false) }}"
+          rollback: "{{ rotate_rollback | default(false) }}"
+          force: "{{ rotate_force | default(false) }}"
+          reissue_secrets: "{{ rotate_token_secrets | default(false) }}"
       register: __rotation
       run_once: true
 
@@ -93,9 +95,11 @@
       no_log: true
 
     - name: Plan | Generate the new keys in memory, or collect them
-      quorum.kubeadm.ca_rotation_keys:
-        roles: "{{ __cluster.host_roles }}"
-        plan: "{{ __rotation.plan }}"
+      quorum.kubeadm.step:
+        name: ca_rotation_keys
+        args:
+          roles: "{{ __cluster.host_roles }}"
+          plan: "{{ __rotation.plan }}"
       register: __rotation_keys
       when: __rotation.plan.holders is truthy
       run_once: true

@@ -37,10 +37,12 @@
       run_once: true
 
     - name: Check | Plan the run
-      quorum.kubeadm.encryption_plan:
-        stage: begin
-        hosts: "{{ __cluster.control_planes }}"
-        cluster: "{{ __rotate_cluster.cluster }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          stage: begin
+          hosts: "{{ __cluster.control_planes }}"
+          cluster: "{{ __rotate_cluster.cluster }}"
       register: __rotate
       run_once: true
 
@@ -102,10 +104,12 @@
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Promote | Check the keys
-      quorum.kubeadm.encryption_plan:
-        stage: promote
-        hosts: "{{ __cluster.control_planes }}"
-        new: "{{ __rotate.plan.new }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          stage: promote
+          hosts: "{{ __cluster.control_planes }}"
+          new: "{{ __rotate.plan.new }}"
       run_once: true
 
 - name: Promote | Switch every API server to the new key
@@ -131,10 +135,12 @@
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Rewrite | Check that every API server writes with the new key
-      quorum.kubeadm.encryption_plan:
-        stage: rewrite
-        hosts: "{{ __cluster.control_planes }}"
-        new: "{{ __rotate.plan.new }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          stage: rewrite
+          hosts: "{{ __cluster.control_planes }}"
+          new: "{{ __rotate.plan.new }}"
       run_once: true
 
     - name: Rewrite | Write every object again
@@ -158,12 +164,14 @@
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 
     - name: Rewrite | Check that the old key is no longer needed
-      quorum.kubeadm.encryption_plan:
-        stage: drop
-        hosts: "{{ __cluster.control_planes }}"
-        new: "{{ __rotate.plan.new }}"
-        stored: "{{ __rotate_stored.counts }}"
-        names: "{{ __rotate_stored.names }}"
+      quorum.kubeadm.step:
+        name: encryption_plan
+        args:
+          stage: drop
+          hosts: "{{ __cluster.control_planes }}"
+          new: "{{ __rotate.plan.new }}"
+          stored: "{{ __rotate_stored.counts }}"
+          names: "{{ __rotate_stored.names }}"
       run_once: true
 
 - name: Drop | Remove the old key from every API server

@@ -36,15 +36,17 @@
       ansible.builtin.import_tasks: tasks/power/cluster.yml
 
     - name: Plan | Plan the shutdown
-      quorum.kubeadm.power_plan:
-        operation: shutdown
-        roles: "{{ __cluster.host_roles }}"
-        cluster: "{{ __power_cluster }}"
-        addons: "{{ __addon_gates }}"
-        cluster_name: "{{ kube_cluster_name }}"
-        confirm: "{{ shutdown_confirm | default('') }}"
-        backup: "{{ shutdown_backup | default(true) }}"
-        skip_unreachable: "{{ shutdown_skip_unreachable | default(false) }}"
+      quorum.kubeadm.step:
+        name: power_plan
+        args:
+          operation: shutdown
+          roles: "{{ __cluster.host_roles }}"
+          cluster: "{{ __power_cluster }}"
+          addons: "{{ __addon_gates }}"
+          cluster_name: "{{ kube_cluster_name }}"
+          confirm: "{{ shutdown_confirm | default('') }}"
+          backup: "{{ shutdown_backup | default(true) }}"
+          skip_unreachable: "{{ shutdown_skip_unreachable | default(false) }}"
       register: __power
       run_once: true
 

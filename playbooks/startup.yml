@@ -34,9 +34,11 @@
       ansible.builtin.import_tasks: tasks/power/facts.yml
 
     - name: Plan | Plan the startup
-      quorum.kubeadm.power_plan:
-        operation: startup
-        roles: "{{ __cluster.host_roles }}"
+      quorum.kubeadm.step:
+        name: power_plan
+        args:
+          operation: startup
+          roles: "{{ __cluster.host_roles }}"
       register: __power
       run_once: true
 

@@ -89,12 +89,14 @@
         rolespec_validate: false
 
     - name: Snapshot | Record the snapshot
-      quorum.kubeadm.upgrade_record:
-        event: step
-        path: "{{ __upgrade_record.path }}"
-        node: "{{ inventory_hostname }}"
-        step: snapshot
-        summary: "{{ inventory_hostname }}:{{ __etcd_snapshot.path }}, revision {{ __etcd_snapshot.revision }}"
+      quorum.kubeadm.step:
+        name: upgrade_record
+        args:
+          event: step
+          path: "{{ __upgrade_record.path }}"
+          node: "{{ inventory_hostname }}"
+          step: snapshot
+          summary: "{{ inventory_hostname }}:{{ __etcd_snapshot.path }}, revision {{ __etcd_snapshot.revision }}"
 
 - name: Nodes | Upgrade the nodes one at a time
   ansible.builtin.import_playbook: roll_nodes.yml

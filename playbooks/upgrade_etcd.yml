@@ -56,9 +56,11 @@
       ansible.builtin.import_tasks: tasks/roll/options.yml
 
     - name: Plan | Plan the upgrade
-      quorum.kubeadm.upgrade_etcd_plan:
-        etcd: "{{ __upgrade_etcd.etcd }}"
-        version: "{{ kube_version }}"
+      quorum.kubeadm.step:
+        name: upgrade_etcd_plan
+        args:
+          etcd: "{{ __upgrade_etcd.etcd }}"
+          version: "{{ kube_version }}"
       register: __upgrade_etcd_plan
       run_once: true
 

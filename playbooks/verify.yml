@@ -74,14 +74,16 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Verify | Decide what to check
-      quorum.kubeadm.verify_plan:
-        cluster: "{{ __cluster.layout }}"
-        version: "{{ kube_version }}"
-        running_version: "{{ verify_running_version | default(omit) }}"
-        image_repository: "{{ kube_image_repository }}"
-        cni: "{{ kube_cni }}"
-        joined: "{{ verify_joined | default(omit) }}"
-        scope: &scope "{{ verify_scope | default(site_hosts | default(omit)) }}"
+      quorum.kubeadm.step:
+        name: verify_plan
+        args:
+          cluster: "{{ __cluster.layout }}"
+          version: "{{ kube_version }}"
+          running_version: "{{ verify_running_version | default(omit) }}"
+          image_repository: "{{ kube_image_repository }}"
+          cni: "{{ kube_cni }}"
+          joined: "{{ verify_joined | default(omit) }}"
+          scope: &scope "{{ verify_scope | default(site_hosts | default(omit)) }}"
       register: __verify
 
     - name: Verify | Wait until the cluster is stable, and check it
@@ -169,24 +171,26 @@
   gather_facts: false
   tasks:
     - name: Verify | Report
-      quorum.kubeadm.verify_report:
-        control_planes: "{{ __cluster.control_planes }}"
-        workers: "{{ __cluster.workers }}"
-        balancers: "{{ __cluster.load_balancers }}"
-        etcd_members: "{{ __cluster.etcd_hosts }}"
-        etcd_machines: "{{ __verify.etcd_machines }}"
-        absent: "{{ verify_absent | default(omit) }}"
-        vip: "{{ kube_vip }}"
-        cluster: "{{ __kube_verify_cluster }}"
-        addons: "{{ __kube_verify_addons }}"
-        etcd: "{{ __verify.etcd or __kube_verify_etcd }}"
-        # The latest facts of each host, from this playbook or else from the plan.
-        node_register: [__kube_verify_node, __kube_preflight_node]
-        certificate_register: __kube_verify_certificates
-        certificate_warn_days: "{{ kube_certificates_warn_days | default(omit) }}"
-        certificate_fail_days: "{{ kube_certificates_fail_days | default(omit) }}"
-        output: "{{ verify_output | default(omit) }}"
-        output_file: "{{ verify_output_file | default(omit) }}"
+      quorum.kubeadm.step:
+        name: verify_report
+        args:
+          control_planes: "{{ __cluster.control_planes }}"
+          workers: "{{ __cluster.workers }}"
+          balancers: "{{ __cluster.load_balancers }}"
+          etcd_members: "{{ __cluster.etcd_hosts }}"
+          etcd_machines: "{{ __verify.etcd_machines }}"
+          absent: "{{ verify_absent | default(omit) }}"
+          vip: "{{ kube_vip }}"
+          cluster: "{{ __kube_verify_cluster }}"
+          addons: "{{ __kube_verify_addons }}"
+          etcd: "{{ __verify.etcd or __kube_verify_etcd }}"
+          # The latest facts of each host, from this playbook or else from the plan.
+          node_register: [__kube_verify_node, __kube_preflight_node]
+          certificate_register: __kube_verify_certificates
+          certificate_warn_days: "{{ kube_certificates_warn_days | default(omit) }}"
+          certificate_fail_days: "{{ kube_certificates_fail_days | default(omit) }}"
+          output: "{{ verify_output | default(omit) }}"
+          output_file: "{{ verify_output_file | default(omit) }}"
       register: __kube_verify_report
       run_once: true
       ignore_errors: "{{ verify_is_one_check | default(false) }}" # noqa: ignore-errors - a drill includes this in its report

@@ -23,8 +23,10 @@
       delegate_to: "{{ kube_api_via }}"
 
     - name: Cluster | Find out what has changed
-      quorum.kubeadm.site_outcome:
-        cluster: "{{ __cluster.layout }}"
+      quorum.kubeadm.step:
+        name: site_outcome
+        args:
+          cluster: "{{ __cluster.layout }}"
       register: __outcome
 
     - name: Cluster | Group the hosts that have changed

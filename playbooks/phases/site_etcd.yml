@@ -111,8 +111,10 @@
   run_once: true
   tasks:
     - name: Etcd | Find the members
-      quorum.kubeadm.site_outcome:
-        cluster: "{{ __cluster.layout }}"
+      quorum.kubeadm.step:
+        name: site_outcome
+        args:
+          cluster: "{{ __cluster.layout }}"
       register: __outcome
 
     - name: Etcd | Group them in restart order

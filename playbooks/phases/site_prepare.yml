@@ -72,17 +72,19 @@
       ignore_errors: true # noqa: ignore-errors - a worker can join without access to a control plane
 
     - name: Plan | Assign the work to the hosts
-      quorum.kubeadm.site_schedule:
-        cluster: "{{ __cluster.layout }}"
-        new: "{{ site_new | default(omit) }}"
-        source: "{{ kube_source }}"
-        bundle_file: "{{ kube_bundle_file | default(omit, true) }}"
-        share: "{{ kube_bundle_share | default(omit) }}"
-        share_port: "{{ kube_bundle_share_port | default(omit) }}"
-        restores: "{{ kube_preflight_restores }}"
-        images_early: "{{ site_images_early | default(omit) }}"
-        api_reached_from: "{{ kube_api_reached_from }}"
-        other_nodes: "{{ __other_control_planes.results | default([]) }}"
+      quorum.kubeadm.step:
+        name: site_schedule
+        args:
+          cluster: "{{ __cluster.layout }}"
+          new: "{{ site_new | default(omit) }}"
+          source: "{{ kube_source }}"
+          bundle_file: "{{ kube_bundle_file | default(omit, true) }}"
+          share: "{{ kube_bundle_share | default(omit) }}"
+          share_port: "{{ kube_bundle_share_port | default(omit) }}"
+          restores: "{{ kube_preflight_restores }}"
+          images_early: "{{ site_images_early | default(omit) }}"
+          api_reached_from: "{{ kube_api_reached_from }}"
+          other_nodes: "{{ __other_control_planes.results | default([]) }}"
       register: __schedule
       run_once: true
 

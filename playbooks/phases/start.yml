@@ -14,14 +14,18 @@
   run_once: true
   tasks:
     - name: Start | Validate the options
-      quorum.kubeadm.playbook_options:
-        playbook: "{{ start_playbook }}"
+      quorum.kubeadm.step:
+        name: playbook_options
+        args:
+          playbook: "{{ start_playbook }}"
 
     # This is the only task that the tags of a user's playbook cannot skip by accident.
     - name: Start | Warn if tags skip the playbook
-      quorum.kubeadm.playbook_options:
-        playbook: "{{ start_playbook }}"
-        tags_only: true
+      quorum.kubeadm.step:
+        name: playbook_options
+        args:
+          playbook: "{{ start_playbook }}"
+          tags_only: true
       when: ansible_run_tags | list + ansible_skip_tags | list != ['all']
       tags: [always]
 

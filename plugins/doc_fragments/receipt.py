@@ -23,7 +23,7 @@ options:
       known:
         description:
           - C(proven) is the result C(node.receipts) of M(quorum.kubeadm.node_info) from this run.
-          - C(inputs) is the digest of everything that this run's tasks depend on, from M(quorum.kubeadm.site_plan). It
+          - C(inputs) is the digest of everything that this run's tasks depend on, from the step C(site_plan). It
             is stored in the receipt. If all receipts of a host are proven and have these inputs, the host needs no
             task.
         type: dict

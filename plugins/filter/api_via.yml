@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.api_host) module.
+    alternative: Use the step C(api_host).
   description:
     - Returns V(localhost) if the controller can reach the API, and otherwise the first control plane that responded.
   positional: hostvars, route
@@ -26,7 +26,7 @@ DOCUMENTATION:
       type: dict
       required: true
     route:
-      description: Result of M(quorum.kubeadm.api_route).
+      description: Result of the step C(api_route).
       type: dict
       default: {}
 

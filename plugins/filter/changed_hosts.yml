@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.site_outcome) module.
+    alternative: Use the step C(site_outcome).
   description:
     - Returns hosts that joined, whose etcd member changed, or that a preparation task changed.
   positional: hostvars, plan_register, registers
@@ -26,7 +26,7 @@ DOCUMENTATION:
       type: dict
       required: true
     plan_register:
-      description: Variable with the registered result of M(quorum.kubeadm.site_plan).
+      description: Variable with the registered result of the step C(site_plan).
       type: str
       required: true
     registers:

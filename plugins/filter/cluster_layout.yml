@@ -11,9 +11,9 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.cluster_layout) module.
+    alternative: Use the step C(cluster_layout).
   description:
-    - Returns the same as the module M(quorum.kubeadm.cluster_layout).
+    - Returns the same as the step C(cluster_layout).
   positional: hostvars, given, known
   options:
     _input:
@@ -25,7 +25,7 @@ DOCUMENTATION:
       type: dict
       required: true
     given:
-      description: The options of M(quorum.kubeadm.cluster_layout).
+      description: The options of the step C(cluster_layout).
       type: dict
       required: true
     known:
@@ -40,5 +40,5 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: See RV(quorum.kubeadm.cluster_layout#module:layout).
+    description: See C(layout) in the result of the step C(cluster_layout).
     type: dict

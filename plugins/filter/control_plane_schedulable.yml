@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.site_schedule) module.
+    alternative: Use the step C(site_schedule).
   description:
     - Returns the host's C(kube_control_plane_schedulable) if the inventory sets it, otherwise whether the host is in
       C(kube_node), too.

@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.verify_plan) module.
+    alternative: Use the step C(verify_plan).
   description:
     - Returns what M(quorum.kubeadm.node_info) with O(quorum.kubeadm.node_info#module:etcd) found on the first host.
     - The result is empty if no host has it, or if a host other than a worker was changed since the plan was made.

@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.upgrade_etcd_plan) module.
+    alternative: Use the step C(upgrade_etcd_plan).
   description:
     - Checks the health and the version of every member in the result of M(quorum.kubeadm.etcd_info).
   positional: kube_version

@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.stage_check) module.
+    alternative: Use the step C(stage_check).
   description:
     - Reads the result of M(quorum.kubeadm.node_info) that the role C(kube_preflight) has registered on each host.
   positional: hostvars, groups, operation, leaving

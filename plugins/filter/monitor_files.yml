@@ -13,7 +13,7 @@ DOCUMENTATION:
   positional: monitor, directory, settings
   options:
     _input:
-      description: C(targets) from the result of M(quorum.kubeadm.monitoring_plan).
+      description: C(targets) from the result of the step C(monitoring_plan).
       type: dict
       required: true
     monitor:

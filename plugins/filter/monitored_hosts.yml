@@ -11,13 +11,13 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.monitoring_plan) module.
+    alternative: Use the step C(monitoring_plan).
   description:
     - Includes the cluster's hosts and the monitors.
   positional: hostvars, monitors
   options:
     _input:
-      description: The cluster's layout, from M(quorum.kubeadm.cluster_layout).
+      description: The cluster's layout, from the step C(cluster_layout).
       type: dict
       required: true
     hostvars:

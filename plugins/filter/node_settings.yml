@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.site_outcome) module.
+    alternative: Use the step C(site_outcome).
   description:
     - Returns C(kube_node_labels) and C(kube_node_taints) of each host in the format of M(quorum.kubeadm.kube_node).
   positional: hostvars, groups, joined

@@ -11,13 +11,13 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.site_schedule) module.
+    alternative: Use the step C(site_schedule).
   description:
     - A worker with nothing to do is in no group.
   positional: cluster, new, fetched, shared
   options:
     _input:
-      description: C(plan) from the result of M(quorum.kubeadm.site_plan).
+      description: C(plan) from the result of the step C(site_plan).
       type: dict
       required: true
     cluster:

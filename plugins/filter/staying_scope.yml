@@ -11,7 +11,7 @@ DOCUMENTATION:
   deprecated:
     removed_in: 1.0.0
     why: The playbooks no longer use this filter.
-    alternative: Use the M(quorum.kubeadm.removal_plan) module.
+    alternative: Use the step C(removal_plan).
   description:
     - The remaining hosts of P(quorum.kubeadm.removal_scope#filter), and the one that has joined.
   positional: names, joined

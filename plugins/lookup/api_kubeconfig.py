@@ -12,7 +12,7 @@ author:
 version_added: 0.1.0
 short_description: (Internal) Return the path of the kubeconfig that this run uses
 description:
-  - Returns the copy that M(quorum.kubeadm.run_credentials) has fetched for this run, or else the given path.
+  - Returns the copy that the step C(run_credentials) has fetched for this run, or else the given path.
 options:
   _terms:
     description: The value of C(kube_kubeconfig).

@@ -18,7 +18,7 @@ description:
   - Then runs the proofs of the healthy add-ons in a temporary namespace.
   - Reads C(kube_addons) from the host's variables, so secret settings are never task arguments. It downloads nothing.
   - Runs on the controller. If the task is delegated to a node, that node relays the API requests.
-  - Does not fail when a check fails. It returns rows, and M(quorum.kubeadm.verify_report) fails because of them.
+  - Does not fail when a check fails. It returns rows, and the step C(verify_report) fails because of them.
 options:
   kubeconfig:
     description: Path of the kubeconfig on the host that the task is delegated to.

@@ -14,7 +14,7 @@ author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
   - Performs no safety check. The C(rotate_ca) playbook first checks that each step is safe.
-  - The action plugin issues the certificates that a step needs, with the result of M(quorum.kubeadm.ca_rotation_keys).
+  - The action plugin issues the certificates that a step needs, with the result of the step C(ca_rotation_keys).
 options:
   step:
     description:
@@ -69,7 +69,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: none
-    details: M(quorum.kubeadm.ca_rotation_plan) lists the steps instead.
+    details: The step C(ca_rotation_plan) lists the steps instead.
 """
 
 EXAMPLES = r"""

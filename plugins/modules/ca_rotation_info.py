@@ -48,7 +48,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 rotation:
-  description: The state, for M(quorum.kubeadm.ca_rotation_plan) or M(quorum.kubeadm.ca_rotation_keys).
+  description: The state, for the step C(ca_rotation_plan) or the step C(ca_rotation_keys).
   returned: success
   type: dict
 """

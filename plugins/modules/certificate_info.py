@@ -17,7 +17,7 @@ description:
     certificates served on the host's ports. Does not use the API, so it works even if everything has expired.
   - The host only reads public PEM, with Python's standard library. The controller parses it and needs C(cryptography).
   - A missing, damaged or unreadable certificate is reported in the result and does not fail the task. Use
-    M(quorum.kubeadm.certificate_report) to check the results of all hosts.
+    the step C(certificate_report) to check the results of all hosts.
 options:
   roles:
     description:

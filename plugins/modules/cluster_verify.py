@@ -19,7 +19,7 @@ description:
   - With O(probe_pods=true) it also starts a few pods, which connect to each other across nodes, to a Service, and to
     that Service by its DNS name. Only the API has to be reachable from where the module runs.
   - Repeats the checks until all pass, until waiting no longer helps, or until O(timeout).
-  - Does not fail when a check fails. It returns rows, and M(quorum.kubeadm.verify_report) fails because of them.
+  - Does not fail when a check fails. It returns rows, and the step C(verify_report) fails because of them.
 options:
   kubeconfig:
     description: Path of the kubeconfig on the host where the module runs, usually the controller.

@@ -15,7 +15,7 @@ author:
 description:
   - Before stopping anything, installs and tests a rollback program that runs on a timer and at the next boot. If the
     test fails, nothing is stopped. The program does not need the controller and removes itself when it is done.
-  - Does not check that the drill is safe. The C(drill) playbook uses M(quorum.kubeadm.drill_plan) for that.
+  - Does not check that the drill is safe. The C(drill) playbook uses the step C(drill_plan) for that.
 options:
   state:
     description:

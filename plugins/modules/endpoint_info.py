@@ -56,7 +56,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 endpoint:
-  description: The input of M(quorum.kubeadm.endpoint_plan).
+  description: The input of the step C(endpoint_plan).
   returned: success
   type: dict
 """

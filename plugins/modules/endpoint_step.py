@@ -26,7 +26,7 @@ options:
     required: true
     choices: [record, certificate, reach, admins, kubelet]
   change:
-    description: The record, from M(quorum.kubeadm.endpoint_plan).
+    description: The record, from the step C(endpoint_plan).
     type: dict
     default: {}
   server:
@@ -61,7 +61,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: none
-    details: M(quorum.kubeadm.endpoint_plan) lists the steps instead.
+    details: The step C(endpoint_plan) lists the steps instead.
 """
 
 EXAMPLES = r"""

@@ -8,7 +8,7 @@ from functools import cache
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES as OLD_VARIABLES
 from docs.reference import playbooks, variables
-from tests.consistency.repo import MODULES, ROLES, ROOT, playbook_files
+from tests.consistency.repo import MODULES, ROLES, ROOT, STEPS, playbook_files
 
 SKIPPED = {".build", ".venv", ".git", ".cache", ".ansible", ".pytest_cache"}
 DOCUMENTS = sorted(p for p in ROOT.rglob("*.md") if not SKIPPED & set(p.relative_to(ROOT).parts))
@@ -94,7 +94,7 @@ def unknown_names(text: str) -> set[str]:
     """Names in code spans that look like the collection's variables but do not exist."""
     code = " ".join(CODE.findall(text))
     words = {word for word in re.findall(r"(?<![\w./:-])[a-z]\w+(?![\w/*]|\.\w)", code) if VARIABLE.fullmatch(word)}
-    known = {*defaults(), *ROLES, *MODULES, *GROUPS, *KUBESPRAY, *(path.stem for path in playbook_files())}
+    known = {*defaults(), *ROLES, *MODULES, *STEPS, *GROUPS, *KUBESPRAY, *(path.stem for path in playbook_files())}
     known |= {entry for role in ROLES for entry in variables.specs(role)} | set(OLD_VARIABLES)
     return {word for word in words - known if not METRIC.match(word)}
 

@@ -14,6 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 SHARED, SHARED_DEFAULTS = "kube_inputs", "kube"
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir() and path.name != SHARED_DEFAULTS)
 MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py") if path.stem != "__init__")
+STEPS = sorted(path.stem for path in (ROOT / "plugins" / "plugin_utils" / "steps").glob("*.py"))
 BLOCKS = ("block", "rescue", "always")
 # A default that also reads the variable's old name.
 RENAMED = re.compile(r"\{\{ lookup\('quorum\.kubeadm\.renamed', '(\w+)', default=(.*)\) \}\}")
@@ -95,6 +96,13 @@ def _tasks(items: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
         yield item
         for key in BLOCKS:
             yield from _tasks(item.get(key) or [])
+
+
+def call(key: str, arguments: Any) -> tuple[str, Any]:
+    """The name and options of the module or step that a task's key and its value call."""
+    if key == "quorum.kubeadm.step":
+        return arguments["name"], arguments.get("args", {})
+    return key.removeprefix("quorum.kubeadm."), arguments
 
 
 def strings(value: Any) -> Iterator[str]:

@@ -66,7 +66,7 @@ def inherited_names(tree: ast.AST) -> list[str]:
     plugins = [
         node
         for node in ast.walk(tree)
-        if isinstance(node, ast.ClassDef) and re.search(r"Action|Callback|Lookup", node.name) and node.bases
+        if isinstance(node, ast.ClassDef) and re.search(r"Action|Callback|Lookup|^Step$", node.name) and node.bases
     ]
     used = {
         getattr(node, field, None)

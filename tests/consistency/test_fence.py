@@ -13,23 +13,10 @@ from tests.consistency.repo import MODULES, ROOT, entry_playbooks, imported_play
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
-    "playbook_options", "run_credentials",
-    "ca_rotation_info", "ca_rotation_keys", "ca_rotation_plan",
-    "component_files_info",
-    "adopt_info", "adopt_plan",
-    "addon_verify", "web_request",
-    "diff_report", "drift_info", "drift_plan",
-    "endpoint_info", "endpoint_plan",
-    "machine_info", "machine_wait", "move_plan", "power_plan",
-    "thanos_bucket", "thanos_info", "thanos_plan",
-    "api_host", "backup_plan", "monitoring_plan", "site_outcome", "site_schedule", "stage_check", "verify_plan",
-    "api_route", "bundle_make", "certificate_info", "certificate_report", "cluster_info", "cluster_layout",
-    "cluster_verify", "cluster_version", "control_plane_info", "drill_plan", "drill_report", "endpoint_check",
-    "encryption_plan", "encryption_stored", "etcd_gate", "etcd_info", "kubeconfig", "node_info",
-    "pod_network_info", "pod_network_plan",
-    "drain_options", "etcd_space_plan", "migration_check", "roll_options", "roll_scope", "upgrade_etcd_plan",
-    "recover_plan", "removal_plan", "renewal_plan", "reset_plan", "reset_report", "restore_plan", "run_lock",
-    "restore_cluster_plan", "restore_report", "site_plan", "upgrade_plan", "upgrade_record", "verify_report",
+    "addon_verify", "adopt_info", "ca_rotation_info", "certificate_info", "cluster_info", "cluster_verify",
+    "component_files_info", "control_plane_info", "drift_info", "encryption_stored", "endpoint_check",
+    "endpoint_info", "etcd_gate", "etcd_info", "kubeconfig", "machine_info", "machine_wait", "node_info",
+    "pod_network_info", "run_lock", "step", "thanos_bucket", "thanos_info", "web_request",
 }  # fmt: skip
 # These playbooks change no cluster, or only validate before importing one (add_nodes).
 WITHOUT = {"bundle", "certificates", "diff", "verify", "add_nodes"}

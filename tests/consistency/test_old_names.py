@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from importlib import import_module
 from typing import Any
 
 import pytest
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import old_names
-from tests.consistency.repo import RENAMED, ROLES, ROOT, defaults_file, load, options, specs, tasks, where
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import old_names, step_action
+from tests.consistency.repo import RENAMED, ROLES, ROOT, STEPS, call, defaults_file, load, options, specs, tasks, where
 from tests.consistency.test_plugins import constants
 
 ENTRIES = [(role, old, new) for role, names in old_names.ENTRY_POINTS.items() for old, new in names.items()]
@@ -19,6 +20,8 @@ TEXTS = [*FILES, *(ROOT / "docs").rglob("*.md"), ROOT / "README.md", *(ROOT / "i
 
 
 def module_options(module: str) -> dict[str, Any]:
+    if module in STEPS:
+        return dict(import_module(f"{step_action.PACKAGE}.{module}").SPEC)
     text = constants(ROOT / "plugins" / "modules" / f"{module}.py")["DOCUMENTATION"]
     return dict(yaml.safe_load(text)["options"])
 
@@ -56,8 +59,8 @@ def test_new_options_and_values_exist_and_old_ones_are_gone() -> None:
 
 
 def old_uses(task: dict[str, Any]) -> Iterator[str]:
-    for key, arguments in task.items():
-        module = key.rpartition("quorum.kubeadm.")[2]
+    for key, value in task.items():
+        module, arguments = call(key, value)
         if not isinstance(arguments, dict):
             continue
         yield from (name for name in old_names.OPTIONS.get(module, {}) if name in arguments)

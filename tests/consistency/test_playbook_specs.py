@@ -5,18 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from functools import cache
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import step_action
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import drain_options
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import accepted_options, by_spelling
 from docs.reference import playbooks
 from docs.reference.source import documentation, set_by_plays
-from tests.consistency.repo import ROLES, load, options, playbook_files
+from tests.consistency.repo import ROLES, STEPS, call, load, options, playbook_files
 
 FOLDER = playbooks.FOLDER
 NAMES = playbooks.names()
@@ -64,10 +66,17 @@ def module_arguments(value: Any) -> Iterator[tuple[str, str, str]]:
     if isinstance(value, Mapping):
         for key, inner in value.items():
             if isinstance(inner, Mapping) and str(key).startswith("quorum.kubeadm."):
-                yield from ((key.rpartition(".")[2], option, str(given)) for option, given in inner.items())
+                name, options = call(key, inner)
+                yield from ((name, option, str(given)) for option, given in options.items())
         value = list(value.values())
     for inner in value if isinstance(value, list) else ():
         yield from module_arguments(inner)
+
+
+def documented_options(name: str) -> dict[str, Any]:
+    if name in STEPS:
+        return dict(import_module(f"{step_action.PACKAGE}.{name}").SPEC)
+    return dict(documentation("modules", name).get("options", {}))
 
 
 @cache
@@ -78,7 +87,7 @@ def omitted_defaults() -> dict[str, list[Any]]:
     for path in playbook_files("**/*.yml"):
         for module, option, given in module_arguments(load(path)):
             for name in re.findall(r"(?<![\w.])([a-z]\w*) \| default\(omit\)", given):
-                documented = documentation("modules", module).get("options", {}).get(option, {})
+                documented = documented_options(module).get(option, {})
                 found.setdefault(name, []).extend([documented["default"]] if "default" in documented else [])
     return found
 

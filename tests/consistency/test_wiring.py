@@ -84,7 +84,7 @@ def test_the_first_task_validates_the_options(path: Path) -> None:
     if IMPORT in first:
         assert (first[IMPORT], first["vars"]["start_playbook"]) == ("phases/start.yml", path.stem)
         first = load(path.parent / first[IMPORT])[0]
-    assert "quorum.kubeadm.playbook_options" in first["tasks"][0]
+    assert first["tasks"][0]["quorum.kubeadm.step"]["name"] == "playbook_options"
 
 
 @pytest.mark.parametrize("path", PLAYBOOKS, ids=name_of)

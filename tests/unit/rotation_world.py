@@ -18,7 +18,6 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import issued_for
-from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_keys import keys_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import PREFIX, plan_rotation
@@ -28,6 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS, SAVED_MANIFESTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.host_results import read_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.ca_rotation_keys import keys_of
 
 STACKED = {
     "cp1": ["control_plane", "etcd"],

@@ -12,9 +12,11 @@
   failed_when: false # one host is enough, and the playbook's plan reports the others
 
 - name: cluster | api_host | Choose a control plane that responds
-  quorum.kubeadm.api_host:
-    control_planes: "{{ __cluster.control_planes }}"
-    facts: "{{ __api_host_facts.results | default([]) }}"
+  quorum.kubeadm.step:
+    name: api_host
+    args:
+      control_planes: "{{ __cluster.control_planes }}"
+      facts: "{{ __api_host_facts.results | default([]) }}"
   register: __api_host
   run_once: true
 

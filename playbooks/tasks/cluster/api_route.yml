@@ -4,10 +4,12 @@
 #   api_route_hosts   the hosts that get the variable (those of the play)
 #   api_route_creates true if the playbook may create the cluster, and so copies the kubeconfig itself
 - name: cluster | api_route | Check whether the controller reaches the API servers
-  quorum.kubeadm.api_route:
-    endpoints: "{{ __cluster.api_urls }}"
-    kubeconfig: "{{ kube_kubeconfig | default(omit) }}"
-    only_if_listening: "{{ __cluster.control_plane_urls.values() | list if api_route_creates | default(false) else [] }}"
+  quorum.kubeadm.step:
+    name: api_route
+    args:
+      endpoints: "{{ __cluster.api_urls }}"
+      kubeconfig: "{{ kube_kubeconfig | default(omit) }}"
+      only_if_listening: "{{ __cluster.control_plane_urls.values() | list if api_route_creates | default(false) else [] }}"
   register: __api_route
   run_once: true
 
@@ -17,8 +19,10 @@
   run_once: true
 
 - name: cluster | api_route | Fetch credentials over SSH
-  quorum.kubeadm.run_credentials:
-    endpoints: "{{ __cluster.api_urls if __api_route.reached else [] }}"
+  quorum.kubeadm.step:
+    name: run_credentials
+    args:
+      endpoints: "{{ __cluster.api_urls if __api_route.reached else [] }}"
   delegate_to: "{{ __member }}"
   loop: "{{ __cluster.control_planes if __api_route.needs_credentials | default(false) else [] }}"
   loop_control:

@@ -16,8 +16,10 @@
   failed_when: false # a monitor that does not respond blocks no other stage
 
 - name: cluster | check_stages | Stop if a later stage would refuse
-  quorum.kubeadm.stage_check:
-    stages: "{{ later_stages }}"
-    monitors: "{{ __stage_monitors.results | default([]) }}"
-    replaced: "{{ later_stages_replaced | default(omit) }}"
+  quorum.kubeadm.step:
+    name: stage_check
+    args:
+      stages: "{{ later_stages }}"
+      monitors: "{{ __stage_monitors.results | default([]) }}"
+      replaced: "{{ later_stages_replaced | default(omit) }}"
   run_once: true

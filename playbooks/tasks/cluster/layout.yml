@@ -1,14 +1,16 @@
 ---
 - name: cluster | layout | Derive the cluster's layout
-  quorum.kubeadm.cluster_layout:
-    vip: "{{ kube_vip | default('') }}"
-    endpoint: "{{ kube_control_plane_endpoint | default('') }}"
-    api_port: "{{ kube_api_port | default(omit) }}"
-    bind_port: "{{ kube_api_bind_port | default(omit) }}"
-    leaving: "{{ removal_nodes | default(omit) }}"
-    etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
-    version: "{{ kube_version | default(omit) }}"
-    version_is_explicit: "{{ version_required_by is defined }}"
+  quorum.kubeadm.step:
+    name: cluster_layout
+    args:
+      vip: "{{ kube_vip | default('') }}"
+      endpoint: "{{ kube_control_plane_endpoint | default('') }}"
+      api_port: "{{ kube_api_port | default(omit) }}"
+      bind_port: "{{ kube_api_bind_port | default(omit) }}"
+      leaving: "{{ removal_nodes | default(omit) }}"
+      etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
+      version: "{{ kube_version | default(omit) }}"
+      version_is_explicit: "{{ version_required_by is defined }}"
   register: __cluster
   run_once: true
 

@@ -18,13 +18,15 @@
       ignore_errors: true # noqa: ignore-errors - one host is enough, and the playbook's plan reports the others
 
     - name: cluster | version | Choose the version
-      quorum.kubeadm.cluster_version:
-        control_planes: "{{ dict(__cluster.control_planes | zip(__version_facts.results)) }}"
-        etcd_machines: "{{ dict(__cluster.etcd_machines | zip(__version_facts.results[__cluster.control_planes | length :])) }}"
-        kubeconfig: "{{ kube_kubeconfig | default(omit) }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        snapshot: "{{ version_snapshot | default(omit) }}"
-        required_by: "{{ version_required_by | default(omit) }}"
+      quorum.kubeadm.step:
+        name: cluster_version
+        args:
+          control_planes: "{{ dict(__cluster.control_planes | zip(__version_facts.results)) }}"
+          etcd_machines: "{{ dict(__cluster.etcd_machines | zip(__version_facts.results[__cluster.control_planes | length :])) }}"
+          kubeconfig: "{{ kube_kubeconfig | default(omit) }}"
+          endpoints: "{{ __cluster.api_urls }}"
+          snapshot: "{{ version_snapshot | default(omit) }}"
+          required_by: "{{ version_required_by | default(omit) }}"
       register: __cluster_version
 
 - name: cluster | version | Set kube_version for this run

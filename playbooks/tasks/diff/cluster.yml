@@ -17,8 +17,10 @@
       when: __diff_cluster.cluster is defined
       block:
         - name: diff | cluster | Read the inventory's labels and taints
-          quorum.kubeadm.site_outcome:
-            cluster: "{{ __cluster.layout }}"
+          quorum.kubeadm.step:
+            name: site_outcome
+            args:
+              cluster: "{{ __cluster.layout }}"
           register: __outcome
 
         - name: diff | cluster | Compare the labels and taints

@@ -7,8 +7,10 @@
   when: inventory_hostname in manual_nodes and __kube_preflight_node.node.kubernetes.kubelet_conf | default(none) is truthy
 
 - name: diff | manual_changes | Print the manual changes that this run discards
-  quorum.kubeadm.drift_plan:
-    operation: "{{ manual_operation }}"
-    nodes: "{{ manual_nodes }}"
-    control_planes: "{{ __cluster.control_planes }}"
+  quorum.kubeadm.step:
+    name: drift_plan
+    args:
+      operation: "{{ manual_operation }}"
+      nodes: "{{ manual_nodes }}"
+      control_planes: "{{ __cluster.control_planes }}"
   run_once: true

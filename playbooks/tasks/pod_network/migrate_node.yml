@@ -70,9 +70,11 @@
       run_once: true
 
     - name: pod_network | migrate_node | Stop if the test failed
-      quorum.kubeadm.migration_check:
-        node: "{{ inventory_hostname }}"
-        rows: "{{ __migration_tested.rows }}"
+      quorum.kubeadm.step:
+        name: migration_check
+        args:
+          node: "{{ inventory_hostname }}"
+          rows: "{{ __migration_tested.rows }}"
 
     - name: pod_network | migrate_node | Return the node to service
       quorum.kubeadm.kube_drain:
@@ -90,7 +92,9 @@
       run_once: true
 
 - name: pod_network | migrate_node | Stop before the next node if clients waited too long
-  quorum.kubeadm.migration_check:
-    node: "{{ inventory_hostname }}"
-    measurement: "{{ __migration_measured.measurement | default(omit) }}"
-    limit: "{{ kube_cni_client_seconds }}"
+  quorum.kubeadm.step:
+    name: migration_check
+    args:
+      node: "{{ inventory_hostname }}"
+      measurement: "{{ __migration_measured.measurement | default(omit) }}"
+      limit: "{{ kube_cni_client_seconds }}"

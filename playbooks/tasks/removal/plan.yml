@@ -77,23 +77,25 @@
   when: __removal_cluster.cluster is defined and gates_nodes is truthy
 
 - name: removal | plan | Plan the removal
-  quorum.kubeadm.removal_plan:
-    names: "{{ removal_names }}"
-    replacement: "{{ removal_replacement }}"
-    groups: "{{ __cluster.members }}"
-    monitors: "{{ __cluster.monitors }}"
-    vip: "{{ kube_vip }}"
-    vip_url: "{{ __cluster.vip_url }}"
-    api_port: "{{ kube_api_bind_port }}"
-    # Only a host that the user has set, which hostvars tells from the role's default. removal.yml replaces an automatic one.
-    api_via: "{{ hostvars[inventory_hostname].kube_api_via | default(omit) }}"
-    cluster: "{{ __removal_cluster }}"
-    drains: "{{ __removal_drains.blocked | default([]) }}"
-    policy: "{{ drain_policy | default(omit) }}"
-    confirm_even: "{{ remove_confirm_even | default(omit) }}"
-    confirm_no_tolerance: "{{ remove_confirm_no_tolerance | default(omit) }}"
-    confirm_local_volumes: "{{ remove_confirm_local_volumes | default(omit) }}"
-    replace_working: "{{ replace_anew | default(omit) }}"
+  quorum.kubeadm.step:
+    name: removal_plan
+    args:
+      names: "{{ removal_names }}"
+      replacement: "{{ removal_replacement }}"
+      groups: "{{ __cluster.members }}"
+      monitors: "{{ __cluster.monitors }}"
+      vip: "{{ kube_vip }}"
+      vip_url: "{{ __cluster.vip_url }}"
+      api_port: "{{ kube_api_bind_port }}"
+      # Only a host that the user has set, which hostvars tells from the role's default. removal.yml replaces an automatic one.
+      api_via: "{{ hostvars[inventory_hostname].kube_api_via | default(omit) }}"
+      cluster: "{{ __removal_cluster }}"
+      drains: "{{ __removal_drains.blocked | default([]) }}"
+      policy: "{{ drain_policy | default(omit) }}"
+      confirm_even: "{{ remove_confirm_even | default(omit) }}"
+      confirm_no_tolerance: "{{ remove_confirm_no_tolerance | default(omit) }}"
+      confirm_local_volumes: "{{ remove_confirm_local_volumes | default(omit) }}"
+      replace_working: "{{ replace_anew | default(omit) }}"
   register: __removal
   run_once: true
 

@@ -71,11 +71,13 @@
   failed_when: false # the plan also works without the API
 
 - name: renewal | plan | Plan the renewal
-  quorum.kubeadm.renewal_plan:
-    control_planes: "{{ __cluster.control_planes }}"
-    etcd_hosts: "{{ __cluster.etcd_hosts }}"
-    workers: "{{ __cluster.workers }}"
-    balancers: "{{ __cluster.load_balancers }}"
+  quorum.kubeadm.step:
+    name: renewal_plan
+    args:
+      control_planes: "{{ __cluster.control_planes }}"
+      etcd_hosts: "{{ __cluster.etcd_hosts }}"
+      workers: "{{ __cluster.workers }}"
+      balancers: "{{ __cluster.load_balancers }}"
   register: __renewal
   run_once: true
 

@@ -1,8 +1,10 @@
 ---
 - name: roll | end | Complete the record
-  quorum.kubeadm.upgrade_record:
-    event: done
-    path: "{{ __upgrade_record.path }}"
-    nodes: "{{ ansible_play_hosts }}"
-    availability_file: "{{ upgrade_availability_file | default('') }}"
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: done
+      path: "{{ __upgrade_record.path }}"
+      nodes: "{{ ansible_play_hosts }}"
+      availability_file: "{{ upgrade_availability_file | default('') }}"
   run_once: true

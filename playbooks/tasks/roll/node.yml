@@ -6,7 +6,9 @@
   ignore_unreachable: true
   block:
     - name: roll | node | Record the start
-      quorum.kubeadm.upgrade_record: {event: node, path: "{{ __upgrade_record.path }}", node: "{{ inventory_hostname }}"}
+      quorum.kubeadm.step:
+        name: upgrade_record
+        args: {event: node, path: "{{ __upgrade_record.path }}", node: "{{ inventory_hostname }}"}
 
     - name: roll | node | Check that it is safe to stop the control plane
       ansible.builtin.include_tasks: safety_check.yml
@@ -27,13 +29,15 @@
       delegate_to: "{{ kube_api_via }}"
 
     - name: roll | node | Record the drain
-      quorum.kubeadm.upgrade_record:
-        event: step
-        path: "{{ __upgrade_record.path }}"
-        node: "{{ inventory_hostname }}"
-        step: drained
-        summary: "{{ __upgrade_drain.evicted | default([]) | length }} pods evicted"
-        results: ["{{ __upgrade_drain }}"]
+      quorum.kubeadm.step:
+        name: upgrade_record
+        args:
+          event: step
+          path: "{{ __upgrade_record.path }}"
+          node: "{{ inventory_hostname }}"
+          step: drained
+          summary: "{{ __upgrade_drain.evicted | default([]) | length }} pods evicted"
+          results: ["{{ __upgrade_drain }}"]
 
     - name: roll | node | Drain the control plane in HAProxy
       ansible.builtin.include_role:
@@ -58,25 +62,29 @@
         rolespec_validate: false
 
     - name: roll | node | Record that the node is stable
-      quorum.kubeadm.upgrade_record:
-        event: step
-        path: "{{ __upgrade_record.path }}"
-        node: "{{ inventory_hostname }}"
-        step: kubelet, settled
-        summary: "{{ __kubelet_settled.seconds | default(0) }} s until stable"
-        results: ["{{ __kubelet_settled }}"]
+      quorum.kubeadm.step:
+        name: upgrade_record
+        args:
+          event: step
+          path: "{{ __upgrade_record.path }}"
+          node: "{{ inventory_hostname }}"
+          step: kubelet, settled
+          summary: "{{ __kubelet_settled.seconds | default(0) }} s until stable"
+          results: ["{{ __kubelet_settled }}"]
 
     - name: roll | node | Return the node to service
       ansible.builtin.include_tasks: return_to_service.yml
   rescue:
     - name: roll | node | Stop and report the unfinished nodes
-      quorum.kubeadm.upgrade_record:
-        event: failed
-        path: "{{ __upgrade_record.path }}"
-        node: "{{ inventory_hostname }}"
-        step: "{{ (ansible_failed_task | default({})).name | default('a task') }}"
-        # If the host became unreachable in an included task, Ansible provides no result here.
-        results: >-
-          {{ [ansible_failed_result
-              | default({'unreachable': true, 'msg': inventory_hostname ~ ' became unreachable: see the error above'})] }}
-        availability_file: "{{ upgrade_availability_file | default('') }}"
+      quorum.kubeadm.step:
+        name: upgrade_record
+        args:
+          event: failed
+          path: "{{ __upgrade_record.path }}"
+          node: "{{ inventory_hostname }}"
+          step: "{{ (ansible_failed_task | default({})).name | default('a task') }}"
+          # If the host became unreachable in an included task, Ansible provides no result here.
+          results: >-
+            {{ [ansible_failed_result
+                | default({'unreachable': true, 'msg': inventory_hostname ~ ' became unreachable: see the error above'})] }}
+          availability_file: "{{ upgrade_availability_file | default('') }}"

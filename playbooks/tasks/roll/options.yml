@@ -2,13 +2,15 @@
 # Validates the pool and task file options of each host, for the plan. Changes nothing.
 #   roll_default_batch   optional: the batch size of a host whose pool has no entry in roll_batches
 - name: roll | options | Read the pools and task files
-  quorum.kubeadm.roll_options:
-    pools: "{{ roll_pools | default(omit) }}"
-    only: "{{ roll_only | default(omit) }}"
-    batches: "{{ roll_batches | default(omit) }}"
-    batch: "{{ roll_default_batch | default(omit) }}"
-    before_tasks: "{{ roll_before_tasks | default(omit) }}"
-    after_tasks: "{{ roll_after_tasks | default(omit) }}"
+  quorum.kubeadm.step:
+    name: roll_options
+    args:
+      pools: "{{ roll_pools | default(omit) }}"
+      only: "{{ roll_only | default(omit) }}"
+      batches: "{{ roll_batches | default(omit) }}"
+      batch: "{{ roll_default_batch | default(omit) }}"
+      before_tasks: "{{ roll_before_tasks | default(omit) }}"
+      after_tasks: "{{ roll_after_tasks | default(omit) }}"
   register: __roll_options
   any_errors_fatal: true
 

@@ -39,14 +39,16 @@
   run_once: true
 
 - name: roll | plan | Select the hosts to check and to restart
-  quorum.kubeadm.roll_scope:
-    cluster: "{{ __cluster.layout }}"
-    operation: "{{ roll_operation }}"
-    version: "{{ kube_version }}"
-    containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
-    nodes: "{{ __upgrade_cluster.cluster.nodes }}"
-    restart_nodes: "{{ restart_nodes | default(omit) }}"
-    restart_pods: "{{ restart_pods | default(omit) }}"
+  quorum.kubeadm.step:
+    name: roll_scope
+    args:
+      cluster: "{{ __cluster.layout }}"
+      operation: "{{ roll_operation }}"
+      version: "{{ kube_version }}"
+      containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
+      nodes: "{{ __upgrade_cluster.cluster.nodes }}"
+      restart_nodes: "{{ restart_nodes | default(omit) }}"
+      restart_pods: "{{ restart_pods | default(omit) }}"
   register: __roll_scope
   run_once: true
 
@@ -64,7 +66,8 @@
   ignore_errors: true # noqa: ignore-errors - the plan reports this with everything else
 
 - name: roll | plan | Read the drain options
-  quorum.kubeadm.drain_options:
+  quorum.kubeadm.step:
+    name: drain_options
   register: __drain
 
 - name: roll | plan | Check the pools and task files
@@ -91,31 +94,33 @@
   ansible.builtin.import_tasks: ../addons/check_gates.yml
 
 - name: roll | plan | Plan the run
-  quorum.kubeadm.upgrade_plan:
-    version: "{{ kube_version }}"
-    control_planes: "{{ __cluster.control_planes }}"
-    workers: "{{ __cluster.workers }}"
-    balancers: "{{ __cluster.load_balancers }}"
-    addresses: "{{ __cluster.control_plane_urls }}"
-    cluster: "{{ __upgrade_cluster }}"
-    etcd: "{{ __upgrade_etcd }}"
-    drains: "{{ __upgrade_drains.blocked }}"
-    external_etcd: "{{ __cluster.external_etcd }}"
-    etcd_hosts: "{{ __cluster.etcd_hosts }}"
-    image_repository: "{{ kube_image_repository }}"
-    ignored_checks: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
-    # hostvars excludes the role's default, which the plan derives from kube_version.
-    etcd_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
-    policy: "{{ __drain.options.policy | default(omit) }}"
-    last: "{{ upgrade_until | default(omit) }}"
-    allow_downtime: "{{ upgrade_allow_downtime | default(omit) }}"
-    allow_deprecated: "{{ upgrade_allow_deprecated_apis | default(omit) }}"
-    addons: "{{ __addon_gates }}"
-    allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
-    settings_only: "{{ __roll_scope.settings_only }}"
-    runtime_only: "{{ not __roll_scope.runs_kubeadm }}"
-    containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
-    restart: "{{ __roll_scope.restart }}"
+  quorum.kubeadm.step:
+    name: upgrade_plan
+    args:
+      version: "{{ kube_version }}"
+      control_planes: "{{ __cluster.control_planes }}"
+      workers: "{{ __cluster.workers }}"
+      balancers: "{{ __cluster.load_balancers }}"
+      addresses: "{{ __cluster.control_plane_urls }}"
+      cluster: "{{ __upgrade_cluster }}"
+      etcd: "{{ __upgrade_etcd }}"
+      drains: "{{ __upgrade_drains.blocked }}"
+      external_etcd: "{{ __cluster.external_etcd }}"
+      etcd_hosts: "{{ __cluster.etcd_hosts }}"
+      image_repository: "{{ kube_image_repository }}"
+      ignored_checks: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
+      # hostvars excludes the role's default, which the plan derives from kube_version.
+      etcd_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
+      policy: "{{ __drain.options.policy | default(omit) }}"
+      last: "{{ upgrade_until | default(omit) }}"
+      allow_downtime: "{{ upgrade_allow_downtime | default(omit) }}"
+      allow_deprecated: "{{ upgrade_allow_deprecated_apis | default(omit) }}"
+      addons: "{{ __addon_gates }}"
+      allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
+      settings_only: "{{ __roll_scope.settings_only }}"
+      runtime_only: "{{ not __roll_scope.runs_kubeadm }}"
+      containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
+      restart: "{{ __roll_scope.restart }}"
   register: __upgrade
   run_once: true
 
@@ -162,14 +167,16 @@
   any_errors_fatal: true
 
 - name: roll | plan | Start the record
-  quorum.kubeadm.upgrade_record:
-    event: started
-    path: >-
-      {{ upgrade_record_directory | default(lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
-         now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version }}
-    cluster: "{{ kube_cluster_name }}"
-    plan: "{{ __upgrade.plan }}"
-    findings: "{{ __upgrade.findings }}"
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: started
+      path: >-
+        {{ upgrade_record_directory | default(lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
+           now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version }}
+      cluster: "{{ kube_cluster_name }}"
+      plan: "{{ __upgrade.plan }}"
+      findings: "{{ __upgrade.findings }}"
   register: __upgrade_record
   when: __upgrade.members is truthy
   run_once: true

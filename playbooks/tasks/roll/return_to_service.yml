@@ -22,10 +22,12 @@
   delegate_to: "{{ kube_api_via }}"
 
 - name: roll | return_to_service | Record that the node is finished
-  quorum.kubeadm.upgrade_record:
-    event: step
-    path: "{{ __upgrade_record.path }}"
-    node: "{{ inventory_hostname }}"
-    step: finished
-    summary: back in service
-    results: ["{{ __upgrade_uncordon }}"]
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: step
+      path: "{{ __upgrade_record.path }}"
+      node: "{{ inventory_hostname }}"
+      step: finished
+      summary: back in service
+      results: ["{{ __upgrade_uncordon }}"]

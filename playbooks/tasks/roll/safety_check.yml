@@ -6,10 +6,12 @@
     rolespec_validate: false
 
 - name: roll | safety_check | Record the result
-  quorum.kubeadm.upgrade_record:
-    event: step
-    path: "{{ __upgrade_record.path }}"
-    node: "{{ inventory_hostname }}"
-    step: gate
-    summary: "{{ __kube_control_plane_gate.arithmetic | default('') }}"
-    results: ["{{ __kube_control_plane_gate }}"]
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: step
+      path: "{{ __upgrade_record.path }}"
+      node: "{{ inventory_hostname }}"
+      step: gate
+      summary: "{{ __kube_control_plane_gate.arithmetic | default('') }}"
+      results: ["{{ __kube_control_plane_gate }}"]

@@ -19,9 +19,11 @@
     state: restarted
 
 - name: upgrade | containerd | Record the container runtime
-  quorum.kubeadm.upgrade_record:
-    event: step
-    path: "{{ __upgrade_record.path }}"
-    node: "{{ inventory_hostname }}"
-    step: container runtime
-    results: ["{{ __upgrade_runtime }}"]
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: step
+      path: "{{ __upgrade_record.path }}"
+      node: "{{ inventory_hostname }}"
+      step: container runtime
+      results: ["{{ __upgrade_runtime }}"]

@@ -8,11 +8,13 @@
     kube_bundle_programs: [kubeadm]
 
 - name: upgrade | control_plane | Record that the node is out of service
-  quorum.kubeadm.upgrade_record:
-    event: step
-    path: "{{ __upgrade_record.path }}"
-    node: "{{ inventory_hostname }}"
-    step: out of HAProxy, kubeadm
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: step
+      path: "{{ __upgrade_record.path }}"
+      node: "{{ inventory_hostname }}"
+      step: out of HAProxy, kubeadm
 
 - name: upgrade | control_plane | Start the static pods with the new version
   ansible.builtin.import_role:
@@ -21,14 +23,16 @@
     rolespec_validate: false
 
 - name: upgrade | control_plane | Record the static pods
-  quorum.kubeadm.upgrade_record:
-    event: step
-    path: "{{ __upgrade_record.path }}"
-    node: "{{ inventory_hostname }}"
-    step: static pods
-    summary: >-
-      {{ __kube_control_plane_pods.steps | default([]) | join('; ') }} {{ __kube_control_plane_pods.seconds | default({}) }}
-    results: ["{{ __kube_control_plane_pods }}"]
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: step
+      path: "{{ __upgrade_record.path }}"
+      node: "{{ inventory_hostname }}"
+      step: static pods
+      summary: >-
+        {{ __kube_control_plane_pods.steps | default([]) | join('; ') }} {{ __kube_control_plane_pods.seconds | default({}) }}
+      results: ["{{ __kube_control_plane_pods }}"]
 
 - name: upgrade | control_plane | Run kubeadm upgrade
   ansible.builtin.import_role:

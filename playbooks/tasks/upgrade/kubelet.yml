@@ -1,10 +1,12 @@
 ---
 - name: upgrade | kubelet | Record the kubeadm upgrade
-  quorum.kubeadm.upgrade_record:
-    event: step
-    path: "{{ __upgrade_record.path }}"
-    node: "{{ inventory_hostname }}"
-    step: kubeadm upgrade
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: step
+      path: "{{ __upgrade_record.path }}"
+      node: "{{ inventory_hostname }}"
+      step: kubeadm upgrade
 
 - name: upgrade | kubelet | Install kubelet and kubectl
   ansible.builtin.import_role:

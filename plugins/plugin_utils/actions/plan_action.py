@@ -1,26 +1,24 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Base class for action plugins that only compute on the controller."""
+"""Base class for steps that compute a result from their options."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 
 
-class PlanAction(ActionBase):
+class PlanAction(StepAction):
     """Validates the task's options against SPEC and returns what `plan` computes. A KubeadmError fails the task."""
 
-    TRANSFERS_FILES = False
     SPEC: ClassVar[dict[str, Any]]
 
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -1,9 +1,9 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names under which tasks register the per-host results that action plugins read.
+"""Names under which tasks register the per-host results that steps and action plugins read.
 
-This is the whole interface from YAML back to Python. tests/consistency/test_registers.py checks that a task registers
+This is the whole interface from YAML back to Python. tests/consistency/test_wiring.py checks that a task registers
 each name, because a missing result looks the same as a host that did not respond.
 """
 
@@ -56,6 +56,9 @@ VERIFY_CERTIFICATES = "__kube_verify_certificates"
 VERIFY_BALANCER = "__kube_verify_balancer"
 # Newest first.
 LATEST_FACTS = (VERIFY_FACTS, PREFLIGHT_FACTS)
+
+CERTIFICATES = "__kube_certificates_info"
+CERTIFICATE_METRICS = "__kube_certificates_metrics"
 
 MONITORING_FACTS = "__kube_monitor_node"
 THANOS_FACTS = "__thanos_info"

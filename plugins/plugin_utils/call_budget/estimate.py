@@ -35,6 +35,7 @@ CONTROLLER_ACTIONS = {
     "site_outcome",
     "site_schedule",
     "stage_check",
+    "step",
     "upgrade_record",
     "validate_argument_spec",
 }

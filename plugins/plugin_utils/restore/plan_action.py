@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Shared code of the restore_plan and recover_plan actions."""
+"""Shared code of the restore_plan and recover_plan steps."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from dataclasses import replace
 from typing import Any, ClassVar, TypeVar
 
 from ansible import constants
-from ansible.plugins.action import ActionBase
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import KeyPlan, plan_keys
@@ -23,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import s
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import RESTORE_ETCD, RESTORE_HOST
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import control_plane_keys
 
 NAMES: dict[str, Any] = {"type": "list", "elements": "str"}
@@ -89,10 +89,9 @@ def format_plan(plan: RecoverPlan | RestorePlan, command: str, *, effects: bool)
     return "\n".join([*lines, ""])
 
 
-class InPlacePlanAction(ActionBase):
+class InPlacePlanAction(StepAction):
     """Prints the current state and the plan. Fails if the plan is refused."""
 
-    TRANSFERS_FILES = False
     OPTIONS: ClassVar[Mapping[str, Any]] = {}
     REFUSED: ClassVar[str] = ""
 

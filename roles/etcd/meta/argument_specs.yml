@@ -154,7 +154,7 @@ argument_specs:
         default: []
   renewal_check:
     short_description: (Internal) Check which certificates of this machine must be renewed
-    description: Changes nothing. The result is in C(__etcd_renewal), for M(quorum.kubeadm.renewal_plan).
+    description: Changes nothing. The result is in C(__etcd_renewal), for the step C(renewal_plan).
     options: &renewal
       <<: *ca
       etcd_renew_within_days:

@@ -1,11 +1,13 @@
 ---
 - name: report | Report the certificates of all hosts
-  quorum.kubeadm.certificate_report:
-    hosts: "{{ kube_certificates_hosts }}"
-    warn_days: "{{ kube_certificates_warn_days }}"
-    fail_days: "{{ kube_certificates_fail_days }}"
-    register: __kube_certificates_info
-    metrics_register: __kube_certificates_metrics
-    output: "{{ kube_certificates_output }}"
-    output_file: "{{ kube_certificates_output_file }}"
+  quorum.kubeadm.step:
+    name: certificate_report
+    args:
+      hosts: "{{ kube_certificates_hosts }}"
+      warn_days: "{{ kube_certificates_warn_days }}"
+      fail_days: "{{ kube_certificates_fail_days }}"
+      register: __kube_certificates_info
+      metrics_register: __kube_certificates_metrics
+      output: "{{ kube_certificates_output }}"
+      output_file: "{{ kube_certificates_output_file }}"
   register: __kube_certificates_report

@@ -7,9 +7,11 @@
   delegate_to: "{{ kube_api_via }}"
 
 - name: plan | Plan the upgrade
-  quorum.kubeadm.pod_network_plan:
-    operation: upgrade
-    running: "{{ __kube_cni_running.network }}"
-    variables: "{{ __kube_cni_variables }}"
-    image_repository: "{{ kube_image_repository | default(omit) }}"
+  quorum.kubeadm.step:
+    name: pod_network_plan
+    args:
+      operation: upgrade
+      running: "{{ __kube_cni_running.network }}"
+      variables: "{{ __kube_cni_variables }}"
+      image_repository: "{{ kube_image_repository | default(omit) }}"
   register: __kube_cni_plan

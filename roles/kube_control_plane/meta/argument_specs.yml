@@ -302,7 +302,7 @@ argument_specs:
     options: *options
   renewal_check:
     short_description: (Internal) Find the certificates of this control plane that are due
-    description: Changes nothing. Registers the result as C(__kube_control_plane_renewal), for M(quorum.kubeadm.renewal_plan).
+    description: Changes nothing. Registers the result as C(__kube_control_plane_renewal), for the step C(renewal_plan).
     options: &renewal
       <<: *options
       kube_control_plane_renew_within_days:

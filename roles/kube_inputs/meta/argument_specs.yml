@@ -248,6 +248,6 @@ argument_specs:
       kube_receipts:
         description:
           - Set by the playbooks. C(proven) lists the receipts that M(quorum.kubeadm.node_info) has verified, and C(inputs) is the
-            digest from M(quorum.kubeadm.site_plan).
+            digest from the step C(site_plan).
         type: dict
         default: {}

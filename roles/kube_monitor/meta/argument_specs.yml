@@ -81,7 +81,7 @@ argument_specs:
         type: str
         default: ""
       kube_monitor_thanos_setup:
-        description: Set by the playbooks. The result of M(quorum.kubeadm.thanos_plan), or empty without Thanos.
+        description: Set by the playbooks. The result of the step C(thanos_plan), or empty without Thanos.
         type: dict
         default: {}
   certificate:

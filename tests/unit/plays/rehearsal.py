@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Playbooks with doubles for the modules: which module is called on which host, in which order, with what.
 
-Ansible itself runs, with the real plays, roles, variables, filters and plans. A module notes its call and gives the
-answer that the test has for it. Nothing is changed anywhere: the hosts are directories.
+Ansible itself runs, with the real plays, roles, variables, filters and steps. Every module, and every step with
+SIDE_EFFECTS, records its call and returns the test's answer. Nothing is changed anywhere: the hosts are directories.
 """
 
 from __future__ import annotations
@@ -27,49 +27,6 @@ from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
 
 ROOT = Path(__file__).parents[3]
 SECONDS = 1800
-# These decide or print; the others would touch something.
-REAL = (
-    "adopt_plan",
-    "api_host",
-    "backup_plan",
-    "ca_rotation_keys",
-    "ca_rotation_plan",
-    "cluster_layout",
-    "cluster_version",
-    "diff_report",
-    "drain_options",
-    "drift_plan",
-    "drill_plan",
-    "drill_report",
-    "encryption_plan",
-    "endpoint_plan",
-    "etcd_space_plan",
-    "migration_check",
-    "playbook_options",
-    "monitoring_plan",
-    "move_plan",
-    "pod_network_plan",
-    "power_plan",
-    "recover_plan",
-    "removal_plan",
-    "renewal_plan",
-    "restore_cluster_plan",
-    "reset_plan",
-    "reset_report",
-    "restore_plan",
-    "restore_report",
-    "roll_options",
-    "roll_scope",
-    "site_outcome",
-    "site_plan",
-    "site_schedule",
-    "stage_check",
-    "thanos_plan",
-    "upgrade_etcd_plan",
-    "upgrade_plan",
-    "verify_plan",
-    "verify_report",
-)
 # The plans call these in check mode, to find out whether a later stage would be refused.
 DRY_RUNS = ("addon_apply", "encryption_rewrite", "kube_apply", "pod_network_apply", "static_pods")
 GROUPS = {"control_plane": "kube_control_plane", "worker": "kube_node", "lb": "kube_lb", "etcd": "etcd"}
@@ -161,13 +118,14 @@ class Rehearsal:
             shutil.copytree(ROOT / "plugins" / part, plugins / part, ignore=shutil.ignore_patterns("__pycache__"))
         (plugins / "action").mkdir()
         (plugins / "modules").mkdir()
-        for name in REAL:
-            for part in ("action", "modules"):
-                shutil.copy(ROOT / "plugins" / part / f"{name}.py", plugins / part)
+        shutil.copy(ROOT / "plugins" / "action" / "step.py", plugins / "action")
         double = DOUBLE.format(home=str(self.folder))
-        for name in {path.stem for path in (ROOT / "plugins" / "modules").glob("*.py")} - set(REAL):
+        for name in {path.stem for path in (ROOT / "plugins" / "modules").glob("*.py")} - {"step"}:
             (plugins / "action" / f"{name}.py").write_text(double)
             (plugins / "modules" / f"{name}.py").touch()
+        for step in (plugins / "plugin_utils" / "steps").glob("*.py"):
+            if "SIDE_EFFECTS = True" in step.read_text():
+                step.write_text(f"{double}\n\nStep = ActionModule\n")
         program = self.folder / "bin" / "systemctl"
         program.parent.mkdir()
         program.write_text(SYSTEMCTL.replace("@calls@", str(self.folder / "calls.jsonl")))

@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.api_host import choose_api_host
-from ansible_collections.quorum.kubeadm.plugins.action.backup_plan import backup_hosts
-from ansible_collections.quorum.kubeadm.plugins.action.verify_plan import etcd_host, running_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     PREFLIGHT_FACTS,
     SITE_PLAN,
     VERIFY_FACTS,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.api_host import choose_api_host
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.backup_plan import backup_hosts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_plan import etcd_host, running_version
 
 MEMBER = {"node": {"kubernetes": {"admin_conf": True, "kubelet_version": "1.36.3"}}}
 FRESH = {"node": {"kubernetes": {"admin_conf": False}}}

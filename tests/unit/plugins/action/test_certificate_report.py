@@ -15,17 +15,16 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import certificate_report as subject
-from ansible_collections.quorum.kubeadm.plugins.action import verify_report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import (
     CertificateStatus,
     parse_certificate,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import certificate_report as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report
 from tests.unit.healthy_certificates import NOW, at, changed, cluster, host
 from tests.unit.plugins.action.test_verify_report import args as verify_args
 from tests.unit.plugins.action.test_verify_report import registered as verify_registered
 from tests.unit.plugins.action.test_verify_report import run as run_verify
-from tests.unit.plugins.modules.support import run_module
 
 
 class Clock(datetime):
@@ -59,7 +58,7 @@ def run(
     printed: list[str] = []
     monkeypatch.setattr(subject, "Display", lambda: MagicMock(display=printed.append))
     task = MagicMock(args=given, async_val=0, check_mode=check, diff=False)
-    action = subject.ActionModule(task, MagicMock(), MagicMock(), MagicMock(), MagicMock(), MagicMock())
+    action = subject.Step(task, MagicMock(), MagicMock(), MagicMock(), MagicMock(), MagicMock())
     values = {"ansible_play_hosts_all": list(hostvars), "hostvars": hostvars}
     return action.run(task_vars=values), "\n".join(printed)
 
@@ -236,10 +235,6 @@ def test_expiry_of_the_ca_counts(monkeypatch: pytest.MonkeyPatch) -> None:
     certificates = [replace(one, signer_not_after=at(90)) if one.name == "etcd-peer" else one for one in host("cp1")]
     _result, printed = verified(monkeypatch, certificates)
     assert "etcd-peer on cp1 expires first, in 90 d" in rows(printed)[0]["found"]
-
-
-def test_module_file_never_runs() -> None:
-    assert "controller only" in run_module("certificate_report", {})["msg"]
 
 
 def test_expiry_is_checked_at_the_current_time(monkeypatch: pytest.MonkeyPatch) -> None:

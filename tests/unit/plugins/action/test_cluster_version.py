@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import cluster_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import BackupManifest, ManifestFile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
@@ -21,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_versio
     from_control_planes,
     missing_target,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import cluster_version
 
 STEM = "etcd-kubernetes-r7-20260131T060000Z"
 DOWN = {"unreachable": True}

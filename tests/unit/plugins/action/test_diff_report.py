@@ -12,7 +12,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import diff_report
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import diff_report
 from tests.unit import running_cluster
 from tests.unit.drift_world import Node
 from tests.unit.preflight_world import ADDRESSES, BALANCERS, PLANES, WORKERS, existing
@@ -43,7 +43,7 @@ class Cluster:
         given = {name: spec.get("default") for name, spec in diff_report.SPEC.items()}
         given |= {"cluster": layout, "plan": plan, "version": "1.36.3"}
         given |= {"api": {"cluster": {"nodes": list(self.nodes.values())}}, **options}
-        action = diff_report.ActionModule(*(MagicMock() for _argument in range(5)))
+        action = diff_report.Step(*(MagicMock() for _argument in range(5)))
         action._display = display = MagicMock()
         variables = {"hostvars": hostvars, "ansible_play_hosts_all": list(facts), "ansible_inventory_sources": ["prod"]}
         result = action.plan(given, variables)

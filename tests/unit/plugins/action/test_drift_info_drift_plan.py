@@ -15,13 +15,13 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.action import drift_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference import EDITED, PENDING, UNLISTED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import NodeDrift, desired_kubelet, node_drift
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_guard, with_uid
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import drift_plan
 from tests.unit import running_cluster
 from tests.unit.drift_world import API, FLAGS, KUBELET, Node
 
@@ -57,7 +57,7 @@ def origins(node: Node, **inputs: Any) -> dict[str, str]:
 
 def plan(node: Node, operation: str, variables: Any = None, result: Any = None, **inputs: Any) -> str:
     """What drift_plan prints."""
-    action = drift_plan.ActionModule(*(MagicMock() for _argument in range(5)))
+    action = drift_plan.Step(*(MagicMock() for _argument in range(5)))
     action._display = display = MagicMock()
     edit = {"path": "/etc/default/kubelet", "added": ["--v=9"]}
     facts = {"desired": running_cluster.desired(**inputs), "kubernetes": {"kubelet_edits": [edit]}}

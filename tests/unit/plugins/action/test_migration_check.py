@@ -7,8 +7,11 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.migration_check import checked_client_wait, require_connectivity
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.migration_check import (
+    checked_client_wait,
+    require_connectivity,
+)
 
 
 @pytest.mark.parametrize(("check", "status"), [("dns", "fail"), ("probe pods", "warn")])

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import playbook_options as action
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import playbook_options as action
 
 
 def check(playbook: str, **values: Any) -> None:

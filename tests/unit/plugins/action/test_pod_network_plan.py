@@ -9,8 +9,7 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.action.pod_network_plan import ActionModule
-from ansible_collections.quorum.kubeadm.plugins.modules.pod_network_plan import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.pod_network_plan import SPEC, Step
 
 NODE = {"switched": False, "cordoned": False, "inside": 0, "outside": 2}
 RUNNING = {
@@ -43,7 +42,7 @@ def migrate(**given: Any) -> tuple[dict[str, Any], str]:
     options = {name: option.get("default") for name, option in SPEC.items()}
     options |= {"running": RUNNING, "variables": VARIABLES, "control_planes": ["cp1"], "workers": ["w1"], **given}
     action: Any = SimpleNamespace(_display=screen)
-    return ActionModule._migrate(action, options, ("hosts.yml",), {"hostvars": {"cp1": {}, "w1": {}}}), screen.words
+    return Step._migrate(action, options, ("hosts.yml",), {"hostvars": {"cp1": {}, "w1": {}}}), screen.words
 
 
 def test_the_plan_is_printed_with_what_is_worth_knowing() -> None:
@@ -66,6 +65,6 @@ def test_an_upgrade_says_both_versions() -> None:
     screen = Screen()
     given = {"running": {"versions": {"cilium": "1.19.6"}}, "variables": {"kube_cni": "cilium"}}
     action: Any = SimpleNamespace(_display=screen)
-    plan = ActionModule._upgrade(action, given)
+    plan = Step._upgrade(action, given)
     assert (plan["provider"], plan["running"]) == ("cilium", "1.19.6")
     assert "Cilium 1.19.6 will be upgraded to" in screen.words

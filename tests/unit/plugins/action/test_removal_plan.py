@@ -15,8 +15,7 @@ from typing import Any, ClassVar
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import removal_plan as subject
-from tests.unit.plugins.modules.support import run_module
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import removal_plan as subject
 from tests.unit.removal_world import VIP, Removal
 
 ROOT = Path(__file__).parents[4]
@@ -139,8 +138,3 @@ def test_only_hosts_that_matter_are_read() -> None:
     assert {name for name in Counting.read if name.startswith("w")} == {"w7"}
     assert made.live_apis == {"cp1", "cp2"}
     assert made.vip_responds
-
-
-def test_the_module_itself_never_runs() -> None:
-    given = {"names": "w1", "groups": {}, "vip": VIP, "vip_url": "https://x"}
-    assert "is an action plugin" in run_module("removal_plan", given)["msg"]

@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.action.renewal_plan import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import plan_renewal
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.renewal_plan import (
     api_error,
     draining_balancers,
     etcd_leader,
     host_renewal,
     plan_text,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import plan_renewal
 from tests.unit.fake_renewal_host import FakeRenewalHost
 
 STACKED = ["control_plane", "etcd"]

@@ -10,9 +10,8 @@ from typing import Any
 import pytest
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.action.reset_plan import ActionModule as ResetPlan
-from ansible_collections.quorum.kubeadm.plugins.action.reset_report import ActionModule as ResetReport
-from tests.unit.plugins.modules.support import run_module
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.reset_plan import Step as ResetPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.reset_report import Step as ResetReport
 
 PLAN = {"names": "w1", "confirm": "prod", "cluster": "prod", "hosts": ["cp1", "w1"]}
 BLANK, STAYED = {"steps": [], "leftovers": []}, {"steps": ["a"], "leftovers": ["mount: /x"], "failed": True}
@@ -127,12 +126,3 @@ def test_before_anything_is_changed_only_a_refusal_stops(
     assert result["failed"] is failed
     assert bool(printed) is prints
     assert ("  - stop it\n" in printed) is prints
-
-
-@pytest.mark.parametrize(
-    ("name", "args"), [("reset_plan", PLAN), ("reset_report", {"hosts": ["w1"], "registers": ["done"]})]
-)
-def test_on_a_host_it_refuses(name: str, args: dict[str, Any]) -> None:
-    result = run_module(name, args)
-    assert result["failed"] is True
-    assert "is an action plugin" in result["msg"]

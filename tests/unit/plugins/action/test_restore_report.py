@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.restore_report import report_lines
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     ETCD_MAINTENANCE,
@@ -15,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     RESTORE_HOST,
     RESTORE_PUBLISHED_CAS,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.restore_report import report_lines
 
 CLUSTER = {"nodes": [{"name": "cp1", "ready": True}, {"name": "old", "ready": False}], "silent_nodes": ["old"]}
 PLAN = {

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.action import monitoring_plan, site_outcome
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import monitoring_plan, site_outcome
 
 GROUPS = {"kube_control_plane": ["cp1", "cp2"], "kube_node": ["w1", "w2", "w3"], "kube_monitor": ["m1", "m2"]}
 NAMES = [name for names in GROUPS.values() for name in names]
@@ -18,7 +18,7 @@ NAMES = [name for names in GROUPS.values() for name in names]
 def plan(module: Any, hostvars: dict[str, Any], **task_vars: Any) -> Any:
     hostvars = {name: {"ansible_host": f"192.0.2.{NAMES.index(name) + 1}", **hostvars.get(name, {})} for name in NAMES}
     layout = make_layout(GROUPS, hostvars.__getitem__, {"vip": "192.0.2.100"}).as_dict()
-    return module.ActionModule.plan(None, {"cluster": layout}, {"groups": GROUPS, "hostvars": hostvars, **task_vars})
+    return module.Step.plan(None, {"cluster": layout}, {"groups": GROUPS, "hostvars": hostvars, **task_vars})
 
 
 def test_the_outcome_of_site() -> None:

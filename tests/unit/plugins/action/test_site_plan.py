@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.site_plan import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import (
     api_version,
     kubeconfig_ca,
     read_host,

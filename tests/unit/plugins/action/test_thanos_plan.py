@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.thanos_plan import setup
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import ports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import thanos
@@ -21,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos_s
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import services
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, THANOS_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, check_stages
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.thanos_plan import setup
 from tests.consistency.repo import ROOT, load
 
 SECRET = "do-not-print-this"

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.etcd_space_plan import member_with_quorum
-from ansible_collections.quorum.kubeadm.plugins.action.upgrade_etcd_plan import plan_etcd_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.etcd_space_plan import member_with_quorum
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_etcd_plan import plan_etcd_upgrade
 
 VERSION = "1.36.3"
 TARGET = component(VERSION, "etcd")

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.upgrade_plan import check_inventory
 from ansible_collections.quorum.kubeadm.plugins.filter.cluster import fixed_differences
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_plan import check_inventory
 from tests.unit.running_cluster import desired, running
 from tests.unit.upgrade_world import OLD, PLANES, host_results, upgrade_inputs
 

@@ -15,8 +15,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import upgrade_plan as subject
-from tests.unit.plugins.modules.support import run_module
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import upgrade_plan as subject
 from tests.unit.upgrade_world import NEW, OLD, PLANES, balancer_result, cluster_result, etcd_result, host_results
 
 ROOT = Path(__file__).parents[4]
@@ -151,8 +150,3 @@ def test_deprecated_requests_and_hosts_are_judged(monkeypatch: pytest.MonkeyPatc
         facts["node"]["upgrade"] = {}
     subject.check_hosts(subject.inputs_of(given, variables), [], allow_deprecated=False)
     assert sorted(checked) == [*PLANES, "w1"], "load balancers have nothing of Kubernetes"
-
-
-def test_the_module_itself_never_runs() -> None:
-    arguments = {"version": NEW, "control_planes": ["cp1"], "addresses": {}}
-    assert "controller only" in run_module("upgrade_plan", arguments)["msg"]

@@ -15,8 +15,7 @@ import pytest
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.action import upgrade_record as subject
-from tests.unit.plugins.modules.support import run_module
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import upgrade_record as subject
 
 PLAN = {"running": ["1.35.4"], "target": "1.36.3", "finishing": [], "control_planes": ["cp1", "cp2"], "workers": ["w1"]}
 
@@ -40,7 +39,7 @@ def action_without_ansible(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def note(path: str, event: str, *, check: bool = False, **given: Any) -> dict[str, Any]:
-    action = object.__new__(subject.ActionModule)
+    action = object.__new__(subject.Step)
     arguments = {"event": event, "path": path, **given}
     action._task = SimpleNamespace(action="quorum.kubeadm.upgrade_record", args=arguments, check_mode=check)
     result: dict[str, Any] = action.run()
@@ -165,8 +164,3 @@ def test_a_record_that_cannot_be_written_stops_the_run(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(AnsibleActionFail, match="Cannot write the record"):
         note(str(tmp_path / "file" / "now"), "started", plan=PLAN)
-
-
-def test_the_module_itself_never_runs() -> None:
-    assert "controller only" in run_module("upgrade_record", {"event": "node", "path": "/x"})["msg"]
-    assert set(subject.STORED) == set(subject.SPEC["event"]["choices"])

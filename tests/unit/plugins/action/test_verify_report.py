@@ -13,7 +13,7 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleActionFail
 
-from ansible_collections.quorum.kubeadm.plugins.action import verify_report as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report as subject
 
 ACTIVE = {"active": "active"}
 NODE = {"addresses": [], "units": {"containerd": ACTIVE, "kubelet": ACTIVE}}
@@ -51,7 +51,7 @@ def run(
     monkeypatch.setattr(subject, "Display", lambda: MagicMock(display=printed.append))
     task = MagicMock(args=given, async_val=0, check_mode=False, diff=False)
     templar = MagicMock()
-    action = subject.ActionModule(task, MagicMock(), MagicMock(), MagicMock(), templar, MagicMock())
+    action = subject.Step(task, MagicMock(), MagicMock(), MagicMock(), templar, MagicMock())
     values = {"ansible_play_hosts_all": play or list(hostvars), "hostvars": hostvars}
     return action.run(task_vars=values), "\n".join(printed)
 

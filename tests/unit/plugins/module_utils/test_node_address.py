@@ -12,8 +12,6 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.upgrade_plan import check_inventory
-from ansible_collections.quorum.kubeadm.plugins.action.verify_report import check_addresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_flags import shown_flag
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_dropins import INVENTORY, render
@@ -23,6 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files 
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.receipts import receipt_path
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import ALIVE, SERVING
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_plan import check_inventory
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import check_addresses
 from tests.unit import running_cluster
 from tests.unit.preflight_world import ADDRESSES, PLANES, WORKERS, World, existing
 from tests.unit.removal_world import Removal

@@ -19,8 +19,8 @@ from tests.unit.preflight_world import World
 
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 GROUP = yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text())["action_groups"]["api"]
-# These take the same two options but work without them, so a default would change what they do.
-OUTSIDE = {"api_route", "cluster_version", "run_lock"}
+# It takes the same two options but works without them, so a default would change what it does.
+OUTSIDE = {"run_lock"}
 
 
 def test_the_group_is_the_modules_that_take_a_kubeconfig_and_endpoints() -> None:

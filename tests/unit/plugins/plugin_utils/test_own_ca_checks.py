@@ -9,11 +9,11 @@ import pytest
 from cryptography import x509
 
 from ansible_collections.quorum.kubeadm.plugins.action.own_ca import cas_to_send
-from ansible_collections.quorum.kubeadm.plugins.action.site_plan import with_own_ca_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import own_ca_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import with_own_ca_findings
 from tests.company_ca import CA_EXTENSIONS, Company, Issued, issued
 from tests.unit.preflight_world import World, blank, existing, external
 

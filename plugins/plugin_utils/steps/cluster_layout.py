@@ -1,0 +1,121 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive the cluster's layout from the inventory, once for all hosts.
+
+Returns the role of each host, and the URLs of the API servers and of etcd. Runs on the controller and connects to
+nothing. Use it with `run_once`.
+
+Options:
+    vip: The VIP of the Kubernetes API.
+    endpoint: DNS name of the API, such as `api.example.com:6443`. The port defaults to `api_port`.
+    api_port: Port of the API at `vip`.
+    bind_port: Port on which each API server listens.
+    leaving: Comma-separated hosts that are leaving the cluster. The result omits them.
+    etcd_leaving: Comma-separated machines that are leaving an external etcd.
+    version: The value of `kube_version` in the play, which may be the default of a role.
+    version_is_explicit: Whether the user has set `version`, even if it equals the default.
+
+Results:
+    layout: The layout, with hosts in inventory order. Each field is also returned at the top level.
+        control_planes: Hosts of `kube_control_plane`.
+        workers: Hosts of `kube_node` that are not control planes.
+        members: The hosts of the four groups, as the `members` option of `site_plan`.
+        nodes: Control planes and workers.
+        vrrp_peers: For each load balancer, the addresses of the others.
+        monitors: Hosts of `kube_monitor`.
+        external_etcd: Whether etcd runs on dedicated machines.
+        load_balancers: Hosts of `kube_lb`.
+        etcd_machines: Hosts of `etcd` that are not control planes.
+        etcd_hosts: Hosts that run an etcd member.
+        addresses: Addresses of these hosts, without workers.
+        control_plane_addresses: Addresses of the control planes only.
+        roles: The roles of each host. A host that is missing here is only a worker.
+        host_roles: The roles of every host in the inventory, including monitors and hosts that are leaving.
+        software_roles: For each host, a list with the role that determines which parts of a release it needs.
+        safety_check_hosts: For each control plane, the host that checks whether etcd can do without it.
+        control_plane_urls: URL of each control plane's API server.
+        vip_url: URL of the API at `vip`.
+        api_urls: URLs of the API, at `vip` and at each control plane.
+        known_urls: `layout.api_urls`, and the URL of `endpoint` if it differs.
+        etcd_urls: Client URLs of the etcd members.
+        etcd_peer_urls: Peer URLs of the etcd members.
+        backups: The inputs of the `etcd_backup` role for each control plane and etcd member.
+        leaving: The hosts of `leaving`.
+        etcd_leaving: The hosts of `etcd_leaving`.
+    templated_hosts: Control planes, load balancers and etcd machines whose `ansible_host` is a template, with its
+        value. For a delegated task, Ansible renders this template with the `inventory_hostname` of the original host,
+        and so connects to the wrong machine. Set the rendered value on the host first.
+    host_variables: For `add_host`, the name of a host and the variables to set on it.
+    version: The `kube_version` that the user has set, for the play or for some hosts. Empty if it is not set.
+    hosts_without_version: Hosts of the cluster that have no `kube_version` in the inventory or in extra variables.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import load_balancer_defaults
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, MONITORS, PLANES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
+
+SPEC: dict[str, Any] = {
+    "vip": {"type": "str", "required": True},
+    "endpoint": {"type": "str", "default": ""},
+    "api_port": {"type": "int", "default": 6443},
+    "bind_port": {"type": "int", "default": 6443},
+    "leaving": {"type": "str", "default": ""},
+    "etcd_leaving": {"type": "str", "default": ""},
+    "version": {"type": "str", "default": ""},
+    "version_is_explicit": {"type": "bool", "default": False},
+}
+
+Groups = Mapping[str, Sequence[str]]
+
+
+def templated_hosts(groups: Groups, hostvars: Mapping[str, Any]) -> dict[str, str]:
+    """Hosts whose ansible_host is a template, with its value. Workers are skipped: no task is delegated to them."""
+    names = dict.fromkeys(name for group in (PLANES, BALANCERS, ETCD) for name in groups.get(group) or [])
+    return {
+        str(name): str(hostvars[name]["ansible_host"])
+        for name in names
+        if "{{" in str(untemplated(hostvars, name).get("ansible_host", ""))
+    }
+
+
+def host_variables(
+    groups: Groups, hostvars: Mapping[str, Any], vip: str, addresses: Mapping[str, str]
+) -> list[dict[str, Any]]:
+    """Variables to set on single hosts for the rest of the run. addresses: the result of templated_hosts."""
+    found: dict[str, dict[str, Any]] = {name: {"ansible_host": address} for name, address in addresses.items()}
+    for name in groups.get(BALANCERS) or []:
+        defaults = load_balancer_defaults(vip, hostvars[name], monitored=bool(groups.get(MONITORS)))
+        found.setdefault(str(name), {}).update(plain(defaults))
+    return [{"name": name, **variables} for name, variables in found.items()]
+
+
+class Step(StepAction, TimeoutsAction):
+    """Runs on the controller. Its base class refuses an invalid kube_timeout_factor before any host is contacted."""
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _validated, options = self.validate_argument_spec(SPEC)
+        variables = task_vars or {}
+        groups, hostvars = variables["groups"], variables["hostvars"]
+        layout = make_layout(groups, hostvars.__getitem__, options).as_dict()
+        version, without_version = given_version(groups, hostvars.__getitem__, options)
+        addresses = templated_hosts(groups, hostvars)
+        return result | {
+            "changed": False,
+            **layout,
+            "layout": layout,
+            "templated_hosts": addresses,
+            "host_variables": host_variables(groups, hostvars, options["vip"], addresses),
+            "version": version,
+            "hosts_without_version": without_version,
+        }

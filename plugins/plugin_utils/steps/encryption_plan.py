@@ -1,0 +1,134 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan a key rotation or the enabling of encryption, and check before each stage whether it is safe.
+
+Reads the results of `encryption_key` with `state=queried` from all `hosts`, by the name in `register`. With
+`stage=begin` it prints the keys of all control planes and the steps of a new rotation, or the remaining steps of an
+interrupted one. The other stages fail when their step is not safe. Every API server must be able to read what any other
+one writes, at all times. It fails if a control plane does not respond, if the configurations differ in more than their
+keys, or if two keys share a name.
+
+Options:
+    operation: `enable` plans how a cluster starts to encrypt, from the results of `encryption_enable`. Its plan has the
+        `donor` of the key, and the hosts that can be `checked` for a safe restart up front.
+    stage: The next step. Before `promote` all API servers must read `new`. Before `rewrite` all of them must encrypt
+        with it. Before `drop` no value in etcd may need another key. `finish` is the last stage of `operation=enable`,
+        and requires that no Secret in etcd is plaintext.
+    hosts: Names of all control planes in the inventory.
+    nodes: Names of all control planes in the cluster. One that is not among `hosts` is refused.
+    cluster: `cluster_info#module:cluster`, used if `nodes` is empty.
+    new: Name of the new key, from the `plan` of `stage=begin`.
+    stored: `encryption_stored#module:counts`, for `stage=drop`.
+    names: `encryption_stored#module:names`, for `stage=drop`.
+    register: Name of the variable in which every host registered its keys.
+
+Results:
+    members: The hosts of each play in order, each with its `name` and `group`. Empty in check mode.
+    interrupted: Whether an interrupted run had left an API server stopped.
+    plan: Only with `stage=begin`. `new` is the name of the new key, `makes` whether it has to be created, and `old` the
+        names of the other keys. `add`, `promote` and `drop` are the hosts of each stage, in order. `keys` are the names
+        of each host's keys after `add`, and `promoted` those after `promote`. `donor` is the host that has all keys.
+        `groups` are the inventory groups for the plays of the three stages. Empty in check mode.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import plan as rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    ENCRYPTION_KEYS,
+    ROTATION_STOPPED_PODS,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.encryption import enabling
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.encryption.host_results import key_results, parse_keys
+
+SPEC: dict[str, Any] = {
+    "operation": {"type": "str", "choices": ["rotate", "enable"], "default": "rotate"},
+    "stage": {"type": "str", "choices": ["begin", "promote", "rewrite", "drop", "finish"], "required": True},
+    "hosts": {"type": "list", "elements": "str", "required": True},
+    "nodes": {"type": "list", "elements": "str", "default": []},
+    "cluster": {"type": "dict", "default": {}},
+    "new": {"type": "str", "default": ""},
+    "stored": {"type": "dict", "default": {}},
+    "names": {"type": "dict", "default": {}},
+    "register": {"type": "str", "default": ENCRYPTION_KEYS},
+}
+
+
+def parse_servers(given: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[rotation.ApiServerKeys]:
+    """The keys of every control plane. Raises RefusedError if any of them could not be read."""
+    servers = []
+    for name, result in key_results(given, hostvars, given["register"]).items():
+        loaded = None if result["loaded"] is None else parse_keys(result["loaded"])
+        servers.append(rotation.ApiServerKeys(name, parse_keys(result["keys"]), loaded, result["rest"]))
+    return servers
+
+
+def decide(given: Mapping[str, Any], hostvars: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    """Return the plan (empty except in the first stage) and the lines to print."""
+    servers, new = parse_servers(given, hostvars), given["new"]
+    if given["stage"] == "begin":
+        plan = rotation.plan_rotation(servers)
+        keys = [f"  {server.name}: {rotation.describe_keys(server)}" for server in servers]
+        # Ansible's filters accept lists, but not tuples.
+        return plain(plan.result()), [
+            "",
+            "KEYS OF THE API SERVERS",
+            *keys,
+            "STEPS",
+            *(f"  {step}" for step in plan.steps()),
+            "",
+        ]
+    if given["stage"] == "promote":
+        rotation.require_promotable(servers, new)
+        return {}, []
+    rotation.require_rewritable(servers, new)
+    if given["stage"] == "drop":
+        others = [name for key, found in given["names"].items() if key != f"secretbox:{new}" for name in found]
+        rotation.require_unused({name: int(count) for name, count in given["stored"].items()}, others, new)
+        return {}, [f"etcd: {', '.join(f'{count} with {name}' for name, count in given['stored'].items())}"]
+    return {}, []
+
+
+def schedule(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], hostvars: Mapping[str, Any]) -> dict[str, Any]:
+    """Add the groups of the plays between the restarts, and detect whether an interrupted run stopped an API server."""
+    dropping = groups.get("kube_rotate_drop", ())
+    return {
+        "members": group_members(
+            {
+                **groups,
+                "kube_rotate_promote_check": hosts if groups.get("kube_rotate_promote") else (),
+                "kube_rotate_rewrite": hosts if dropping else (),
+                "kube_rotate_report": dropping[:1],
+            }
+        ),
+        "interrupted": any(result_of(hostvars[name], [ROTATION_STOPPED_PODS]).get("held") for name in hosts),
+    }
+
+
+class Step(StepAction):
+    """Prints the plan. Fails when the next stage is not safe."""
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _validated, given = self.validate_argument_spec(SPEC)
+        planner = enabling.decide if given["operation"] == "enable" else decide
+        try:
+            plan, lines = planner(given, (task_vars or {})["hostvars"])
+        except KubeadmError as exc:
+            return result | {"failed": True, **exc.result()}
+        if lines:
+            self._display.display("\n".join(lines))
+        if self._task.check_mode and plan:
+            plan["groups"] = {}
+        if plan:
+            result |= schedule(plan["groups"], plain(given["hosts"]), (task_vars or {})["hostvars"])
+        return result | {"changed": False, "plan": plan}

@@ -1,0 +1,116 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan a change of the API endpoint from the results that the hosts have registered.
+
+Reads the result of `endpoint_info` that each host has registered. Prints the findings and the plan. Fails if a finding
+is fatal.
+
+Options:
+    roles: The roles of each host.
+    endpoint: The new endpoint as an address or a name, with an optional port.
+    vip: The new VIP.
+    port: The port at the new VIP.
+    places: `endpoint_cluster#module:places`.
+    references: `endpoint_cluster#module:references`.
+    certificate_names: The value of `kube_control_plane_cert_sans`.
+    provider: The value of `kube_cni`.
+    uses_proxy: Whether the nodes use an HTTP proxy.
+    retire: Retire the previous endpoint.
+    force: Retire it even if clients or objects still use it.
+    preview: Only return `plan`, to find the addresses for `references`. Prints nothing and ignores the findings.
+
+Results:
+    members: The hosts in order, each with its `name` and `group`. Empty in check mode.
+    plan: The values that apply to the whole run.
+    findings: The warnings and the fatal problems.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address, parse_address
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import with_port
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
+    CONTROL_PLANE,
+    LOAD_BALANCER,
+    WORKER,
+    EndpointFacts,
+    EndpointMachine,
+    EndpointRequest,
+    StoredEndpoints,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import PREFIX, plan_endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import Endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import vrid
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ENDPOINT_STATE
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
+
+SPEC: dict[str, Any] = {
+    "roles": {"type": "dict", "required": True},
+    "endpoint": {"type": "str", "required": True},
+    "vip": {"type": "str", "required": True},
+    "port": {"type": "int", "required": True},
+    "places": {"type": "dict", "required": True},
+    "references": {"type": "list", "elements": "str", "default": []},
+    "certificate_names": {"type": "list", "elements": "str", "default": []},
+    "provider": {"type": "str", "default": "none"},
+    "uses_proxy": {"type": "bool", "default": False},
+    "retire": {"type": "bool", "default": False},
+    "force": {"type": "bool", "default": False},
+    "preview": {"type": "bool", "default": False},
+}
+
+
+def read_machine(name: str, roles: list[str], hostvars: Mapping[str, Any]) -> EndpointMachine:
+    result = plain(result_of(untemplated(hostvars, name), [ENDPOINT_STATE]))
+    if "endpoint" not in result:
+        return EndpointMachine(name, tuple(roles), problem=problem_of(result)[1])
+    return EndpointMachine(name, tuple(roles), address_of(name, hostvars[name]), **result["endpoint"])
+
+
+def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endpoint:
+    """An invalid VIP or router ID passes here, because site's preflight reports it."""
+    balancer = next((name for name, roles in options["roles"].items() if LOAD_BALANCER in roles), None)
+    vip, router = options["vip"], 0
+    if is_address(vip):
+        vip = str(parse_address(vip))
+        given = str(hostvars[balancer].get("kube_lb_vrid", 0)) if balancer else ""
+        router = (int(given) or vrid(vip)) if given.isdigit() else 0
+    return Endpoint(vip, options["port"], with_port(options["endpoint"], options["port"]), router)
+
+
+class Step(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        hostvars = task_vars["hostvars"]
+        machines = [
+            read_machine(name, roles, hostvars)
+            for name, roles in options["roles"].items()
+            if {CONTROL_PLANE, WORKER, LOAD_BALANCER}.intersection(roles)
+        ]
+        request = EndpointRequest(
+            read_target(options, hostvars),
+            **{name: options[name] for name in ("retire", "force", "certificate_names", "provider", "uses_proxy")},
+            inventory=tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or []),
+        )
+        facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"])
+        plan = plan_endpoint(facts, request)
+        if options["preview"]:
+            return {"plan": dict(plan.values)}
+        result = self.report_findings(plan.findings, len(machines))
+        if plan.is_refused:
+            return result
+        self._display.display("\n".join(plan.lines))
+        # In check mode, only site's preflight follows.
+        groups = {name: hosts for name, hosts in plan.groups.items() if name == "checked" or not self._task.check_mode}
+        members = group_members({f"{PREFIX}{name}": hosts for name, hosts in groups.items()})
+        return {**result, "plan": dict(plan.values), "members": members}

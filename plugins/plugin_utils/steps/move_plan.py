@@ -1,0 +1,130 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check whether a node can be moved to its new address, and print the plan. Changes nothing.
+
+Checks whether a node can be moved to the address that the inventory has for it, and prints the findings and the steps.
+Fails if a finding is fatal. Changes nothing. Reads the results of `node_info`, `move_host` and `etcd_info` that the
+`move_node` playbook has registered.
+
+Options:
+    node: Exact inventory name of the node.
+    cluster: The `layout` result of `cluster_layout`.
+    preflight: The result of `site_plan`. Findings that the move does not resolve are reported.
+    api: The result of `cluster_info`. A failed result means that the API is down.
+    vip: The value of `kube_vip`.
+    drains: The pods that cannot be evicted, from `kube_drain`.
+    policy: The drain policy.
+    allow_downtime: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
+
+Results:
+    findings: Problems and warnings, each with `host`, `check`, `level`, `found` and `next_step`.
+    plan: The `old` and `new` addresses, and the steps that the move needs.
+    members: The `name`, `groups` and firewall `openings` of each host. Empty in check mode, or if nothing moves.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict, fields
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move.facts import MoveFacts, MoveRequest, MoveStatus
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move.plan import (
+    MovePlan,
+    etcd_endpoints,
+    openings_for_both,
+    plan_move,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    MOVE_ETCD,
+    MOVE_STATUS,
+    PREFLIGHT_FACTS,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+
+
+def read_facts(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> MoveFacts:
+    hostvars, names = task_vars["hostvars"], task_vars["ansible_play_hosts_all"]
+    results = {str(name): result_of(untemplated(hostvars, name), [PREFLIGHT_FACTS]) for name in names}
+    own = untemplated(hostvars, options["node"]) if options["node"] in results else {}
+    status, etcd = plain(result_of(own, [MOVE_STATUS]).get("status")), plain(result_of(own, [MOVE_ETCD]).get("etcd"))
+    cluster, site = options["api"].get("cluster"), options["preflight"]
+    nodes = {
+        node["name"]: [one["address"] for one in node["addresses"] if one["type"] == "InternalIP"]
+        for node in (cluster or {}).get("nodes") or []
+    }
+    return MoveFacts(
+        layout=ClusterLayout(**{one.name: options["cluster"][one.name] for one in fields(ClusterLayout)}),
+        hosts={name: parse_node_info(name, plain(one["node"])) for name, one in results.items() if "node" in one},
+        status=MoveStatus(**status) if status else None,
+        nodes=nodes if cluster else None,
+        etcd=Cluster(tuple(map(Member.from_dict, etcd["members"]))) if etcd else None,
+        preflight=[Finding(**one) for one in site["findings"]],
+        joining=site["plan"]["joined"],
+        blocked=options["drains"],
+    )
+
+
+def members(plan: MovePlan, facts: MoveFacts, openings: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """The groups and inputs of each host. Load balancers come first, as in site."""
+    layout = facts.layout
+    everyone = [*layout.load_balancers, *layout.nodes, *layout.etcd_machines]
+    groups = {
+        "kube_move": [plan.node],
+        "kube_move_firewall": list(openings),
+        "kube_move_balancers": plan.balancers,
+        "kube_move_peers": plan.peers,
+        "kube_move_site": [] if plan.waiting else everyone,
+    }
+    found = [
+        {
+            "name": name,
+            "groups": [group for group, names in groups.items() if name in names],
+            "openings": openings_for_both(facts.hosts[name], openings[name]) if name in openings else [],
+        }
+        for name in dict.fromkeys(everyone)
+    ]
+    return [one for one in found if one["groups"]]
+
+
+class Step(PlanAction):
+    """Prints the findings and the plan. Fails if a finding is fatal."""
+
+    SPEC = {  # noqa: RUF012 - a class variable of the base class
+        "node": {"type": "str", "required": True},
+        "cluster": {"type": "dict", "required": True},
+        "preflight": {"type": "dict", "required": True},
+        "api": {"type": "dict", "required": True},
+        "vip": {"type": "str", "default": ""},
+        "drains": {"type": "list", "elements": "dict", "default": []},
+        "policy": {"type": "str", "default": "fail"},
+        "allow_downtime": {"type": "bool", "default": False},
+    }
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
+        request = MoveRequest(options["node"], options["vip"], options["allow_downtime"], options["policy"], inventory)
+        facts = read_facts(options, task_vars)
+        plan = plan_move(request, facts)
+        findings = [*plan.findings, *drain_warnings([plan.node] if plan.drain else [], task_vars["hostvars"])]
+        show_findings(self._display, findings, len(facts.hosts))
+        result = {"findings": [one.as_dict() for one in findings]}
+        if plan.is_refused:
+            return {**result, "failed": True, "msg": text_tables.failure_text(findings)}
+        self._display.display("\n".join(plan.lines()))
+        values = {name: value for name, value in asdict(plan).items() if name != "findings"}
+        values["etcd_endpoints"] = etcd_endpoints(plan.node, facts.layout.etcd_hosts, facts.layout.etcd_urls)
+        values["ca_pem"] = options["preflight"]["plan"]["ca_pem"] or facts.hosts[plan.node].kubernetes.ca_pem
+        runs = plan.moves and not self._task.check_mode
+        openings = options["preflight"]["plan"]["openings"]
+        return {**result, "plan": plain(values), "members": members(plan, facts, openings) if runs else []}

@@ -1,0 +1,182 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the controller and a playbook's options before anything else runs.
+
+This file and its imports must load on ansible-core 2.14, so that the version check can report an old controller.
+
+Fails if ansible-core is older than 2.19. Validates the options in `playbooks/NAME.meta.yml`, and those of imported
+playbooks, for every host in the play. All invalid values are reported in one error. No variable is set or converted. A
+missing required option is left to the playbook, whose error can show what to type for this cluster. Warns about
+deprecated option names, and about `group_vars` or `host_vars` next to a wrapper playbook, which Ansible does not apply
+to imported plays. Use it with `run_once`.
+
+Options:
+    playbook: Name of a public playbook, such as `upgrade`.
+    tags_only: Only warn if the tags of the run skip the playbook.
+
+Results:
+    error: The parts of the error message, under the keys `what`, `where`, `found` and `next`.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from ansible import context
+from ansible.errors import AnsibleError
+from ansible.utils.display import Display
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES, deprecate
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
+
+SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}, "tags_only": {"type": "bool", "default": False}}
+
+MINIMUM_ANSIBLE = (2, 19)
+MAX_HOSTS_SHOWN = 3
+# Option name, then the value as JSON, then the hosts that have this value.
+GivenValues = dict[str, dict[str, list[str]]]
+
+
+def check_ansible_version(version: Mapping[str, Any]) -> None:
+    """version: the magic variable ansible_version."""
+    if (version["major"], version["minor"]) < MINIMUM_ANSIBLE:
+        minimum = ".".join(map(str, MINIMUM_ANSIBLE))
+        raise RefusedError(
+            f"quorum.kubeadm requires ansible-core {minimum} or newer. Nothing was changed",
+            where="the controller",
+            found=f"ansible-core {version['full']}",
+            next_step="Install a newer version with Python 3.11 or newer, then run the playbook again: python3 -m venv "
+            f"~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'",
+        )
+
+
+def ignored_variable_folders(playbooks: Sequence[str], playbook_dir: str, inventories: Sequence[str]) -> Iterator[Path]:
+    """Find group_vars and host_vars next to a wrapper playbook. Ansible does not apply them to imported plays."""
+    sources = [Path(source).resolve() for source in inventories if Path(source).exists()]
+    loaded = {Path(playbook_dir).resolve(), *(source if source.is_dir() else source.parent for source in sources)}
+    wrappers = {Path(playbook).parent.resolve() for playbook in playbooks if Path(playbook).is_file()}
+    for directory in sorted(wrappers - loaded):
+        yield from (directory / name for name in ("group_vars", "host_vars") if (directory / name).is_dir())
+
+
+def check_values(playbook: str, given: GivenValues, host_count: int) -> None:
+    """Report all invalid values in one error. Each distinct value is checked once, however many hosts have it."""
+    options = specs.by_spelling(specs.accepted_options(playbook))
+    problems, fixes = [], []
+    for name, values in given.items():
+        for text, hosts in values.items():
+            value = json.loads(text)
+            if valid := expected(options[name], value):
+                scope = f" on {_host_list(hosts)}" if len(hosts) < host_count else ""
+                # A mapping may contain secrets, as a malformed kube_addons does.
+                problems.append(f"{name} is {'a mapping' if isinstance(value, dict) else repr(value)}{scope}")
+                fixes.append(f"{name} to {valid}")
+    if problems:
+        raise InputError(
+            f"{'An option is' if len(problems) == 1 else 'Several options are'} invalid. Nothing was changed",
+            where=f"playbook quorum.kubeadm.{playbook}",
+            found="; ".join(problems),
+            next_step=f"Set {'; set '.join(dict.fromkeys(fixes))}",
+        )
+
+
+def _host_list(hosts: Sequence[str]) -> str:
+    hidden = len(hosts) - MAX_HOSTS_SHOWN
+    return ", ".join(hosts[:MAX_HOSTS_SHOWN]) + (f" and {hidden} more" if hidden > 0 else "")
+
+
+def warn_about_aliases(playbook: str, given: GivenValues) -> None:
+    for name, option in specs.accepted_options(playbook).items():
+        for alias in given.keys() & option.get("aliases", ()):
+            deprecate(f"The playbook option `{alias}`", name)
+            if name in given and given[name] != given[alias]:
+                Display().warning(f"Both {name} and its old name {alias} are set. {alias} takes precedence; remove it.")
+
+
+def warn_if_skipped(playbook: str, import_tags: Collection[str]) -> None:
+    if selection.is_skipped_by_tags(import_tags, context.CLIARGS):
+        tags = f"the tags {', '.join(sorted(import_tags))}" if import_tags else "no tags"
+        cause = " ".join(selection.task_filters(context.CLIARGS))
+        Display().warning(f"quorum.kubeadm.{playbook} is skipped because of {cause}. Its import has {tags}.")
+
+
+class Step(StepAction):
+    """Runs on the controller and connects to no host."""
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        try:
+            self._check(task_vars or {})
+        except KubeadmError as exc:
+            return result | {"changed": False, "failed": True} | exc.result()
+        return result | {"changed": False}
+
+    def _check(self, variables: Mapping[str, Any]) -> None:
+        check_ansible_version(variables["ansible_version"])
+        _validated, arguments = self.validate_argument_spec(SPEC)
+        playbook = str(arguments["playbook"])
+        selection.check_task_filters(context.CLIARGS)
+        if arguments["tags_only"]:
+            warn_if_skipped(playbook, {str(tag) for tag in self._task.tags} - {"always"})
+            return
+        if playbook not in specs.public_playbooks():
+            raise InputError(
+                "The playbook has no argument specification",
+                where=str(specs.PLAYBOOKS),
+                found=f"no file {playbook}{specs.SUFFIX}",
+                next_step=f"Use one of {', '.join(specs.public_playbooks())}",
+            )
+        check_inventory_files(variables.get("ansible_inventory_sources", ()), variables.get("groups", ()), self._loader)
+        for folder in ignored_variable_folders(
+            context.CLIARGS.get("args") or (), variables["playbook_dir"], variables.get("ansible_inventory_sources", ())
+        ):
+            Display().warning(
+                f"Ansible does not apply {folder} to the imported quorum.kubeadm playbooks. "
+                "If it contains cluster settings, move them next to the inventory."
+            )
+        hosts = [str(host) for host in variables["ansible_play_hosts_all"]]
+        given = self._given_values(list(specs.by_spelling(specs.accepted_options(playbook))), hosts, variables)
+        warn_about_aliases(playbook, given)
+        check_values(playbook, given, len(hosts))
+        extra = read_extra_variables(self._loader)
+        inventory_names = {*variables["groups"], *variables["groups"]["all"]}
+        unknown = UnknownOptions(playbook, extra, {*all_options(), *VARIABLES}, inventory_names)
+        with_value = [name for name, values in given.items() if any(map(json.loads, values))]
+        for text in (*unknown.check(with_value), *check_cluster_wide(playbook, variables)):
+            Display().warning(text)
+        if limit := variables.get("ansible_limit"):
+            values = {name: list(map(json.loads, given.get(name, ()))) for name in specs.accepted_options(playbook)}
+            selection.check_limit(playbook, str(limit), hosts, variables["groups"], values)
+
+    def _given_values(self, names: Sequence[str], hosts: Sequence[str], variables: Mapping[str, Any]) -> GivenValues:
+        given: GivenValues = {}
+
+        def collect(host: str, scope: Mapping[str, Any], render: Callable[[Any], Any]) -> None:
+            for name in (name for name in names if name in scope):
+                try:
+                    value = plain(render(scope[name]))
+                except AnsibleError:
+                    # A template may refer to role defaults or facts, which this play has not loaded.
+                    continue
+                given.setdefault(name, {}).setdefault(json.dumps(value, default=str), []).append(host)
+
+        for host in hosts:
+            if host == variables["inventory_hostname"]:
+                # Unlike hostvars, the task's variables include the `vars` of an import_playbook.
+                collect(host, variables, self._templar.template)
+            else:
+                collect(host, variables["hostvars"][host], lambda value: value)
+        return given

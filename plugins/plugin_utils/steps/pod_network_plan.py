@@ -1,0 +1,125 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan a change of the pod network, and print it. Changes nothing.
+
+Compares what the cluster runs with the inventory, and prints what will be done. Fails if that is not possible. Runs on
+the controller and connects to nothing. Use it with `run_once`.
+
+Options:
+    operation: `upgrade` keeps the provider, `migrate` moves from flannel to Cilium or rolls that back.
+    running: `pod_network_info#module:network`.
+    variables: The variables of the roles `kube_inputs` and `kube_cni` by name.
+    control_planes: Names of the control planes, for `migrate`.
+    workers: Names of the workers.
+    others: The networks and addresses that Cilium's pod CIDR must not overlap, by name.
+    last: The last node of this run. Empty for all nodes.
+    drains: `kube_drain#module:blocked` for the nodes.
+    policy: The drain policy. With `fail`, a pod that cannot be evicted now is a fatal finding.
+    image_repository: The repository of the Kubernetes images. If set, `probe_image` is returned.
+
+Results:
+    probe_image: The default image of the test pods.
+    members: The hosts of each play in order, each with its `name` and `group`. Empty in check mode.
+    plan: For an upgrade `provider`, and the versions `running` and `target`. For a migration `target`, the provider;
+        `nodes`, `done` and `later`, node names in order; `pool`, Cilium's pod CIDR; `has_work` (formerly `works`),
+        whether there is anything to do. `serial`, the sizes of the batches. `prepares`, whether Cilium must start
+        alongside flannel; `node_config` enables it on labeled nodes. `finishes`, whether the provider in `removed` is
+        removed. `leftovers`, the files that it leaves on nodes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.migration import (
+    MigrationRequest,
+    migration_text,
+    plan_migration,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import parse_networks
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import check_watch, parse_pod_network
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
+
+SPEC: dict[str, Any] = {
+    "operation": {"type": "str", "choices": ["upgrade", "migrate"], "required": True},
+    "running": {"type": "dict", "required": True},
+    "variables": {"type": "dict", "required": True},
+    "control_planes": {"type": "list", "elements": "str", "default": []},
+    "workers": {"type": "list", "elements": "str", "default": []},
+    "others": {"type": "dict", "default": {}},
+    "last": {"type": "str", "default": ""},
+    "drains": {"type": "list", "elements": "dict", "default": []},
+    "policy": {"type": "str", "choices": ["fail", "wait", "force"], "default": "fail"},
+    "image_repository": {"type": "str", "default": ""},
+}
+
+
+class Step(StepAction):
+    """Runs on the controller and connects to nothing."""
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _validated, validated = self.validate_argument_spec(SPEC)
+        options, inventory = plain(validated), (task_vars or {}).get("ansible_inventory_sources") or []
+        try:
+            check_watch(options["variables"])
+            if options["image_repository"]:
+                result["probe_image"] = probe_image(options["image_repository"], options["variables"]["kube_version"])
+            if options["operation"] == "upgrade":
+                return result | {"changed": False, "plan": self._upgrade(options)}
+            result |= self._migrate(options, tuple(map(str, inventory)), task_vars or {})
+            if self._task.check_mode:
+                result["members"] = []
+            return add_old_results("pod_network_plan", result | {"changed": False})
+        except KubeadmError as exc:
+            return result | {"failed": True, **exc.result()}
+
+    def _upgrade(self, options: Mapping[str, Any]) -> dict[str, Any]:
+        plan = plan_network_upgrade(parse_networks(options["running"]), parse_pod_network(options["variables"]))
+        self._display.display(plan.text())
+        return asdict(plan)
+
+    def _migrate(
+        self, options: Mapping[str, Any], inventory: tuple[str, ...], task_vars: Mapping[str, Any]
+    ) -> dict[str, Any]:
+        pools = read_pools([*options["control_planes"], *options["workers"]], task_vars)
+        request = MigrationRequest(
+            parse_pod_network(options["variables"]),
+            tuple(options["control_planes"]),
+            tuple(options["workers"]),
+            options["others"],
+            options["last"],
+            inventory,
+            pools,
+        )
+        running = parse_networks(options["running"])
+        plan = plan_migration(request, running)
+        findings = [*plan.findings, *blocked(options["drains"], plan.nodes, options["policy"])]
+        findings += drain_warnings(plan.nodes, task_vars["hostvars"])
+        is_fatal = any(finding.level == FATAL for finding in findings)
+        show_findings(self._display, findings, len(request.names))
+        if is_fatal:
+            return {"failed": True, "msg": report.failure_text(findings)}
+        self._display.display("\n".join([migration_text(plan, running.nodes), *pools.describe(plan.nodes, plan.nodes)]))
+        summary = plan.as_dict() | {"serial": pools.serial(plan.nodes)}
+        groups = {
+            "kube_migration_all": request.names if summary["has_work"] else (),
+            "kube_migration_nodes": plan.nodes,
+            "kube_roll_resume": sorted(pools.pending - set(plan.nodes)),
+        }
+        return {"plan": summary, "members": group_members(groups)}

@@ -1,0 +1,184 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan the renewal of certificates from the hosts' registered results, and print it. Changes nothing.
+
+Reads the results that the hosts have registered under the names in the `*_register` options. Prints every step on every
+host. Fails and lists all reasons if a CA cannot sign new certificates, or if the API is down and either no certificate
+has expired or a majority of the etcd hosts is unreachable.
+
+Options:
+    hosts: Name of each host and its roles, as `certificate_renewal#module:roles`. If empty, they follow from the lists
+        of hosts.
+    control_planes: Names of the control planes.
+    etcd_hosts: Names of the etcd hosts, which are the control planes or the external etcd machines.
+    workers: Names of the workers.
+    balancers: Names of the load balancers.
+    renewal_registers: Names under which the hosts registered `certificate_renewal` in check mode. Each host uses one of
+        them.
+    control_plane_register: Name under which the control planes registered `control_plane_info`.
+    balancer_register: Name under which the load balancers registered `lb_backend`.
+    etcd_register: Name under which `etcd_info` was registered, once for all hosts.
+    cluster_register: Name under which `cluster_info` was registered, once for all hosts.
+
+Results:
+    members: The hosts of each play in order, each with its `name` and `group`. Empty in check mode.
+    kubeconfig_host: A control plane that responded, or an empty string.
+    kubelet_versions: The kubelet version of each node. Empty if the API is down.
+    plan: `mode` is `nothing`, `rolling`, or `expired`. With `expired`, all files are renewed before anything is
+        restarted. `api_down` (formerly `dead`) is true if no API server can be used. `has_work` (formerly `works`) is
+        true if there is something to do and nothing is refused. `report` and `refusals` are lines for the operator.
+        `groups` lists the hosts of each play, in order. `checked_first`, the hosts whose safety check also runs before
+        the first change. `stages` for the control planes, as in `certificate_renewal`; `gate_seconds`, how long to wait
+        until a safety check allows the next restart; `etcd_source`, an external etcd machine that signs the control
+        planes' client certificates, or empty.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible import constants
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import (
+    HostRenewal,
+    RenewalPlan,
+    host_roles,
+    plan_renewal,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    BALANCER_STATE,
+    RENEWAL_CHECKS,
+    RENEWAL_CLUSTER,
+    RENEWAL_CONTROL_PLANE,
+    RENEWAL_ETCD,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
+
+NAMES = {"type": "list", "elements": "str", "default": []}
+SPEC: dict[str, Any] = {
+    "hosts": {"type": "dict", "default": {}},
+    "control_planes": NAMES,
+    "etcd_hosts": NAMES,
+    "workers": NAMES,
+    "balancers": NAMES,
+    "renewal_registers": {**NAMES, "default": list(RENEWAL_CHECKS)},
+    "control_plane_register": {"type": "str", "default": RENEWAL_CONTROL_PLANE},
+    "balancer_register": {"type": "str", "default": BALANCER_STATE},
+    "etcd_register": {"type": "str", "default": RENEWAL_ETCD},
+    "cluster_register": {"type": "str", "default": RENEWAL_CLUSTER},
+}
+
+
+def host_renewal(
+    name: str,
+    roles: list[str],
+    variables: Mapping[str, Any],
+    drained_on: tuple[str, ...] = (),
+    *,
+    renewal_registers: Sequence[str] = RENEWAL_CHECKS,
+    control_plane_register: str = RENEWAL_CONTROL_PLANE,
+) -> HostRenewal:
+    """Combine the results that a host has registered."""
+    # A task that was skipped on this host has a register, too.
+    results = [
+        result
+        for register in renewal_registers
+        if (result := plain(variables.get(register) or {})) and not result.get("skipped")
+    ]
+    renewal = results[0] if results else {}
+    if "plan" not in renewal:
+        return HostRenewal(name, tuple(roles), error=problem_of(renewal)[1])
+    components = plain(variables.get(control_plane_register) or {}).get("control_plane") or {}
+    api_ready = bool(components.get("api"))
+    steps = tuple(renewal["steps"])
+    return HostRenewal(name, tuple(roles), renewal["plan"], steps, api_ready=api_ready, drained_on=drained_on)
+
+
+def draining_balancers(name: str, results: Mapping[str, Mapping[str, Any]]) -> tuple[str, ...]:
+    """Load balancers that send a control plane no new connections. `results` are those of lb_backend."""
+    servers = {balancer: (result.get("servers") or {}).get(name) or {} for balancer, result in results.items()}
+    return tuple(sorted(balancer for balancer, server in servers.items() if server.get("admin", "ready") != "ready"))
+
+
+def etcd_leader(result: Mapping[str, Any]) -> str:
+    """The name of the etcd leader, or "" if no member reported one."""
+    members = (result.get("etcd") or {}).get("members") or []
+    return next((str(one["name"]) for one in members if one.get("leader")), "")
+
+
+def api_error(result: Mapping[str, Any]) -> str:
+    """Why the API is unavailable, or "" if it responded."""
+    return "" if result.get("cluster") else problem_of(result)[1]
+
+
+def responding_control_plane(hosts: Sequence[HostRenewal]) -> str:
+    """The first control plane that could be checked, or "" if there is none."""
+    return next((host.name for host in hosts if "control_plane" in host.roles and host.plan is not None), "")
+
+
+def kubelet_versions(result: Mapping[str, Any]) -> dict[str, str]:
+    """The version that each node reports in this cluster_info result. Empty if the API is down."""
+    nodes = (result.get("cluster") or {}).get("nodes") or []
+    return {node["name"]: node["kubelet_version"] for node in nodes if node.get("kubelet_version")}
+
+
+def plan_text(plan: RenewalPlan, *, effects: bool) -> str:
+    """Format the plan for the operator."""
+    title = "WILL BE DONE NOW" if plan.can_start and effects else "WOULD BE DONE" if plan.can_start else "FOUND"
+    lines = ["", f"CERTIFICATES: {title}", *(f"  {line}" for line in plan.report)]
+    if plan.refusals:
+        lines += ["REFUSED, NOTHING WAS CHANGED", *(f"  {line}" for line in plan.refusals)]
+    return "\n".join([*lines, ""])
+
+
+class Step(StepAction):
+    """Prints the findings and the plan. Fails if the renewal is not safe."""
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        _validated, options = self.validate_argument_spec(SPEC)
+        hostvars = (task_vars or {})["hostvars"]
+        options = plain(options)
+        hosts = options["hosts"] or host_roles(options["control_planes"], options["etcd_hosts"], options["workers"])
+        # These tasks ran once, and their result is registered on every host of the play.
+        etcd, cluster = (self._first(hostvars, hosts, options[f"{what}_register"]) for what in ("etcd", "cluster"))
+        balancers = {
+            name: plain(hostvars[name].get(options["balancer_register"]) or {}) for name in options["balancers"]
+        }
+        registers = {name: options[name] for name in ("renewal_registers", "control_plane_register")}
+        renewals = [
+            host_renewal(name, roles, hostvars[name], draining_balancers(name, balancers), **registers)
+            for name, roles in hosts.items()
+        ]
+        plan = plan_renewal(renewals, etcd_leader(etcd), api_error(cluster))
+        color = constants.COLOR_ERROR if plan.refusals else constants.COLOR_OK
+        self._display.display(plan_text(plan, effects=not self._task.check_mode), color=color)
+        result.update(
+            changed=False,
+            plan=plan.as_dict(),
+            members=[] if self._task.check_mode else group_members(plan.groups),
+            kubeconfig_host=responding_control_plane(renewals),
+            kubelet_versions=kubelet_versions(cluster),
+        )
+        add_old_results("renewal_plan", result)
+        if plan.refusals:
+            refusal = RefusedError(
+                "The certificates cannot be renewed now; nothing was changed",
+                where="; ".join(sorted(hosts)),
+                found="; ".join(plan.refusals),
+                next_step="Fix these problems, then run the same playbook again. See docs/certificates.md",
+            )
+            result.update(failed=True, **refusal.result())
+        return result
+
+    @staticmethod
+    def _first(hostvars: Mapping[str, Any], hosts: Mapping[str, Any], register: str) -> dict[str, Any]:
+        results = (plain(hostvars[name].get(register)) for name in hosts)
+        return next((one for one in results if isinstance(one, dict) and one), {})

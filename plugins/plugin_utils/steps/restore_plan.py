@@ -1,0 +1,108 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan the restore of a snapshot from the hosts' registered results, and report the data loss. Changes nothing.
+
+Reads the results that the control planes and etcd hosts have registered under `data_register` and `etcd_register`.
+Prints the state of every host, the age and the cluster of the snapshot, what will be lost, the steps, and the text that
+`acknowledge` has to repeat. The members of the new cluster are all `hosts` that can start an etcd and are not in
+`lost`. Fails when the snapshot is damaged, missing, or different on several hosts; when a host's etcdutl cannot restore
+it or its disk is too full; when an unreachable host is not in `lost`, or a host in `lost` is reachable or still
+answers; when a member is running that is not in the inventory; and when `acknowledge` is a different text. Never
+changes a host. Also fails if the controller's clock is wrong, or no control plane has an encryption key that the
+snapshot needs.
+
+Options:
+    workers: Names of the workers. Their kubelets are restarted.
+    lost: Unreachable hosts that you confirm are permanently lost.
+    etcd_register: Name under which the etcd hosts registered `etcd_info`.
+    hosts: Names of all etcd hosts.
+    control_planes: Names of all control planes.
+    addresses: Addresses of all etcd hosts and control planes, by name.
+    acknowledge: The confirmation text that a run without this option printed. It acknowledges the data loss.
+    min_revision: Resume above this etcd revision, even if the clock suggests a lower one.
+    ignore_keys: Encryption keys, like `secretbox:key1`, whose absence does not stop the restore.
+    data_register: Name under which the control planes and etcd hosts registered `etcd_restore` with `state=examined`.
+    snapshot: Path of the snapshot.
+    snapshot_host: Host that has the snapshot. If empty, all hosts are searched.
+    copy_path: Destination of the snapshot on hosts that do not have it.
+    cluster: Name of the cluster, which is compared with the one in the snapshot's file name.
+
+Results:
+    plan: `confirmation`, the text that `acknowledge` has to repeat; `report`, `steps` and `refusals`, lists of lines
+        for the user. `source`, `path` and `sha256` of the snapshot (`source` is its host). `members`, name to peer URL,
+        and `token` of the new cluster. The hosts that the snapshot is copied to (`copies`), that restore it
+        (`prepare`), that are stopped first (`stop`), that start etcd (`start`) and the API server (`serve`), and that
+        join afterwards (`later`). `files`, the path of the snapshot on each host that restores it. `copy_path` and
+        `lost`, as in the options. `groups`, group to hosts, for the plays that carry out the plan. Empty unless it is
+        confirmed and allowed. `group_members`, the same as a list of `name` and `group`. `added_keys`, for each control
+        plane the retired encryption keys that it gets, by name and source. `next`, the commands to run afterwards.
+        `confirmed`, whether the plan is confirmed and allowed. `finishes`, whether it only starts what an interrupted
+        run has stopped.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from typing import Any, ClassVar
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan, plan_restore
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
+    InPlacePlanAction,
+    extra_options,
+    format_plan,
+    inventory_hosts,
+    new_token,
+    with_keys,
+)
+
+
+def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = True, **extra: object) -> str:
+    """Format the plan, including the complete command that confirms it."""
+    options: dict[str, Any] = {
+        "snapshot": request.snapshot,
+        "snapshot_host": request.snapshot_host,
+        "restore_lost": request.lost,
+        **extra,
+        "restore_acknowledge": plan.confirmation,
+    }
+    command = playbook_command("restore_etcd", **{name: value for name, value in options.items() if value})
+    return format_plan(plan, command, effects=effects)
+
+
+class Step(InPlacePlanAction):
+    """Decides whether etcd may be restored from a snapshot, and on which hosts."""
+
+    OPTIONS: ClassVar[Mapping[str, Any]] = {
+        "snapshot": {"type": "str", "required": True},
+        "snapshot_host": {"type": "str", "default": ""},
+        "copy_path": {"type": "path", "default": "/var/lib/quorum-kubeadm/restore/snapshot.db"},
+        "cluster": {"type": "str", "default": ""},
+    }
+    REFUSED = "etcd cannot be restored now; nothing was changed"
+
+    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, effects: bool) -> tuple[Any, str]:
+        inventory, lost = inventory_hosts(options), tuple(options["lost"])
+        request = RestoreRequest(
+            options["snapshot"], options["snapshot_host"], lost, options["acknowledge"], options["cluster"]
+        )
+        now = time.time()
+        hosts = restore_hosts(options, hostvars)
+        plan = plan_restore(hosts, request, now, new_token(options, now))
+        snapshot = next((host.snapshot for host in hosts if host.name == plan.source), {})
+        plan, keys = with_keys(plan, snapshot, plan.serve, options, hostvars)
+        result = {
+            **plan.as_dict(),
+            "files": {name: options["copy_path"] if name in plan.copies else plan.path for name in plan.prepare},
+            "copy_path": options["copy_path"],
+            "lost": lost,
+            "groups": play_groups.restore_groups(plan, inventory, tuple(keys.additions)),
+            "added_keys": keys.as_dict(),
+            "next": play_groups.after_restore(plan, inventory, lost) + keys.next_steps(),
+        }
+        return result, plan_text(plan, request, effects=effects, **extra_options(options))

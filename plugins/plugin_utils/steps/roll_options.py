@@ -1,0 +1,69 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Validate a host's pool and task file options.
+
+Runs on every host before the plan of a rolling change, which reads the registered results.
+
+Options:
+    pools: Inventory groups in the order of the run, as a list or separated by commas.
+    only: The inventory groups to change, as a list or separated by commas. Defaults to all.
+    batches: The batch size of each inventory group.
+    batch: The host's batch size, unless `batches` has one for its pool.
+    before_tasks: Task files on the controller to run before the host is changed.
+    after_tasks: Task files on the controller to run after the host has returned to service.
+
+Results:
+    pools: `pools` as a list.
+    only: `only` as a list.
+    batches: The value of `batches`.
+    batch: The value of `batch`.
+    before_tasks: The absolute paths of `before_tasks`.
+    after_tasks: The absolute paths of `after_tasks`.
+    pending_file: The file on the host that exists until `after_tasks` have succeeded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.errors import AnsibleError
+
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import (
+    PENDING_FILE,
+    names_in,
+    task_files,
+)
+
+SPEC: dict[str, Any] = {
+    "pools": {"type": "raw"},
+    "only": {"type": "raw"},
+    "batches": {"type": "dict", "default": {}},
+    "batch": {"type": "raw", "default": 1},
+    "before_tasks": {"type": "raw"},
+    "after_tasks": {"type": "raw"},
+}
+
+
+class Step(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        return {
+            "pools": names_in(options["pools"]),
+            "only": names_in(options["only"]),
+            "batches": options["batches"],
+            "batch": options["batch"],
+            "before_tasks": task_files("roll_before_tasks", options["before_tasks"], self._load),
+            "after_tasks": task_files("roll_after_tasks", options["after_tasks"], self._load),
+            "pending_file": PENDING_FILE,
+        }
+
+    def _load(self, path: str) -> object:
+        """Use Ansible's loader, which can read vaulted files."""
+        try:
+            return self._loader.load_from_file(path)
+        except AnsibleError as exc:
+            raise ValueError(str(exc)) from exc

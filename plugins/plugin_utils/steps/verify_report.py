@@ -1,0 +1,217 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check all results of the playbook `verify`, print one table, and fail if a check failed.
+
+Combines the results of `node_info` for every host, of `etcd_info` and of `cluster_verify`, prints them as one table,
+and fails if a row has the status `fail`. Adds the rows `hosts`, `services`, `vip`, `backends`, `etcd`, `certificates`
+and `backups` to those of `cluster_verify`. Runs on the controller without a connection to any host. Use it with
+`run_once`.
+
+Options:
+    control_planes: Names of the control-plane nodes.
+    workers: Names of the other nodes.
+    balancers: Names of the hosts with HAProxy and keepalived. Empty if another load balancer has the VIP.
+    absent: Names of machines that were removed. What they left behind is a failure, other leftovers are a warning.
+    balancer_register: Name of the variable with the registered result of `lb_backend` on load balancers.
+    backup_register: Name of the variable with the registered result of `etcd_backup` on backup hosts.
+    etcd_members: Names of the expected etcd members.
+    etcd_machines: Names of the external etcd hosts. Empty if etcd runs on the control planes.
+    vip: Virtual IP address of the API. It must be on exactly one machine.
+    cluster: Registered result of `cluster_verify`, even if it failed.
+    addons: Registered result of `addon_verify`, even if it failed or was skipped.
+    etcd: Registered result of `etcd_info`, even if it failed or was skipped.
+    node_register: Name of the variable with the registered result of `node_info` on every host of the play. If there
+        are several names, the first one that a host has is used.
+    certificate_register: Name of the variable with the registered result of `certificate_info`. It is optional.
+        Certificates are checked as in `certificate_report`.
+    certificate_warn_days: Warn about certificates that expire within this many days.
+    certificate_fail_days: Fail if a certificate expires within this many days.
+    output: With `table`, print a table. With `json`, print the JSON document as a single line that starts with
+        `{"verify":`.
+    output_file: Path of a file on the controller to which the JSON document is written. If empty, no file is written.
+
+Results:
+    counts: How many rows have each status.
+    msg: Summary, and the names of the failed checks.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Mapping
+from datetime import datetime, timezone
+from typing import Any
+
+from ansible.utils.display import Display
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import check_rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import check_address, lost_addresses
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import (
+    HostResults,
+    check_etcd,
+    check_eviction_guard,
+    check_hosts,
+    check_services,
+    check_vip,
+    has_failed,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import check_backends, fail_removed
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    BACKUP_STATUS,
+    VERIFY_BALANCER,
+    VERIFY_CERTIFICATES,
+    VERIFY_FACTS,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
+    certificates_of,
+    failure_reason,
+    write_document,
+)
+
+Result = Mapping[str, Any]
+SPEC: dict[str, Any] = {
+    "control_planes": {"type": "list", "elements": "str", "required": True},
+    "workers": {"type": "list", "elements": "str", "default": []},
+    "balancers": {"type": "list", "elements": "str", "default": []},
+    "absent": {"type": "list", "elements": "str", "default": []},
+    "balancer_register": {"type": "str", "default": VERIFY_BALANCER},
+    "backup_register": {"type": "str", "default": BACKUP_STATUS},
+    "etcd_machines": {"type": "list", "elements": "str", "default": []},
+    "etcd_members": {"type": "list", "elements": "str", "required": True},
+    "vip": {"type": "str", "required": True},
+    "cluster": {"type": "dict", "required": True},
+    "addons": {"type": "dict", "default": {}},
+    "etcd": {"type": "dict", "required": True},
+    "node_register": {"type": "list", "elements": "str", "default": [VERIFY_FACTS]},
+    "certificate_register": {"type": "str", "default": VERIFY_CERTIFICATES},
+    "certificate_warn_days": {"type": "float", "default": 30.0},
+    "certificate_fail_days": {"type": "float", "default": 7.0},
+    "output": {"type": "str", "choices": ["table", "json"], "default": "table"},
+    "output_file": {"type": "path", "default": ""},
+}
+
+
+def collect_nodes(
+    play_hosts: list[str], hostvars: Mapping[str, Any], registers: list[str]
+) -> tuple[dict[str, Any], dict[str, str]]:
+    """The result of node_info for each host of the play, None where it failed, and the reasons of the failures.
+
+    The first of `registers` that a host has is used.
+    """
+    nodes: dict[str, Any] = {}
+    errors = {}
+    for name in play_hosts:
+        result = result_of(untemplated(hostvars, name), registers)
+        nodes[name] = result.get("node")
+        if nodes[name] is None:
+            errors[name] = failure_reason(result)
+    return nodes, errors
+
+
+def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dict[str, str]], list[str]]:
+    """All rows, and notes about what was not checked."""
+    cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
+    rows = check_hosts(hosts) + check_services(hosts) + check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
+    rows += check_backends(args.get("backends") or {}, args["control_planes"])
+    if etcd.get("etcd"):
+        rows += fail_removed(check_etcd(etcd["etcd"], args["etcd_members"]), args.get("absent") or ())
+    else:
+        rows.append(_failed_call("etcd", etcd, "Check the logs of the etcd members"))
+    rows += check_etcd_start(hosts.results, args["etcd_members"], etcd.get("etcd") or {})
+    if "rows" not in cluster:
+        rows.append(_failed_call("api", cluster, "Check the API servers and the load balancers"))
+    if addons and "rows" not in addons and not addons.get("skipped"):
+        rows.append(_failed_call("add-ons", addons, "Check kube_addons in the inventory"))
+    rows += check_rotation(hosts.results)
+    rows += backup_status.check_backups(args.get("backups") or {}, time.time())
+    listed = [row.result() for row in rows]
+    returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
+    listed += [{key: str(value) for key, value in row.items()} for row in returned]
+    expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
+    unchecked = [name for name in expected if name not in hosts.results]
+    notes = [str(note) for result in (cluster, addons) for note in result.get("notes") or []]
+    if unchecked:
+        notes.append(f"hosts not checked, because this run was limited: {names(unchecked)}")
+    return listed, notes
+
+
+def judge_certificates(
+    args: Mapping[str, Any], play_hosts: list[str], hostvars: Mapping[str, Any]
+) -> list[dict[str, str]]:
+    """Check the certificates of the hosts on which they were read."""
+    register = args["certificate_register"]
+    checked = [name for name in play_hosts if "certificates" in result_of(untemplated(hostvars, name), [register])]
+    found, _missing = certificates_of(checked, hostvars, register)
+    if not found:
+        return []
+    limits = ExpiryLimits(datetime.now(timezone.utc), args["certificate_warn_days"], args["certificate_fail_days"])
+    rows = check_certificates(found, limits)
+    if has_failed(rows):
+        return certificate_table.for_verify(rows)
+    fine = Row("certificates", names(checked), "ok", certificate_table.first_end(found, limits.now))
+    return [fine.result(), *certificate_table.for_verify(rows)]
+
+
+def check_addresses(
+    nodes: Iterable[str], results: Mapping[str, Any], task_vars: Mapping[str, Any]
+) -> list[dict[str, str]]:
+    """A node that has lost its address is broken. One whose address has changed only in the inventory still works."""
+    inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
+    rows = []
+    for name in nodes:
+        if ((results.get(name) or {}).get("kubernetes") or {}).get("node_ip"):
+            node = parse_node_info(name, results[name])
+            status = "fail" if lost_addresses(node) else "warn"
+            found = check_address(name, [address_of(name, task_vars["hostvars"][name])], node, inventory)
+            rows += [Row("addresses", name, status, one.found, one.next_step).result() for one in found]
+    return rows
+
+
+def registered(names: Iterable[str], hostvars: Mapping[str, Any], register: str) -> dict[str, Any]:
+    """Return each host's registered result, skipping hosts that have none."""
+    results = {name: hostvars[name].get(register) for name in names if name in hostvars}
+    return {name: result for name, result in results.items() if result}
+
+
+def _failed_call(check: str, result: Result, step: str) -> Row:
+    return Row(check, "cluster", "fail", failure_reason(result), str((result.get("error") or {}).get("next") or step))
+
+
+class Step(StepAction):
+    """Runs on the controller without a connection to any host."""
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        values = task_vars or {}
+        _spec, args = self.validate_argument_spec(SPEC)
+        results, errors = collect_nodes(values["ansible_play_hosts_all"], values["hostvars"], args["node_register"])
+        nodes = tuple(dict.fromkeys((*args["control_planes"], *args["workers"])))
+        machines = tuple(args["etcd_machines"])
+        args["backends"] = registered(args["balancers"], values["hostvars"], args["balancer_register"])
+        backup_hosts = dict.fromkeys((*args["etcd_members"], *args["control_planes"]))
+        args["backups"] = registered(backup_hosts, values["hostvars"], args["backup_register"])
+        rows, notes = check_cluster(args, HostResults(results, nodes, tuple(args["balancers"]), errors, machines))
+        rows += check_addresses(nodes, results, values)
+        rows += judge_certificates(args, values["ansible_play_hosts_all"], values["hostvars"])
+        seconds = {**(args["cluster"].get("seconds") or {}), **(args["addons"].get("seconds") or {})}
+        document = verify_table.document(rows, notes, seconds)
+        as_json = args["output"] == "json"
+        Display().display(verify_table.one_line(document) if as_json else verify_table.table(rows, notes))
+        if args["output_file"]:
+            write_document(args["output_file"], document, "The result of verify")
+        # Everything has been printed: the result does not repeat it.
+        result.update(changed=False, counts=document["verify"]["counts"], msg=verify_table.verdict(rows))
+        if not document["verify"]["ok"]:
+            result.update(failed=True, msg=f"{result['msg']}: {verify_table.failing(rows)}")
+        return result
