@@ -5,6 +5,8 @@ description: >-
 argument_specs:
   add_nodes:
     short_description: Options of the add_nodes playbook
+    topic: Add and remove machines
+    position: 1
     changes: >-
       The new machines, the load balancers if a control plane joins, and the API servers if an etcd machine joins.
     check_mode: Print all findings and the plan.
@@ -13,7 +15,6 @@ argument_specs:
     options:
       nodes:
         description: Exact inventory names of the new machines, separated by commas.
-        type: str
         required: true
         metavar: w4,w5
-        selects: machines
+        source: any

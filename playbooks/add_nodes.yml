@@ -17,12 +17,12 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    __unknown: "{{ groups | quorum.kubeadm.unknown_names(nodes | default('')) }}"
+    __unknown: "{{ groups | quorum.kubeadm.unknown_names(lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes')) }}"
   tasks:
     - name: Nodes | Check the names
       ansible.builtin.assert:
         that:
-          - nodes | default('') | trim | length > 0
+          - lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | trim | length > 0
           - __unknown | length == 0
         fail_msg: >-
           {{ 'No host in kube_control_plane, kube_node, kube_lb or etcd is named exactly ' ~ __unknown | join(', ')
@@ -35,6 +35,6 @@
   vars:
     __imported: true
     site_hosts: >-
-      {{ groups | quorum.kubeadm.join_scope(nodes | default(''), hostvars | default({}))
+      {{ groups | quorum.kubeadm.join_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes'), hostvars | default({}))
          | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
-    site_new: "{{ nodes | default('') | split(',') | map('trim') | list }}"
+    site_new: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | split(',') | map('trim') | list }}"

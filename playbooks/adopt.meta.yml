@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   adopt:
     short_description: Options of the adopt playbook
+    topic: Build and inspect
+    position: 2
     changes: >-
       adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
       kubelet-config.

@@ -33,7 +33,7 @@
         name: adopt_plan
         args:
           hosts: "{{ ansible_play_hosts_all }}"
-          rollback: "{{ adopt_rollback | default(omit) }}"
+          rollback: "{{ lookup('quorum.kubeadm.option', 'adopt_rollback') }}"
       run_once: true
 
     - name: Plan | Read the inventory again
@@ -44,7 +44,7 @@
         name: adopt_plan
         args:
           hosts: "{{ ansible_play_hosts_all }}"
-          rollback: "{{ adopt_rollback | default(omit) }}"
+          rollback: "{{ lookup('quorum.kubeadm.option', 'adopt_rollback') }}"
           reloaded: true
       register: __adopt
       run_once: true

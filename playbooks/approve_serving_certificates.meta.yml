@@ -6,12 +6,10 @@ description: >-
 argument_specs:
   approve_serving_certificates:
     short_description: Options of the approve_serving_certificates playbook
+    topic: Certificates and keys
+    position: 3
     changes: Only those requests.
     check_mode: Show what would be approved.
     examples: ansible-playbook quorum.kubeadm.approve_serving_certificates -i INVENTORY
-    options:
-      serving_deny_others:
-        description: >-
-          Deny kubelet serving certificate requests that do not match the inventory. Otherwise they stay pending.
-        type: bool
-        default: false
+    option_sets: [serving]
+    options: {}

@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   backup_etcd:
     short_description: Options of the backup_etcd playbook
+    topic: Backup and recovery
+    position: 2
     changes: The backup tool and its configuration on the etcd hosts. The timer runs only with C(etcd_backup_enabled).
     check_mode: Show what would be done and what it requires.
     notes: >-

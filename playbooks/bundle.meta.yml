@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   bundle:
     short_description: Options of the bundle playbook
+    topic: Air-gapped installs
+    position: 1
     changes: Nothing on any host.
     check_mode: List the contents with sizes and checksums, without downloading anything.
     examples: ansible-playbook quorum.kubeadm.bundle -e kube_bundle_arch=ARCH

@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   certificates:
     short_description: Options of the certificates playbook
+    topic: Build and inspect
+    position: 5
     changes: Nothing, except the metrics file if you ask for one.
     examples: ansible-playbook quorum.kubeadm.certificates -i INVENTORY
     options:
@@ -19,16 +21,11 @@ argument_specs:
         type: float
         default: 7
         metavar: DAYS
-      kube_certificates_output:
+      output:
         description: Report format. V(json) prints one JSON document on a line that starts with C({"certificates":).
-        type: str
-        default: table
-        choices: [table, json]
-        metavar: json
-      kube_certificates_output_file:
-        description: Also write the JSON document to this file on the controller.
-        type: str
-        metavar: FILE
+        aliases: [kube_certificates_output]
+      output_file:
+        aliases: [kube_certificates_output_file]
       kube_certificates_metrics_dir:
         description: Write a file for node_exporter's textfile collector to this directory on every host.
         type: str

@@ -4,9 +4,11 @@
 # Changes: Nothing, except the metrics file if you ask for one.
 #   -e kube_certificates_warn_days=DAYS    Warn about certificates that expire within this many days (30)
 #   -e kube_certificates_fail_days=DAYS    Fail if a certificate expires within this many days (7)
-#   -e kube_certificates_output=json       Report format (table)
-#   -e kube_certificates_output_file=FILE  Also write the JSON document to this file on the controller
+#   -e output=json                         Report format (table)
+#   -e output_file=FILE                    Also write the JSON document to this file on the controller
 #   -e kube_certificates_metrics_dir=DIR   Write a file for node_exporter's textfile collector to this directory on every host
+#   -e kube_certificates_output=json       Old name of output (table)
+#   -e kube_certificates_output_file=FILE  Old name of output_file
 # `make docs` generates this comment from certificates.meta.yml.
 
 - name: Start
@@ -35,4 +37,6 @@
         tasks_from: report
       vars:
         kube_certificates_hosts: "{{ (__cluster.nodes + __cluster.load_balancers + __cluster.etcd_machines) | unique }}"
+        __kube_certificates_output: "{{ lookup('quorum.kubeadm.option', 'output') }}"
+        __kube_certificates_output_file: "{{ lookup('quorum.kubeadm.option', 'output_file') }}"
       run_once: true

@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   change_endpoint:
     short_description: Options of the change_endpoint playbook
+    topic: Upgrade and reconfigure
+    position: 7
     changes: >-
       The API server certificates, the load balancers, the kubeconfigs, kubeadm-config and cluster-info. The kubelets,
       kube-proxy and the pod network restart. No node is drained.
@@ -32,8 +34,7 @@ argument_specs:
         type: int
         default: 15
         metavar: SECONDS
-      endpoint_batch:
+      roll_batch:
         description: Number or percentage of kubelets that restart at a time, after the first one.
-        type: str
         default: "20%"
-        metavar: N
+        aliases: [endpoint_batch]

@@ -7,7 +7,8 @@
 #   -e endpoint_retire=true            Stop serving the old endpoint, unless something still uses it (false)
 #   -e endpoint_force=true             Retire the old endpoint even if clients or objects still use it (false)
 #   -e endpoint_watch_seconds=SECONDS  How long to watch for clients of the old endpoint before it is retired (15)
-#   -e endpoint_batch=N                Number or percentage of kubelets that restart at a time, after the first one (20%)
+#   -e roll_batch=N                    Number or percentage of kubelets that restart at a time, after the first one (20%)
+#   -e endpoint_batch=N                Old name of roll_batch (20%)
 # It also accepts the options of site and verify. First set kube_vip, kube_api_port or kube_control_plane_endpoint to the new
 # value in the inventory. To resume, run the same command again. To roll back, restore the old values and run it again.
 # `make docs` generates this comment from change_endpoint.meta.yml.
@@ -38,7 +39,7 @@
           port: "{{ kube_api_port }}"
         address: "{{ __cluster.control_plane_addresses[inventory_hostname] | default(omit) }}"
         bind_port: "{{ kube_api_bind_port }}"
-        watch_seconds: "{{ endpoint_watch_seconds | default(15) if endpoint_retire | default(false) | bool else 0 }}"
+        watch_seconds: "{{ lookup('quorum.kubeadm.option', 'endpoint_watch_seconds') if lookup('quorum.kubeadm.option', 'endpoint_retire') else 0 }}"
       register: __endpoint_host
       ignore_unreachable: true
       failed_when: false # the plan reports this with everything else
@@ -66,8 +67,8 @@
             certificate_names: "{{ kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
             provider: "{{ kube_cni }}"
             uses_proxy: "{{ kube_source_proxy is truthy }}"
-            retire: "{{ endpoint_retire | default(false) }}"
-            force: "{{ endpoint_force | default(false) }}"
+            retire: "{{ lookup('quorum.kubeadm.option', 'endpoint_retire') }}"
+            force: "{{ lookup('quorum.kubeadm.option', 'endpoint_force') }}"
           preview: true
       register: __endpoint_preview
       run_once: true
@@ -221,7 +222,7 @@
   gather_facts: false
   serial:
     - 1
-    - "{{ endpoint_batch | default('20%') }}"
+    - "{{ lookup('quorum.kubeadm.option', 'roll_batch', playbook='change_endpoint') }}"
   any_errors_fatal: true
   tasks:
     - name: Kubelets | Restart the kubelet

@@ -6,8 +6,11 @@ description: >-
 argument_specs:
   diff:
     short_description: Options of the diff playbook
+    topic: Build and inspect
+    position: 4
     changes: Nothing.
     examples: ansible-playbook quorum.kubeadm.diff -i INVENTORY -e diff_fail=true
+    unused_options: [addon_wait_seconds]
     options:
       diff_fail:
         description: Fail if there is a difference, or if something could not be compared.
@@ -18,14 +21,10 @@ argument_specs:
         type: list
         elements: str
         metavar: PATTERNS
-      diff_output:
+      output:
         description: Report format. V(json) prints one JSON document on a line that starts with C({"diff":).
-        type: str
         default: text
         choices: [text, json]
-        metavar: json
-      diff_output_file:
-        description: Also write the JSON document to this file on the controller.
-        type: path
-        format: output_file
-        metavar: FILE
+        aliases: [diff_output]
+      output_file:
+        aliases: [diff_output_file]

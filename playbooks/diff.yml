@@ -4,8 +4,10 @@
 # Changes: Nothing.
 #   -e diff_fail=true         Fail if there is a difference, or if something could not be compared (false)
 #   -e diff_ignore=PATTERNS   Shell patterns for differences that do not count, separated by commas
-#   -e diff_output=json       Report format (text)
-#   -e diff_output_file=FILE  Also write the JSON document to this file on the controller
+#   -e output=json            Report format (text)
+#   -e output_file=FILE       Also write the JSON document to this file on the controller
+#   -e diff_output=json       Old name of output (text)
+#   -e diff_output_file=FILE  Old name of output_file
 # `make docs` generates this comment from diff.meta.yml.
 
 - name: Start
@@ -82,9 +84,9 @@
           pod_network: "{{ __kube_cni_running if __kube_cni_running.failed | default(false) else __kube_cni_applied | default({}) }}"
           core_addons: "{{ __core_addons | default(omit) }}"
           addons: "{{ __addons | default(omit) }}"
-          ignore: "{{ diff_ignore | default(omit) }}"
-          fail: "{{ diff_fail | default(omit) }}"
-          output: "{{ diff_output | default(omit) }}"
-          output_file: "{{ diff_output_file | default(omit) }}"
+          ignore: "{{ lookup('quorum.kubeadm.option', 'diff_ignore', default=omit) }}"
+          fail: "{{ lookup('quorum.kubeadm.option', 'diff_fail') }}"
+          output: "{{ lookup('quorum.kubeadm.option', 'output') }}"
+          output_file: "{{ lookup('quorum.kubeadm.option', 'output_file', default=omit) }}"
       register: __diff_report
       run_once: true

@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   drill:
     short_description: Options of the drill playbook
+    topic: Build and inspect
+    position: 7
     changes: >-
       One machine, for about a minute. The machine reverts the failure itself if the run is killed or the machine
       reboots.
@@ -20,27 +22,21 @@ argument_specs:
         required: true
         choices: [api_server, control_plane, load_balancer, worker_drained, worker_lost, ingress]
         metavar: NAME
-      drill_confirm:
+      confirm:
         description: The cluster name, C(kube_cluster_name), as confirmation. Not needed with C(--check).
-        type: str
-        metavar: CLUSTER
-      drill_host:
+        aliases: [drill_confirm]
+      nodes:
         description: >-
           The target machine. By default, a control plane that is not the etcd leader, the load balancer that holds the
           VIP, the node that holds the ingress address, or the first worker.
-        type: str
         metavar: HOST
-        selects: machines
+        aliases: [drill_host]
       drill_service:
         description: For V(ingress), the Service of the ingress controller.
         type: str
         default_text: detected
         metavar: NS/NAME
-      addon_gates_skip:
-        description: Drill a node even if the gates of these add-ons do not hold, separated by commas.
-        type: list
-        elements: str
-        metavar: rook-ceph
+      addon_gates_skip: {}
       drill_seconds:
         description: Duration of the failure, from 10 to 300, or 0 for as long as the drill needs.
         type: int

@@ -4,14 +4,16 @@
 # Changes: One machine, for about a minute. The machine reverts the failure itself if the run is killed or the machine reboots.
 #   --check                        Print the target machine, every safety check, the expected client wait, and how the failure is reverted
 #   -e drill=NAME                  The failure to inject (required)
-#   -e drill_confirm=CLUSTER       The cluster name, kube_cluster_name, as confirmation
-#   -e drill_host=HOST             The target machine
+#   -e confirm=CLUSTER             The cluster name, kube_cluster_name, as confirmation
+#   -e nodes=HOST                  The target machine
 #   -e drill_service=NS/NAME       For ingress, the Service of the ingress controller (detected)
-#   -e addon_gates_skip=rook-ceph  Drill a node even if the gates of these add-ons do not hold, separated by commas
+#   -e addon_gates_skip=rook-ceph  Ignore the gates of these add-ons, separated by commas
 #   -e drill_seconds=SECONDS       Duration of the failure, from 10 to 300, or 0 for as long as the drill needs (0)
 #   -e drill_rate=N                Probe requests of each kind per second, from 3 to 10 (10)
 #   -e drill_directory=DIR         Directory on the controller for the reports (.drills next to the inventory)
 #   -e kube_drill_allowed=true     Allow drills on this cluster (false)
+#   -e drill_confirm=CLUSTER       Old name of confirm
+#   -e drill_host=HOST             Old name of nodes
 # It also accepts the options of verify.
 # `make docs` generates this comment from drill.meta.yml.
 
@@ -35,11 +37,11 @@
         name: drill_plan
         args:
           <<: &drill_options
-            drill: "{{ drill | default('') }}"
-            host: "{{ drill_host | default('') }}"
-            service: "{{ drill_service | default('') }}"
-            seconds: "{{ drill_seconds | default(0) }}"
-            rate: "{{ drill_rate | default(10) }}"
+            drill: "{{ lookup('quorum.kubeadm.option', 'drill') }}"
+            host: "{{ lookup('quorum.kubeadm.option', 'nodes') }}"
+            service: "{{ lookup('quorum.kubeadm.option', 'drill_service') }}"
+            seconds: "{{ lookup('quorum.kubeadm.option', 'drill_seconds') }}"
+            rate: "{{ lookup('quorum.kubeadm.option', 'drill_rate') }}"
             cluster: "{{ kube_cluster_name }}"
             control_planes: "{{ __cluster.control_planes }}"
             workers: "{{ __cluster.workers }}"
@@ -65,10 +67,10 @@
         state: queried
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         server: "{{ __cluster.vip_url }}"
-        service: "{{ drill_service | default('') }}"
-        host: "{{ drill_host | default('') }}"
+        service: "{{ lookup('quorum.kubeadm.option', 'drill_service') }}"
+        host: "{{ lookup('quorum.kubeadm.option', 'nodes') }}"
       register: __drill_ingress
-      when: drill == 'ingress'
+      when: lookup('quorum.kubeadm.option', 'drill') == 'ingress'
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
@@ -77,9 +79,9 @@
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
         state: checked
-        skip: "{{ addon_gates_skip | default([]) | quorum.kubeadm.as_list }}"
+        skip: "{{ lookup('quorum.kubeadm.option', 'addon_gates_skip') | quorum.kubeadm.as_list }}"
       register: __addon_gates
-      when: drill in ['worker_drained', 'worker_lost', 'ingress']
+      when: lookup('quorum.kubeadm.option', 'drill') in ['worker_drained', 'worker_lost', 'ingress']
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
@@ -104,7 +106,7 @@
       quorum.kubeadm.node_info:
         upgrade: true
       register: __drill_disks
-      when: (drill == 'control_plane' and inventory_hostname in __cluster.control_planes)
+      when: (lookup('quorum.kubeadm.option', 'drill') == 'control_plane' and inventory_hostname in __cluster.control_planes)
         or inventory_hostname == __drill_ingress.ingress.node | default('')
       ignore_unreachable: true
       failed_when: false # an earlier task has already reported an unreadable host
@@ -115,7 +117,7 @@
         endpoints: "{{ __cluster.api_urls }}"
         node: "{{ __drill_scope.worker }}"
       register: __drill_moves
-      when: drill == 'worker_drained'
+      when: lookup('quorum.kubeadm.option', 'drill') == 'worker_drained'
       check_mode: true
       delegate_to: "{{ kube_api_via }}"
       run_once: true
@@ -126,8 +128,8 @@
         name: drill_plan
         args:
           <<: *drill_options
-          confirm: "{{ drill_confirm | default('') }}"
-          allowed: "{{ kube_drill_allowed | default(false) }}"
+          confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          allowed: "{{ lookup('quorum.kubeadm.option', 'kube_drill_allowed') }}"
           etcd_hosts: "{{ __cluster.etcd_hosts }}"
           vip: "{{ kube_vip }}"
           via: "{{ kube_api_via }}"
@@ -178,7 +180,7 @@
         rate: "{{ __drill_plan.rate }}"
         program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"
       vars:
-        __image: "{{ kube_verify_image | default(__verify.image) }}"
+        __image: "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__verify.image) }}"
       register: __drill_prober
       delegate_to: "{{ __drill_plan.prober }}"
 
@@ -336,7 +338,7 @@
           earlier: "{{ __drill_prober.earlier }}"
           cluster: "{{ kube_cluster_name }}"
           version: "{{ kube_version }}"
-          directory: "{{ drill_directory | default(lookup('quorum.kubeadm.record_directory', '.drills', kube_cluster_name)) }}"
+          directory: "{{ lookup('quorum.kubeadm.option', 'drill_directory', default=lookup('quorum.kubeadm.record_directory', '.drills', kube_cluster_name)) }}"
       register: __drill_report
 
     - name: Report | Store the result in the cluster, for verify and the next drill

@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   enable_encryption:
     short_description: Options of the enable_encryption playbook
+    topic: Certificates and keys
+    position: 4
     changes: The API server manifests, the encryption configuration, kubeadm-config, and the Secrets in etcd.
     check_mode: Print the state of each API server and the steps.
     notes: >-
@@ -15,7 +17,5 @@ argument_specs:
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.enable_encryption -i INVENTORY
     options:
-      upgrade_allow_downtime:
-        description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
-        type: bool
-        default: false
+      allow_downtime:
+        aliases: [upgrade_allow_downtime]

@@ -3,7 +3,8 @@
 # writes, rewrites every Secret, and checks the result in etcd. The API servers restart one at a time, twice.
 # Changes: The API server manifests, the encryption configuration, kubeadm-config, and the Secrets in etcd.
 #   --check                         Print the state of each API server and the steps
-#   -e upgrade_allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true          Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)
 # It also accepts the options of verify. First set kube_control_plane_encryption_at_rest to true in the inventory. If the run is
 # interrupted, run the same command again to resume. Encryption cannot be disabled again.
 # `make docs` generates this comment from enable_encryption.meta.yml.
@@ -57,7 +58,7 @@
         kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
         kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
         kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-        kube_control_plane_allow_downtime: "{{ upgrade_allow_downtime | default(false) }}"
+        kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
       when: inventory_hostname in __enable.plan.checked
 
     - name: Check | Check that kubeadm-config can be updated

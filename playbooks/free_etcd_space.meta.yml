@@ -6,13 +6,14 @@ description: >-
 argument_specs:
   free_etcd_space:
     short_description: Options of the free_etcd_space playbook
+    topic: Backup and recovery
+    position: 1
     changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
     check_mode: Show what would be done.
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.free_etcd_space -i INVENTORY
     options:
-      free_allow_downtime:
+      allow_downtime:
         description: >-
           Accept a few seconds of etcd downtime with one or two members. Only needed before the quota is reached.
-        type: bool
-        default: false
+        aliases: [free_allow_downtime]

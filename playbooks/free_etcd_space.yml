@@ -3,7 +3,8 @@
 # Works for stacked and external etcd, even when the quota is full and etcd rejects all writes.
 # Changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
 #   --check                      Show what would be done
-#   -e free_allow_downtime=true  Accept a few seconds of etcd downtime with one or two members (false)
+#   -e allow_downtime=true       Accept a few seconds of etcd downtime with one or two members (false)
+#   -e free_allow_downtime=true  Old name of allow_downtime (false)
 # `make docs` generates this comment from free_etcd_space.meta.yml.
 
 - name: Start
@@ -56,7 +57,7 @@
     - name: Space | Defragment if there was no alarm
       quorum.kubeadm.etcd_maintenance:
         action: defragment
-        allow_downtime: "{{ free_allow_downtime | default(false) }}"
+        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
         wait_seconds: 900
       register: __etcd_unused
       when: __etcd_space is not changed

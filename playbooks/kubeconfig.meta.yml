@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   kubeconfig:
     short_description: Options of the kubeconfig playbook
+    topic: User access
+    position: 1
     changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the controller.
     check_mode: Print what would be issued or revoked.
     notes: Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.

@@ -4,26 +4,28 @@
 # kube_cni_cilium_pod_cidr. Until the last node has migrated, you can roll back by setting kube_cni to flannel.
 # Changes: The pod network. Each node is drained and its pods get new addresses. No machine reboots.
 #   --check                                Print all findings and the plan
-#   -e migrate_until=NODE                  Stop after this node, and leave the rest unchanged (all)
-#   -e migrate_batch=N                     Number or percentage of nodes to migrate at a time (1)
+#   -e roll_until=HOST                     Stop after this node, and leave the rest unchanged
+#   -e roll_batch=N                        Number or percentage of nodes to migrate at a time (1)
 #   -e roll_pools=ingress,general          Inventory groups to process in this order, separated by commas
-#   -e roll_only=ingress                   Change only the nodes in these inventory groups, separated by commas (all)
+#   -e roll_only=ingress                   Change only the machines in these inventory groups, separated by commas (all)
 #   -e roll_batches=MAPPING                Batch size of each inventory group, as a mapping
 #   -e roll_before_tasks=FILE              Task files to run on each machine before it is taken out of service, separated by commas
 #   -e roll_after_tasks=FILE               Task files to run on each machine after it has returned to service, separated by commas
-#   -e kube_cni_client_seconds=SECONDS     Longest acceptable client wait, from 2 to 3600 (10)
-#   -e kube_cni_client_rate=N              Probe requests of each kind per second, from 1 to 10 (4)
-#   -e kube_verify_image=IMAGE             Probe pod image, for registries that lack the Kubernetes test images (agnhost)
 #   -e drain_policy=POLICY                 What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS               Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS          Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
 #   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS          How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph          Drain without waiting for the gates of these add-ons, separated by commas
-#   -e upgrade_drain_policy=POLICY         Deprecated name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS       Deprecated name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS  Deprecated name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete      Deprecated name of drain_unmanaged (fail)
+#   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
+#   -e kube_cni_client_seconds=SECONDS     Longest acceptable client wait, from 2 to 3600 (10)
+#   -e kube_cni_client_rate=N              Probe requests of each kind per second, from 1 to 10 (4)
+#   -e kube_verify_image=IMAGE             Probe pod image, for registries that lack the Kubernetes test images (agnhost)
+#   -e migrate_until=HOST                  Old name of roll_until
+#   -e migrate_batch=N                     Old name of roll_batch (1)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from migrate_cni.meta.yml.
 
@@ -83,15 +85,10 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
-    - name: Plan | Read the drain options
-      quorum.kubeadm.step:
-        name: drain_options
-      register: __drain
-
     - name: Plan | Check the pools and task files
       ansible.builtin.import_tasks: tasks/roll/options.yml
       vars:
-        roll_default_batch: "{{ migrate_batch | default(1) }}"
+        roll_default_batch: "{{ lookup('quorum.kubeadm.option', 'roll_batch') }}"
 
     - name: Plan | Check which pods can be evicted
       quorum.kubeadm.kube_drain:
@@ -99,10 +96,10 @@
         endpoints: "{{ __cluster.api_urls }}"
         state: checked
         nodes: "{{ __migration_running.network.nodes | list | intersect(__cluster.nodes) }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-        drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-        unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
         variable_prefix: drain_
       register: __migration_drains
       delegate_to: "{{ kube_api_via }}"
@@ -121,9 +118,9 @@
           control_planes: "{{ __cluster.control_planes }}"
           workers: "{{ __cluster.workers }}"
           others: "{{ __cluster.addresses | combine({'kube_pod_cidr': kube_pod_cidr, 'kube_service_cidr': kube_service_cidr}) }}"
-          last: "{{ migrate_until | default(omit) }}"
+          last: "{{ lookup('quorum.kubeadm.option', 'roll_until', default=omit) }}"
           drains: "{{ __migration_drains.blocked }}"
-          policy: "{{ __drain.options.policy | default(omit) }}"
+          policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
           image_repository: "{{ kube_image_repository }}"
       register: __migration
       run_once: true
@@ -137,7 +134,7 @@
     - name: Plan | Check the rollout
       ansible.builtin.import_tasks: tasks/pod_network/checks.yml
       vars:
-        kube_cni_workload_image: &image "{{ kube_verify_image | default(__migration.probe_image) }}"
+        kube_cni_workload_image: &image "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__migration.probe_image) }}"
         kube_cni_is_second: true
         cni_checks_manifest: "{{ __migration.plan.target == 'cilium' }}"
       when: __migration.plan.has_work

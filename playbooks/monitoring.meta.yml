@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   monitoring:
     short_description: Options of the monitoring playbook
+    topic: Build and inspect
+    position: 6
     changes: The monitors, and their access to the metrics on every machine. No running cluster component restarts.
     check_mode: Show what would change.
     notes: Run it again after you add or remove machines. C(site) does this automatically.

@@ -3,15 +3,21 @@
 # etcd member.
 # Changes: The node's kubelet, certificates, static pods, etcd peer URL and host-network pods, and the load balancers. It then
 # runs site without the add-ons.
-#   --check                        Print all findings and the plan
-#   -e node=w1                     The node to move (required)
-#   -e move_allow_downtime=true    Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
-#   -e drain_policy=POLICY         What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
-#   -e drain_seconds=SECONDS       Timeout for draining one node (300)
-#   -e drain_wait_seconds=SECONDS  Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
-#   -e drain_unmanaged=delete      What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS  How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph  Drain without waiting for the gates of these add-ons, separated by commas
+#   --check                                Print all findings and the plan
+#   -e nodes=w1                            The node to move (required)
+#   -e allow_downtime=true                 Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e drain_policy=POLICY                 What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS               Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS          Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
+#   -e node=w1                             Old name of nodes
+#   -e move_allow_downtime=true            Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
 # It also accepts the options of site and verify. First give the machine its new address, and put that into the inventory. Remove
 # the old address afterwards. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from move_node.meta.yml.
@@ -25,6 +31,7 @@
   hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   vars:
+    __moved_node: "{{ lookup('quorum.kubeadm.option', 'nodes') }}"
     kube_preflight_api_urls: "{{ __cluster.known_urls }}"
     kube_preflight_groups: "{{ __cluster.members }}"
     kube_preflight_kubelet_config: >-
@@ -55,7 +62,7 @@
         state: queried
         addresses: "{{ kube_node_ip | quorum.kubeadm.as_list }}"
       register: __move_status
-      when: inventory_hostname == node
+      when: inventory_hostname == __moved_node
       ignore_unreachable: true
 
     - name: Plan | Read the host's facts
@@ -85,30 +92,25 @@
         hashes: false
       register: __move_etcd
       delegate_to: "{{ __cluster.safety_check_hosts[inventory_hostname] | default(inventory_hostname) }}"
-      when: inventory_hostname == node and node in __cluster.control_planes
+      when: inventory_hostname == __moved_node and __moved_node in __cluster.control_planes
       ignore_unreachable: true
       failed_when: false # the plan reports this with everything else
 
-    - name: Plan | Read the drain options
-      quorum.kubeadm.step:
-        name: drain_options
-      register: __drain
-
     - name: Plan | Check the drain
-      when: __move_cluster.cluster is defined and node in __move_cluster.cluster.nodes | map(attribute='name')
+      when: __move_cluster.cluster is defined and __moved_node in __move_cluster.cluster.nodes | map(attribute='name')
       block:
         - name: Plan | Check which pods can be evicted
           quorum.kubeadm.kube_drain:
             <<: &drain
               kubeconfig: "{{ __kube_api_kubeconfig }}"
               endpoints: "{{ __cluster.api_urls }}"
-              policy: "{{ __drain.options.policy | default(omit) }}"
-              drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-              drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-              unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+              policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+              drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+              drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+              unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
               variable_prefix: drain_
             state: checked
-            nodes: ["{{ node }}"]
+            nodes: ["{{ __moved_node }}"]
           register: __move_drains
           delegate_to: "{{ kube_api_via }}"
           run_once: true
@@ -120,14 +122,14 @@
       quorum.kubeadm.step:
         name: move_plan
         args:
-          node: "{{ node }}"
+          node: "{{ __moved_node }}"
           cluster: "{{ __cluster.layout }}"
           preflight: "{{ __kube_preflight_plan }}"
           api: "{{ __move_cluster }}"
           vip: "{{ kube_vip }}"
           drains: "{{ __move_drains.blocked | default([]) }}"
-          policy: "{{ __drain.options.policy | default(omit) }}"
-          allow_downtime: "{{ move_allow_downtime | default(false) }}"
+          policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+          allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
       register: __move
       run_once: true
 
@@ -149,7 +151,7 @@
             later_stages: "{{ __move_schedule.stages }}"
 
     - name: Plan | Check the control plane
-      when: inventory_hostname == node and __move.plan.restarts
+      when: inventory_hostname == __moved_node and __move.plan.restarts
       any_errors_fatal: true
       block:
         - name: Plan | Check that kubeadm can issue the certificates
@@ -173,7 +175,7 @@
             kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
             kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
             kube_control_plane_etcd_urls: *etcd_urls
-            kube_control_plane_allow_downtime: "{{ move_allow_downtime | default(false) }}"
+            kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
           when: __move.plan.takes_down and not __move.plan.resumed
 
     - name: Plan | Give each host its groups and inputs

@@ -2,26 +2,33 @@
 # Drains, optionally patches, reboots and checks every kind of machine, with the same safety checks as an upgrade. etcd leadership
 # and the VIP move away first. A second run resumes an interrupted one.
 # Changes: Every machine, or every machine that you select, is taken out of service and rebooted in turn.
-#   --check                           Print all findings and the plan
-#   -e reboot_hosts=cp1,w1            Reboot only these machines, separated by commas (all)
-#   -e reboot_only_if_needed=true     Reboot only machines on which installed updates are waiting for it (false)
-#   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain (false)
-#   -e reboot_batch=N                 Number or percentage of workers to take out of service at a time (1)
-#   -e reboot_allow_downtime=true     Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
-#   -e reboot_resume=false            Skip the machines that an interrupted run has rebooted (true)
-#   -e reboot_timeout=SECONDS         How long a machine may take to reboot and become healthy (1200)
-#   -e reboot_stable_seconds=SECONDS  How long a machine must stay healthy before it returns to service (15)
-#   -e roll_pools=ingress,general     Inventory groups to process in this order, separated by commas
-#   -e roll_only=ingress              Change only the machines in these inventory groups, separated by commas (all)
-#   -e roll_batches=MAPPING           Batch size of each inventory group, as a mapping
-#   -e roll_before_tasks=FILE         Task files to run on each machine before it is taken out of service, separated by commas
-#   -e roll_after_tasks=FILE          Task files to run on each machine after it has returned to service, separated by commas
-#   -e drain_policy=POLICY            What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
-#   -e drain_seconds=SECONDS          Timeout for draining one node (300)
-#   -e drain_wait_seconds=SECONDS     Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
-#   -e drain_unmanaged=delete         What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS     How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph     Drain without waiting for the gates of these add-ons, separated by commas
+#   --check                                Print all findings and the plan
+#   -e nodes=cp1,w1                        Reboot only these machines, separated by commas (all)
+#   -e reboot_only_if_needed=true          Reboot only machines on which installed updates are waiting for it (false)
+#   -e reboot_upgrade_packages=true        Upgrade the OS packages after the drain (false)
+#   -e roll_batch=N                        Number or percentage of workers to take out of service at a time (1)
+#   -e allow_downtime=true                 Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
+#   -e reboot_resume=false                 Skip the machines that an interrupted run has rebooted (true)
+#   -e reboot_timeout=SECONDS              How long a machine may take to reboot and become healthy (1200)
+#   -e reboot_stable_seconds=SECONDS       How long a machine must stay healthy before it returns to service (15)
+#   -e roll_pools=ingress,general          Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress                   Change only the machines in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING                Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE              Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE               Task files to run on each machine after it has returned to service, separated by commas
+#   -e drain_policy=POLICY                 What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS               Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS          Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
+#   -e reboot_hosts=cp1,w1                 Old name of nodes (all)
+#   -e reboot_batch=N                      Old name of roll_batch (1)
+#   -e reboot_allow_downtime=true          Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
 # It also accepts the options of verify.
 # `make docs` generates this comment from reboot.meta.yml.
 
@@ -45,18 +52,13 @@
     - name: Plan | Read the pools and task files
       ansible.builtin.import_tasks: tasks/roll/options.yml
       vars:
-        roll_default_batch: "{{ reboot_batch | default(1) }}"
-
-    - name: Plan | Read the drain options
-      quorum.kubeadm.step:
-        name: drain_options
-      register: __drain
+        roll_default_batch: "{{ lookup('quorum.kubeadm.option', 'roll_batch') }}"
 
     - name: Plan | Read the state of the machines
       ansible.builtin.import_tasks: tasks/power/facts.yml
       vars:
         power_reboot_reasons: true
-        power_updates: "{{ reboot_upgrade_packages | default(false) }}"
+        power_updates: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
 
     - name: Plan | Read the state of the cluster
       ansible.builtin.import_tasks: tasks/power/cluster.yml
@@ -70,11 +72,11 @@
             roles: "{{ __cluster.host_roles }}"
             vip: "{{ kube_vip }}"
             cluster: "{{ __power_cluster }}"
-            hosts: "{{ reboot_hosts | default(omit) }}"
-            only_if_needed: "{{ reboot_only_if_needed | default(false) }}"
-            upgrade_packages: "{{ reboot_upgrade_packages | default(false) }}"
-            allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
-            resume: "{{ reboot_resume | default(true) }}"
+            hosts: "{{ lookup('quorum.kubeadm.option', 'nodes', default=omit) }}"
+            only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
+            upgrade_packages: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
+            allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+            resume: "{{ lookup('quorum.kubeadm.option', 'reboot_resume') }}"
           preview: true
       register: __reboot_preview
       run_once: true
@@ -85,10 +87,10 @@
         endpoints: "{{ __cluster.api_urls }}"
         state: checked
         nodes: "{{ __reboot_preview.plan.drained }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-        drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-        unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
         variable_prefix: drain_
       register: __reboot_drains
       delegate_to: "{{ kube_api_via }}"
@@ -101,7 +103,7 @@
         args:
           <<: *request
           drains: "{{ __reboot_drains.blocked | default([]) }}"
-          policy: "{{ __drain.options.policy | default(omit) }}"
+          policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
           addons: "{{ __addon_gates }}"
       register: __power
       run_once: true
@@ -130,7 +132,7 @@
     kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-    kube_control_plane_allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
+    kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Reboot | Wait for the add-ons

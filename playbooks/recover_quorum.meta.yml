@@ -7,11 +7,14 @@ description: >-
 argument_specs:
   recover_quorum:
     short_description: Options of the recover_quorum playbook
+    topic: Backup and recovery
+    position: 4
     changes: Nothing without the confirmation. With it, etcd and the control plane on one machine.
     check_mode: Same as a run without the confirmation.
     notes: >-
       If the run is interrupted, run the same command again to resume. Afterwards, join the other control planes again.
     examples: ansible-playbook quorum.kubeadm.recover_quorum -i INVENTORY
+    option_sets: [restore]
     options:
       survivor:
         description: The member to rebuild from.
@@ -22,21 +25,9 @@ argument_specs:
         description: Path of a snapshot on the survivor, to restore instead of the survivor's data.
         type: str
         metavar: PATH
-      recover_lost:
-        description: Unreachable hosts that will never return with their data.
-        type: list
-        elements: str
-        metavar: HOST,HOST
-      recover_acknowledge:
+      lost_nodes:
+        aliases: [recover_lost]
+      confirm:
         description: Confirmation text, printed by a run without this option.
-        type: str
         metavar: TEXT
-      restore_min_revision:
-        description: Resume above this etcd revision, even if the clock suggests a lower one.
-        type: str
-        metavar: N
-      restore_ignore_keys:
-        description: Restore even though these encryption keys are lost.
-        type: list
-        elements: str
-        metavar: KEY,KEY
+        aliases: [recover_acknowledge]

@@ -5,10 +5,12 @@
 #   --check                         Same as a run without the confirmation
 #   -e survivor=HOST                The member to rebuild from (the member with the newest data)
 #   -e snapshot=PATH                Path of a snapshot on the survivor, to restore instead of the survivor's data
-#   -e recover_lost=HOST,HOST       Unreachable hosts that will never return with their data
-#   -e recover_acknowledge=TEXT     Confirmation text, printed by a run without this option
+#   -e lost_nodes=HOST,HOST         Unreachable hosts that will never return with their data
+#   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
+#   -e recover_lost=HOST,HOST       Old name of lost_nodes
+#   -e recover_acknowledge=TEXT     Old name of confirm
 # If the run is interrupted, run the same command again to resume. Afterwards, join the other control planes again.
 # `make docs` generates this comment from recover_quorum.meta.yml.
 
@@ -32,7 +34,7 @@
       quorum.kubeadm.etcd_restore:
         state: examined
         others: "{{ __cluster.etcd_urls + __cluster.etcd_peer_urls }}"
-        snapshot: "{{ snapshot | default('') }}"
+        snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
       register: __recover_data
       ignore_unreachable: true
       failed_when: false # the snapshot is on one host and missing on the others
@@ -62,12 +64,12 @@
           control_planes: "{{ __cluster.control_planes }}"
           workers: "{{ __cluster.workers }}"
           addresses: "{{ __cluster.addresses }}"
-          survivor: "{{ survivor | default('') }}"
-          snapshot: "{{ snapshot | default('') }}"
-          lost: "{{ recover_lost | default('') }}"
-          acknowledge: "{{ recover_acknowledge | default('') }}"
-          min_revision: "{{ restore_min_revision | default('') | string }}"
-          ignore_keys: "{{ restore_ignore_keys | default('') }}"
+          survivor: "{{ lookup('quorum.kubeadm.option', 'survivor') }}"
+          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          lost: "{{ lookup('quorum.kubeadm.option', 'lost_nodes') }}"
+          acknowledge: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          min_revision: "{{ lookup('quorum.kubeadm.option', 'restore_min_revision') | string }}"
+          ignore_keys: "{{ lookup('quorum.kubeadm.option', 'restore_ignore_keys') }}"
       register: __recover
       run_once: true
 
@@ -133,7 +135,7 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    etcd_recover_snapshot: "{{ snapshot | default('') }}"
+    etcd_recover_snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
     etcd_recover_token: "{{ __recover.plan.token }}"
     etcd_recover_service: "{{ inventory_hostname in __cluster.etcd_machines }}"
   tasks:
@@ -151,7 +153,7 @@
       vars:
         kube_control_plane_static_pods: [etcd]
         # A snapshot may contain a CORRUPT alarm, which keeps the pod unhealthy until it is cleared below.
-        kube_control_plane_pods_wait: "{{ snapshot | default('') | length == 0 }}"
+        kube_control_plane_pods_wait: "{{ lookup('quorum.kubeadm.option', 'snapshot') | length == 0 }}"
       when: inventory_hostname not in __cluster.etcd_machines
 
     - name: Restore | Wait until the single member is healthy

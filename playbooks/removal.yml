@@ -37,10 +37,10 @@
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
         node: "{{ inventory_hostname }}"
-        policy: "{{ drain_policy | default(omit) }}"
-        drain_seconds: "{{ drain_seconds | default(omit) }}"
-        drain_wait_seconds: "{{ drain_wait_seconds | default(omit) }}"
-        unmanaged: "{{ drain_unmanaged | default(omit) }}"
+        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
         variable_prefix: drain_
       delegate_to: "{{ kube_api_via }}"
 

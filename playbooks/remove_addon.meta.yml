@@ -6,20 +6,21 @@ description: >-
 argument_specs:
   remove_addon:
     short_description: Options of the remove_addon playbook
+    topic: Add-ons
+    position: 1
     changes: Only the add-on's objects.
     check_mode: Print what depends on the add-on, or what would be deleted and kept.
     notes: If the run is interrupted, run the same command again to resume.
-    examples: ansible-playbook quorum.kubeadm.remove_addon -i INVENTORY -e addon=metallb -e addon_confirm=NAME
+    examples: ansible-playbook quorum.kubeadm.remove_addon -i INVENTORY -e addon=metallb -e confirm=NAME
     options:
       addon:
         description: The name of the add-on.
         type: str
         required: true
         metavar: metallb
-      addon_confirm:
+      confirm:
         description: The cluster name, C(kube_cluster_name), as confirmation. Without it, the run stops after the plan.
-        type: str
-        metavar: NAME
+        aliases: [addon_confirm]
       addon_wait_seconds:
         description: How long to wait for an add-on that makes no progress.
         type: int

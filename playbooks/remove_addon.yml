@@ -4,8 +4,9 @@
 # Changes: Only the add-on's objects.
 #   --check                        Print what depends on the add-on, or what would be deleted and kept
 #   -e addon=metallb               The name of the add-on (required)
-#   -e addon_confirm=NAME          The cluster name, kube_cluster_name, as confirmation
+#   -e confirm=CLUSTER             The cluster name, kube_cluster_name, as confirmation
 #   -e addon_wait_seconds=SECONDS  How long to wait for an add-on that makes no progress (600)
+#   -e addon_confirm=CLUSTER       Old name of confirm
 # If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from remove_addon.meta.yml.
 
@@ -29,9 +30,9 @@
       quorum.kubeadm.addon_remove:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
-        name: "{{ addon | default('') }}"
+        name: "{{ lookup('quorum.kubeadm.option', 'addon') }}"
         cluster: "{{ kube_cluster_name }}"
-        confirm: "{{ addon_confirm | default(omit) }}"
-        wait_seconds: "{{ addon_wait_seconds | default(omit) }}"
+        confirm: "{{ lookup('quorum.kubeadm.option', 'confirm', default=omit) }}"
+        wait_seconds: "{{ lookup('quorum.kubeadm.option', 'addon_wait_seconds') }}"
       delegate_to: "{{ kube_api_via }}"
       run_once: true

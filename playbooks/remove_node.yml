@@ -3,7 +3,7 @@
 # the only load balancer.
 # Changes: The removed machines, etcd membership and the load balancers.
 #   --check                               Print all findings and the plan
-#   -e node=cp2,cp3                       Exact inventory names of the machines, separated by commas (required)
+#   -e nodes=cp2,cp3                      Exact inventory names of the machines, separated by commas (required)
 #   -e remove_confirm_even=true           Continue even if an even number of etcd voters remains (false)
 #   -e remove_confirm_no_tolerance=true   Continue even if etcd cannot tolerate another failure afterwards (false)
 #   -e remove_confirm_local_volumes=true  Continue even if node-local PersistentVolumes are left behind (false)
@@ -11,8 +11,9 @@
 #   -e drain_seconds=SECONDS              Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS         Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
 #   -e drain_unmanaged=delete             What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS         How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph         Drain without waiting for the gates of these add-ons, separated by commas
+#   -e addon_gate_seconds=SECONDS         How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph         Ignore the gates of these add-ons, separated by commas
+#   -e node=cp2,cp3                       Old name of nodes
 # It also accepts the options of verify. Remove the machines from the inventory afterwards, or site will join them again.
 # `make docs` generates this comment from remove_node.meta.yml.
 
@@ -23,11 +24,11 @@
 
 - name: Plan | Check the machines to remove and the cluster
   hosts: >-
-    {{ groups | quorum.kubeadm.removal_scope(node | default(''))
+    {{ groups | quorum.kubeadm.removal_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node'))
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
   vars:
-    removal_names: "{{ node | default('') }}"
+    removal_names: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
     removal_replacement: ""
   tasks:
     - name: Plan | Plan the run and group the hosts
@@ -47,7 +48,7 @@
 - name: Remove the machines
   ansible.builtin.import_playbook: removal.yml
   vars:
-    removal_nodes: "{{ node | default('') }}"
+    removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

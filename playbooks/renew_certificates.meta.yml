@@ -7,6 +7,8 @@ description: >-
 argument_specs:
   renew_certificates:
     short_description: Options of the renew_certificates playbook
+    topic: Certificates and keys
+    position: 1
     changes: Certificates that are due, and components that still use older ones.
     check_mode: Print the plan.
     imports: [verify]
@@ -29,7 +31,5 @@ argument_specs:
         type: int
         default: 0
         metavar: DAYS
-      renew_allow_downtime:
-        description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
-        type: bool
-        default: false
+      allow_downtime:
+        aliases: [renew_allow_downtime]

@@ -6,7 +6,8 @@
 #   -e renew_within_days=DAYS     Renew certificates that expire within this many days (90)
 #   -e renew_all=true             Renew all certificates, due or not (false)
 #   -e renew_valid_days=DAYS      Lifetime of the new certificates, or 0 for one year (0)
-#   -e renew_allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true        Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e renew_allow_downtime=true  Old name of allow_downtime (false)
 # It also accepts the options of verify.
 # `make docs` generates this comment from renew_certificates.meta.yml.
 
@@ -28,12 +29,12 @@
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
     kube_control_plane_renew_from: "{{ __renewal.plan.etcd_source }}"
-    kube_control_plane_allow_downtime: "{{ renew_allow_downtime | default(false) }}"
+    kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     kube_control_plane_gate_seconds: "{{ __renewal.plan.gate_seconds }}"
     kube_control_plane_renew_gated: "{{ not __renewal.plan.api_down }}"
-    kube_control_plane_renew_within_days: "{{ renew_within_days | default(90) }}"
-    kube_control_plane_renew_valid_days: "{{ renew_valid_days | default(0) }}"
-    kube_control_plane_renew_all: "{{ renew_all | default(false) }}"
+    kube_control_plane_renew_within_days: "{{ lookup('quorum.kubeadm.option', 'renew_within_days') }}"
+    kube_control_plane_renew_valid_days: "{{ lookup('quorum.kubeadm.option', 'renew_valid_days') }}"
+    kube_control_plane_renew_all: "{{ lookup('quorum.kubeadm.option', 'renew_all') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Check | Take the run lock
@@ -54,7 +55,7 @@
         action: restart
         name: "{{ inventory_hostname }}"
         endpoints: "{{ __cluster.etcd_urls }}"
-        allow_downtime: "{{ renew_allow_downtime | default(false) }}"
+        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
         moves_leader: true
         wait_seconds: "{{ __renewal.plan.gate_seconds }}"
       when: inventory_hostname in __renewal.plan.checked_first and inventory_hostname in __cluster.etcd_machines
@@ -136,7 +137,7 @@
   gather_facts: false
   vars:
     kube_monitor_ca_host: "{{ __cluster.control_planes | first }}"
-    kube_monitor_renew_within_days: "{{ renew_within_days | default(90) }}"
+    kube_monitor_renew_within_days: "{{ lookup('quorum.kubeadm.option', 'renew_within_days') }}"
   tasks:
     - name: Monitors | Renew the client certificate
       ansible.builtin.import_role:

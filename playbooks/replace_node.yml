@@ -2,7 +2,7 @@
 # Replaces a machine of any kind, running or dead. The new machine is prepared while the old one is still in service.
 # Changes: The same as add_nodes and remove_node, in whichever order is safer.
 #   --check                               Print all findings and the plan
-#   -e node=cp1                           The machine to replace (required)
+#   -e nodes=cp1                          The machine to replace (required)
 #   -e replacement=cp4                    The new machine, if it has a different name
 #   -e replace_anew=true                  Rebuild a machine that is still in service (false)
 #   -e remove_confirm_local_volumes=true  Continue even if node-local PersistentVolumes are left behind (false)
@@ -10,8 +10,9 @@
 #   -e drain_seconds=SECONDS              Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS         Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
 #   -e drain_unmanaged=delete             What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS         How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph         Drain without waiting for the gates of these add-ons, separated by commas
+#   -e addon_gate_seconds=SECONDS         How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph         Ignore the gates of these add-ons, separated by commas
+#   -e node=cp1                           Old name of nodes
 # It also accepts the options of site and verify. If the new machine has a different name, remove the old one from the inventory
 # afterwards.
 # `make docs` generates this comment from replace_node.meta.yml.
@@ -23,12 +24,12 @@
 
 - name: Plan | Check the old machine, the new one and the cluster
   hosts: >-
-    {{ groups | quorum.kubeadm.removal_scope(node | default(''), replacement | default(''))
+    {{ groups | quorum.kubeadm.removal_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node'), lookup('quorum.kubeadm.option', 'replacement'))
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
   vars:
-    removal_names: "{{ node | default('') }}"
-    removal_replacement: "{{ replacement | default(node, true) | default('') }}"
+    removal_names: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
+    removal_replacement: "{{ lookup('quorum.kubeadm.option', 'replacement') or lookup('quorum.kubeadm.option', 'nodes') }}"
   tasks:
     - name: Plan | Plan the run and group the hosts
       ansible.builtin.import_tasks: tasks/removal/plan.yml
@@ -37,7 +38,9 @@
   ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     # This comes from the options, because the layout is also derived on hosts that the plan has not run on.
-    removal_nodes: &retired "{{ node if replacement | default(node, true) != node else '' }}"
+    removal_nodes: &retired >-
+      {{ '' if lookup('quorum.kubeadm.option', 'replacement') in ['', none, lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node')]
+         else lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}
     site_hosts: "{{ groups['kube_replace_check'] | default([]) }}"
     site_new: &new ["{{ __removal.plan.joined }}"]
     site_checks_only: true
@@ -70,7 +73,7 @@
 - name: Remove the old machine first
   ansible.builtin.import_playbook: removal.yml
   vars:
-    removal_nodes: "{{ node | default('') }}"
+    removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
     removal_turn: first
 
 - name: Prepare the new machine
@@ -93,7 +96,7 @@
 - name: Remove the old machine once the new one is prepared
   ansible.builtin.import_playbook: removal.yml
   vars:
-    removal_nodes: "{{ node | default('') }}"
+    removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
     removal_turn: middle
 
 # removal.yml leaves the old machine out of the layout, but one that keeps its name belongs in it.
@@ -116,7 +119,7 @@
 - name: Remove the old machine once the new one has joined
   ansible.builtin.import_playbook: removal.yml
   vars:
-    removal_nodes: "{{ node | default('') }}"
+    removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
     removal_turn: last
 
 - name: Derive the layout after the replacement

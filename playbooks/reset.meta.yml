@@ -6,24 +6,22 @@ description: >-
 argument_specs:
   reset:
     short_description: Options of the reset playbook
+    topic: Add and remove machines
+    position: 6
     changes: The hosts that you name, and the monitors if you reset all hosts.
     check_mode: Show what would be done.
     notes: >-
       It refuses to reset a host that is still a node or an etcd member of a running cluster; use C(remove_node)
       instead. You can always reset all hosts of a cluster together.
-    examples: ansible-playbook quorum.kubeadm.reset -i INVENTORY -e reset_hosts=w1,w2 -e reset_confirm=NAME
+    examples: ansible-playbook quorum.kubeadm.reset -i INVENTORY -e nodes=w1,w2 -e confirm=NAME
     options:
-      reset_hosts:
+      nodes:
         description: Exact inventory names, separated by commas, or V(all) for the whole cluster.
-        type: str
         required: true
-        metavar: w1,w2
-        selects: machines
-      reset_confirm:
-        description: The cluster name, C(kube_cluster_name), as confirmation.
-        type: str
+        aliases: [reset_hosts]
+      confirm:
         required: true
-        metavar: NAME
+        aliases: [reset_confirm]
       reset_delete_data:
         description: Delete the etcd data instead of renaming it.
         type: bool

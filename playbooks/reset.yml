@@ -3,10 +3,12 @@
 # packages, binaries, images and backups. Works without the API, and lists the keys and cluster data that remain.
 # Changes: The hosts that you name, and the monitors if you reset all hosts.
 #   --check                         Show what would be done
-#   -e reset_hosts=w1,w2            Exact inventory names, separated by commas, or all for the whole cluster (required)
-#   -e reset_confirm=NAME           The cluster name, kube_cluster_name, as confirmation (required)
+#   -e nodes=w1,w2                  Exact inventory names, separated by commas, or all for the whole cluster (required)
+#   -e confirm=CLUSTER              The cluster name, kube_cluster_name, as confirmation (required)
 #   -e reset_delete_data=true       Delete the etcd data instead of renaming it (false)
 #   -e reset_cni_files=10-own.conf  Files in /etc/cni/net.d that a custom pod network created, separated by commas
+#   -e reset_hosts=w1,w2            Old name of nodes
+#   -e reset_confirm=CLUSTER        Old name of confirm
 # It refuses to reset a host that is still a node or an etcd member of a running cluster; use remove_node instead. You can always
 # reset all hosts of a cluster together.
 # `make docs` generates this comment from reset.meta.yml.
@@ -32,13 +34,13 @@
       quorum.kubeadm.step:
         name: reset_plan
         args:
-          names: "{{ reset_hosts | default('') }}"
-          confirm: "{{ reset_confirm | default('') }}"
+          names: "{{ lookup('quorum.kubeadm.option', 'nodes') }}"
+          confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
           cluster: "{{ kube_cluster_name }}"
           hosts: "{{ __cluster.nodes + __cluster.load_balancers + __cluster.etcd_machines }}"
           balancers: "{{ __cluster.load_balancers }}"
           monitors: "{{ __cluster.monitors }}"
-          cni_files: "{{ reset_cni_files | default(omit) }}"
+          cni_files: "{{ lookup('quorum.kubeadm.option', 'reset_cni_files', default=omit) }}"
       register: __reset_plan
       run_once: true
 
@@ -64,7 +66,7 @@
         confirm: "{{ inventory_hostname }}"
         force: "{{ __reset_plan.whole }}"
         monitor_only: "{{ inventory_hostname not in __reset_plan.hosts }}"
-        delete_data: "{{ reset_delete_data | default(omit) }}"
+        delete_data: "{{ lookup('quorum.kubeadm.option', 'reset_delete_data') }}"
         vip: "{{ kube_vip if inventory_hostname in __cluster.load_balancers else omit }}"
         cni_files: "{{ __reset_plan.cni_files }}"
         etcd_endpoints: "{{ __cluster.etcd_urls }}"

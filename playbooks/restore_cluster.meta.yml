@@ -7,6 +7,8 @@ description: >-
 argument_specs:
   restore_cluster:
     short_description: Options of the restore_cluster playbook
+    topic: Backup and recovery
+    position: 5
     changes: The fresh control planes and etcd machines, and then everything that C(site) changes.
     check_mode: Check the files and the machines, and print the plan.
     notes: >-
@@ -14,6 +16,7 @@ argument_specs:
       instead.
     imports: [site]
     examples: ansible-playbook quorum.kubeadm.restore_cluster -i INVENTORY -e snapshot=PATH -e pki_archive=PATH
+    option_sets: [restore]
     options:
       snapshot:
         description: Path of the snapshot on the controller.
@@ -30,18 +33,9 @@ argument_specs:
         type: str
         default_text: the first in the inventory
         metavar: HOST
-      restore_acknowledge:
+      confirm:
         description: >-
           Confirmation text, printed by a run without this option. It names all control planes, such as
           V(lost-cp1,cp2,cp3).
-        type: str
         metavar: TEXT
-      restore_min_revision:
-        description: Resume above this etcd revision, even if the clock suggests a lower one.
-        type: str
-        metavar: N
-      restore_ignore_keys:
-        description: Restore even though these encryption keys are lost.
-        type: list
-        elements: str
-        metavar: KEY,KEY
+        aliases: [restore_acknowledge]

@@ -6,9 +6,10 @@
 #   -e snapshot=PATH                Path of the snapshot on the controller (required)
 #   -e pki_archive=PATH             Path of a control plane's decrypted PKI archive on the controller (required)
 #   -e restore_host=HOST            The control plane to restore first (the first in the inventory)
-#   -e restore_acknowledge=TEXT     Confirmation text, printed by a run without this option
+#   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
+#   -e restore_acknowledge=TEXT     Old name of confirm
 # It also accepts the options of site. If the run is interrupted, run the same command again to resume. Once the API responds
 # again, resume with site instead.
 # `make docs` generates this comment from restore_cluster.meta.yml.
@@ -18,7 +19,7 @@
   vars:
     start_playbook: restore_cluster
     # Without kube_version, the cluster gets the version of the backup.
-    version_snapshot: "{{ snapshot | default('') }}"
+    version_snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
 
 - name: Plan | Check the backup
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
@@ -44,16 +45,16 @@
       quorum.kubeadm.step:
         name: restore_cluster_plan
         args:
-          snapshot: "{{ snapshot | default('') }}"
-          pki_archive: "{{ pki_archive | default('') }}"
-          first: &first "{{ restore_host | default(__cluster.control_planes[0]) }}"
+          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          pki_archive: "{{ lookup('quorum.kubeadm.option', 'pki_archive') }}"
+          first: &first "{{ lookup('quorum.kubeadm.option', 'restore_host', default=__cluster.control_planes[0]) }}"
           kube_version: "{{ kube_version }}"
           hosts: "{{ __cluster.etcd_hosts }}"
           control_planes: "{{ __cluster.control_planes }}"
           addresses: "{{ __cluster.addresses }}"
-          acknowledge: "{{ restore_acknowledge | default('') }}"
-          min_revision: "{{ restore_min_revision | default('') | string }}"
-          ignore_keys: "{{ restore_ignore_keys | default('') }}"
+          acknowledge: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          min_revision: "{{ lookup('quorum.kubeadm.option', 'restore_min_revision') | string }}"
+          ignore_keys: "{{ lookup('quorum.kubeadm.option', 'restore_ignore_keys') }}"
           encryption_at_rest: "{{ kube_control_plane_encryption_at_rest }}"
           custom_encryption: "{{ 'encryption-provider-config' in kube_control_plane_api_server_args | quorum.kubeadm.as_dict }}"
       register: __restore
@@ -114,7 +115,7 @@
 
     - name: Restore | Copy the snapshot
       ansible.builtin.copy:
-        src: "{{ snapshot }}"
+        src: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
         dest: &snapshot /var/lib/quorum-kubeadm/restore/snapshot.db
         mode: "0600"
       diff: false
@@ -126,7 +127,7 @@
       block:
         - name: Restore | Copy the PKI archive
           ansible.builtin.copy:
-            src: "{{ pki_archive }}"
+            src: "{{ lookup('quorum.kubeadm.option', 'pki_archive') }}"
             dest: &archive /var/lib/quorum-kubeadm/restore/pki
             mode: "0600"
           diff: false
@@ -220,7 +221,9 @@
 
 # A snapshot from before a CA rotation brings back the old CAs, and API servers never remove one from their ConfigMap.
 - name: Restore | Publish the restored CAs
-  hosts: "{{ [] if ansible_check_mode else restore_host | default(groups.get('kube_control_plane', [])[:1]) }}"
+  hosts: >-
+    {{ [] if ansible_check_mode
+       else lookup('quorum.kubeadm.option', 'restore_host', default=groups.get('kube_control_plane', [])[:1]) }}
   gather_facts: false
   tasks:
     - name: Restore | Publish the CAs

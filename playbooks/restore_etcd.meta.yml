@@ -6,12 +6,15 @@ description: >-
 argument_specs:
   restore_etcd:
     short_description: Options of the restore_etcd playbook
+    topic: Backup and recovery
+    position: 3
     changes: Nothing without the confirmation. With it, etcd and all control planes at once.
     check_mode: Same as a run without the confirmation.
     notes: >-
       Before anything is stopped, the snapshot is verified, copied to every member, and restored next to the current
       data. If the run is interrupted, run the same command again to resume.
     examples: ansible-playbook quorum.kubeadm.restore_etcd -i INVENTORY -e snapshot=PATH
+    option_sets: [restore]
     options:
       snapshot:
         description: Path of the snapshot on a control plane or an etcd host.
@@ -22,21 +25,9 @@ argument_specs:
         description: The host that has the snapshot, if other hosts have a different file at that path.
         type: str
         metavar: HOST
-      restore_lost:
-        description: Unreachable hosts that will never return with their data.
-        type: list
-        elements: str
-        metavar: HOST,HOST
-      restore_acknowledge:
+      lost_nodes:
+        aliases: [restore_lost]
+      confirm:
         description: Confirmation text, printed by a run without this option.
-        type: str
         metavar: TEXT
-      restore_min_revision:
-        description: Resume above this etcd revision, even if the clock suggests a lower one.
-        type: str
-        metavar: N
-      restore_ignore_keys:
-        description: Restore even though these encryption keys are lost.
-        type: list
-        elements: str
-        metavar: KEY,KEY
+        aliases: [restore_acknowledge]

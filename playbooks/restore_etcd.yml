@@ -5,10 +5,12 @@
 #   --check                         Same as a run without the confirmation
 #   -e snapshot=PATH                Path of the snapshot on a control plane or an etcd host (required)
 #   -e snapshot_host=HOST           The host that has the snapshot, if other hosts have a different file at that path
-#   -e restore_lost=HOST,HOST       Unreachable hosts that will never return with their data
-#   -e restore_acknowledge=TEXT     Confirmation text, printed by a run without this option
+#   -e lost_nodes=HOST,HOST         Unreachable hosts that will never return with their data
+#   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
+#   -e restore_lost=HOST,HOST       Old name of lost_nodes
+#   -e restore_acknowledge=TEXT     Old name of confirm
 # Before anything is stopped, the snapshot is verified, copied to every member, and restored next to the current data. If the run
 # is interrupted, run the same command again to resume.
 # `make docs` generates this comment from restore_etcd.meta.yml.
@@ -37,7 +39,7 @@
         log: beginning
         # Finds members and API servers that still respond on hosts where this run cannot stop them.
         others: "{{ __cluster.etcd_urls + __cluster.etcd_peer_urls + __cluster.control_plane_urls.values() | list }}"
-        snapshot: "{{ snapshot }}"
+        snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
       register: __recover_data
       ignore_unreachable: true
       failed_when: false # the snapshot is on one host and missing on the others
@@ -73,14 +75,14 @@
           control_planes: "{{ __cluster.control_planes }}"
           workers: "{{ __cluster.workers }}"
           addresses: "{{ __cluster.addresses }}"
-          snapshot: "{{ snapshot }}"
-          snapshot_host: "{{ snapshot_host | default('') }}"
+          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          snapshot_host: "{{ lookup('quorum.kubeadm.option', 'snapshot_host') }}"
           copy_path: "{{ __restore_copy }}"
           cluster: "{{ kube_cluster_name }}"
-          lost: "{{ restore_lost | default('') }}"
-          acknowledge: "{{ restore_acknowledge | default('') }}"
-          min_revision: "{{ restore_min_revision | default('') | string }}"
-          ignore_keys: "{{ restore_ignore_keys | default('') }}"
+          lost: "{{ lookup('quorum.kubeadm.option', 'lost_nodes') }}"
+          acknowledge: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          min_revision: "{{ lookup('quorum.kubeadm.option', 'restore_min_revision') | string }}"
+          ignore_keys: "{{ lookup('quorum.kubeadm.option', 'restore_ignore_keys') }}"
       register: __restore
       run_once: true
 

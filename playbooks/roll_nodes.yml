@@ -31,7 +31,7 @@
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
-    kube_control_plane_allow_downtime: "{{ upgrade_allow_downtime | default(false) }}"
+    kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Control planes | Wait for the add-ons
@@ -65,7 +65,7 @@
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kubelet_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
-    kubelet_stable_seconds: "{{ upgrade_worker_stable_seconds | default(5) }}"
+    kubelet_stable_seconds: "{{ lookup('quorum.kubeadm.option', 'upgrade_worker_stable_seconds') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Workers | Wait for the add-ons

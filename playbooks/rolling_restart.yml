@@ -3,14 +3,15 @@
 # API server, controller manager and scheduler flags, the KubeletConfiguration, and the kubelet and containerd services.
 # Changes: Components that run with outdated settings. Every node, or every node that you name, is drained in turn.
 #   --check                                   Print all findings and the plan
-#   -e restart_nodes=cp1,w1                   Restart only these nodes, separated by commas (all)
+#   -e nodes=cp1,w1                           Restart only these nodes, separated by commas (all)
 #   -e restart_pods=kube-apiserver            Static pods to restart even if their manifests are unchanged, separated by commas
 #   -e restart_kubelet=true                   Restart the kubelet even if nothing changed (false)
 #   -e restart_containerd=true                Restart containerd even if nothing changed (false)
-#   -e upgrade_until=HOST                     Stop after this node
-#   -e upgrade_batch=N                        Number or percentage of workers to take out of service at a time (1)
+#   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
+#   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
+#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
 #   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
-#   -e roll_only=ingress                      Change only the nodes in these inventory groups, separated by commas (all)
+#   -e roll_only=ingress                      Change only the machines in these inventory groups, separated by commas (all)
 #   -e roll_batches=MAPPING                   Batch size of each inventory group, as a mapping
 #   -e roll_before_tasks=FILE                 Task files to run on each machine before it is taken out of service, separated by commas
 #   -e roll_after_tasks=FILE                  Task files to run on each machine after it has returned to service, separated by commas
@@ -18,18 +19,21 @@
 #   -e drain_seconds=SECONDS                  Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS             Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
 #   -e drain_unmanaged=delete                 What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS             How long to wait before each drain for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph             Drain without waiting for the gates of these add-ons, separated by commas
+#   -e addon_gate_seconds=SECONDS             How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph             Ignore the gates of these add-ons, separated by commas
 #   -e upgrade_worker_stable_seconds=SECONDS  How long a worker must stay healthy before the next one starts (5)
-#   -e upgrade_allow_downtime=true            Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
 #   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes (false)
 #   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
 #   -e serving_deny_others=true               Deny kubelet serving certificate requests that do not match the inventory (false)
-#   -e upgrade_drain_policy=POLICY            Deprecated name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS          Deprecated name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS     Deprecated name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete         Deprecated name of drain_unmanaged (fail)
+#   -e restart_nodes=cp1,w1                   Old name of nodes (all)
+#   -e upgrade_until=HOST                     Old name of roll_until
+#   -e upgrade_batch=N                        Old name of roll_batch (1)
+#   -e upgrade_allow_downtime=true            Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY            Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS          Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS     Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete         Old name of drain_unmanaged (fail)
 # It also accepts the options of verify.
 # `make docs` generates this comment from rolling_restart.meta.yml.
 
@@ -56,7 +60,7 @@
     kube_control_plane_restart_pods: "{{ __roll_scope.restart_pods }}"
     # Certificates are left to the renew_certificates playbook.
     kube_control_plane_renew_certificates: false
-    kubelet_restart: "{{ restart_kubelet | default(false) }}"
+    kubelet_restart: "{{ lookup('quorum.kubeadm.option', 'restart_kubelet') }}"
 
 - name: Serving certificates | Approve the requests of restarted kubelets
   hosts: kube_control_plane

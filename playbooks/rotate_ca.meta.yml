@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   rotate_ca:
     short_description: Options of the rotate_ca playbook
+    topic: Certificates and keys
+    position: 2
     changes: >-
       The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
       restart one at a time in each stage, and so do the kubelets. No node is drained.
@@ -57,12 +59,10 @@ argument_specs:
         type: int
         default: 30
         metavar: DAYS
-      rotate_allow_downtime:
+      allow_downtime:
         description: Accept API downtime on a cluster with one control plane, or with fewer than three etcd members.
-        type: bool
-        default: false
-      rotate_batch:
+        aliases: [rotate_allow_downtime]
+      roll_batch:
         description: Number or percentage of kubelets that restart at a time, after the first one.
-        type: str
         default: "20%"
-        metavar: N
+        aliases: [rotate_batch]

@@ -12,8 +12,10 @@
 #   -e rotate_rollback=true          Return to the old keys (false)
 #   -e rotate_token_secrets=true     Reissue the tokens in service account token Secrets (false)
 #   -e rotate_leak_days=DAYS         After a leak, list the objects that were written in this many days (30)
-#   -e rotate_allow_downtime=true    Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
-#   -e rotate_batch=N                Number or percentage of kubelets that restart at a time, after the first one (20%)
+#   -e allow_downtime=true           Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
+#   -e roll_batch=N                  Number or percentage of kubelets that restart at a time, after the first one (20%)
+#   -e rotate_allow_downtime=true    Old name of allow_downtime (false)
+#   -e rotate_batch=N                Old name of roll_batch (20%)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from rotate_ca.meta.yml.
 
@@ -42,7 +44,7 @@
       quorum.kubeadm.ca_rotation_info:
         roles: "{{ __cluster.host_roles[inventory_hostname] }}"
         scope: "{{ 'cluster' if inventory_hostname == __cluster.control_planes[0] else 'host' }}"
-        watch_minutes: "{{ rotate_watch_minutes | default(1440) }}"
+        watch_minutes: "{{ lookup('quorum.kubeadm.option', 'rotate_watch_minutes') }}"
       register: __rotation_host
       ignore_unreachable: true
       ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play
@@ -53,12 +55,12 @@
         name: ca_rotation_plan
         args:
           roles: "{{ __cluster.host_roles }}"
-          subjects: "{{ rotate | default([]) | quorum.kubeadm.as_list }}"
-          mode: "{{ rotate_mode | default(omit) }}"
-          drop: "{{ rotate_drop | default(false) }}"
-          rollback: "{{ rotate_rollback | default(false) }}"
-          force: "{{ rotate_force | default(false) }}"
-          reissue_secrets: "{{ rotate_token_secrets | default(false) }}"
+          subjects: "{{ lookup('quorum.kubeadm.option', 'rotate') | quorum.kubeadm.as_list }}"
+          mode: "{{ lookup('quorum.kubeadm.option', 'rotate_mode', default=omit) }}"
+          drop: "{{ lookup('quorum.kubeadm.option', 'rotate_drop') }}"
+          rollback: "{{ lookup('quorum.kubeadm.option', 'rotate_rollback') }}"
+          force: "{{ lookup('quorum.kubeadm.option', 'rotate_force') }}"
+          reissue_secrets: "{{ lookup('quorum.kubeadm.option', 'rotate_token_secrets') }}"
       register: __rotation
       run_once: true
 
@@ -81,7 +83,7 @@
         action: restart
         name: "{{ inventory_hostname }}"
         endpoints: "{{ __cluster.etcd_urls }}"
-        allow_downtime: "{{ rotate_allow_downtime | default(false) }}"
+        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
         moves_leader: true
         wait_seconds: 30
       when: inventory_hostname in __rotation.plan.checked_members
@@ -219,7 +221,7 @@
     - name: Leak | Find the objects that were written recently
       quorum.kubeadm.ca_rotation_host:
         step: report
-        days: "{{ rotate_leak_days | default(30) }}"
+        days: "{{ lookup('quorum.kubeadm.option', 'rotate_leak_days') }}"
       register: __rotation_written
       run_once: true
 

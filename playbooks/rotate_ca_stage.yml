@@ -99,7 +99,7 @@
   gather_facts: false
   serial:
     - 1
-    - "{{ rotate_batch | default('20%') }}"
+    - "{{ lookup('quorum.kubeadm.option', 'roll_batch', playbook='rotate_ca') }}"
   any_errors_fatal: true
   module_defaults: *host
   tasks:

@@ -6,6 +6,8 @@ description: >-
 argument_specs:
   rotate_encryption_key:
     short_description: Options of the rotate_encryption_key playbook
+    topic: Certificates and keys
+    position: 5
     changes: The encryption configuration on the control planes, and the encrypted data in etcd.
     check_mode: Print the key names and the steps.
     notes: >-
@@ -15,7 +17,5 @@ argument_specs:
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.rotate_encryption_key -i INVENTORY
     options:
-      upgrade_allow_downtime:
-        description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
-        type: bool
-        default: false
+      allow_downtime:
+        aliases: [upgrade_allow_downtime]

@@ -3,7 +3,8 @@
 # key. The API servers restart one at a time.
 # Changes: The encryption configuration on the control planes, and the encrypted data in etcd.
 #   --check                         Print the key names and the steps
-#   -e upgrade_allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true          Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume. On a cluster with a
 # single key, each run starts a new rotation.
 # `make docs` generates this comment from rotate_encryption_key.meta.yml.
@@ -57,7 +58,7 @@
         kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
         kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
         kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-        kube_control_plane_allow_downtime: "{{ upgrade_allow_downtime | default(false) }}"
+        kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
       when: not __rotate.interrupted
 
     - name: Check | Check that no admission policy denies the rewrite

@@ -5,6 +5,8 @@ description: >-
 argument_specs:
   scale_etcd:
     short_description: Options of the scale_etcd playbook
+    topic: Add and remove machines
+    position: 5
     changes: Everything that C(site) changes, and the machines that leave.
     check_mode: Print all findings and the plan.
     imports: [site]

@@ -10,10 +10,10 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: scale_etcd
-    site_etcd_remove: "{{ etcd_remove | default('') }}"
+    site_etcd_remove: "{{ lookup('quorum.kubeadm.option', 'etcd_remove') }}"
 
 - name: Scale etcd
   ansible.builtin.import_playbook: site.yml
   vars:
     __imported: true
-    site_etcd_remove: "{{ etcd_remove | default('') }}"
+    site_etcd_remove: "{{ lookup('quorum.kubeadm.option', 'etcd_remove') }}"

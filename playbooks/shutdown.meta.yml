@@ -6,18 +6,19 @@ description: >-
 argument_specs:
   shutdown:
     short_description: Options of the shutdown playbook
+    topic: Reboot and power off
+    position: 2
     changes: Every machine is powered off.
     check_mode: Print all findings and the plan.
     imports: [backup_etcd]
     notes: To return the cluster to service, power on its machines and run C(startup).
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.shutdown -i INVENTORY -e shutdown_confirm=NAME
+    examples: ansible-playbook quorum.kubeadm.shutdown -i INVENTORY -e confirm=NAME
+    option_sets: [gates]
     options:
-      shutdown_confirm:
-        description: The cluster name, C(kube_cluster_name), as confirmation.
-        type: str
+      confirm:
         required: true
-        metavar: NAME
+        aliases: [shutdown_confirm]
       shutdown_backup:
         description: Take a backup first, and stop if it fails.
         type: bool
@@ -32,14 +33,3 @@ argument_specs:
         default: 600
         minimum: 1
         metavar: SECONDS
-      addon_gate_seconds:
-        description: How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup.
-        type: int
-        default: 3600
-        minimum: 0
-        metavar: SECONDS
-      addon_gates_skip:
-        description: Shut down without waiting for the gates of these add-ons, separated by commas.
-        type: list
-        elements: str
-        metavar: rook-ceph

@@ -3,12 +3,13 @@
 # balancers, in this order. Pods are not evicted.
 # Changes: Every machine is powered off.
 #   --check                            Print all findings and the plan
-#   -e shutdown_confirm=NAME           The cluster name, kube_cluster_name, as confirmation (required)
+#   -e confirm=CLUSTER                 The cluster name, kube_cluster_name, as confirmation (required)
 #   -e shutdown_backup=false           Take a backup first, and stop if it fails (true)
 #   -e shutdown_skip_unreachable=true  Continue without the machines that do not respond (false)
 #   -e shutdown_timeout=SECONDS        How long a machine may take to stop (600)
 #   -e addon_gate_seconds=SECONDS      How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph      Shut down without waiting for the gates of these add-ons, separated by commas
+#   -e addon_gates_skip=rook-ceph      Ignore the gates of these add-ons, separated by commas
+#   -e shutdown_confirm=CLUSTER        Old name of confirm
 # To return the cluster to service, power on its machines and run startup.
 # `make docs` generates this comment from shutdown.meta.yml.
 
@@ -44,9 +45,9 @@
           cluster: "{{ __power_cluster }}"
           addons: "{{ __addon_gates }}"
           cluster_name: "{{ kube_cluster_name }}"
-          confirm: "{{ shutdown_confirm | default('') }}"
-          backup: "{{ shutdown_backup | default(true) }}"
-          skip_unreachable: "{{ shutdown_skip_unreachable | default(false) }}"
+          confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          backup: "{{ lookup('quorum.kubeadm.option', 'shutdown_backup') }}"
+          skip_unreachable: "{{ lookup('quorum.kubeadm.option', 'shutdown_skip_unreachable') }}"
       register: __power
       run_once: true
 

@@ -6,27 +6,23 @@ description: >-
 argument_specs:
   site:
     short_description: Options of the site playbook
+    topic: Build and inspect
+    position: 1
     changes: >-
       Only what is missing, and the add-ons in C(kube_addons), which it updates and prunes. It never upgrades, removes or
       resets a node, and never restarts one that is in service.
     check_mode: Print all findings and the plan.
     imports: [verify, monitoring]
     examples: ansible-playbook quorum.kubeadm.site -i INVENTORY
+    option_sets: [serving]
     options:
-      kube_worker_batch:
+      roll_batch:
         description: Number or percentage of workers that join in parallel.
-        type: raw
         default: 100
-        format: batch
-        metavar: N
+        aliases: [kube_worker_batch]
       addon_wait_seconds:
         description: How long to wait for an add-on that makes no progress.
         type: int
         default: 600
         minimum: 1
         metavar: SECONDS
-      serving_deny_others:
-        description: >-
-          Deny kubelet serving certificate requests that do not match the inventory. Otherwise they stay pending.
-        type: bool
-        default: false

@@ -6,10 +6,13 @@ description: >-
 argument_specs:
   startup:
     short_description: Options of the startup playbook
+    topic: Reboot and power off
+    position: 3
     changes: The cordons and records that C(shutdown) has left.
     check_mode: Print all findings and the plan, without waiting.
     imports: [verify]
     examples: ansible-playbook quorum.kubeadm.startup -i INVENTORY
+    option_sets: [serving]
     options:
       startup_timeout:
         description: How long to wait for the machines to respond, and then again for them to become healthy.
@@ -17,8 +20,3 @@ argument_specs:
         default: 600
         minimum: 1
         metavar: SECONDS
-      serving_deny_others:
-        description: >-
-          Deny kubelet serving certificate requests that do not match the inventory. Otherwise they stay pending.
-        type: bool
-        default: false

@@ -23,7 +23,7 @@
     - name: Wait | Wait until the machine responds
       quorum.kubeadm.machine_wait:
         state: responding
-        timeout: "{{ startup_timeout | default(600) }}"
+        timeout: "{{ lookup('quorum.kubeadm.option', 'startup_timeout') }}"
       failed_when: false # the plan reports this with everything else
 
 - name: Plan | Check every machine
@@ -55,7 +55,7 @@
         roles: "{{ __power_inputs.roles }}"
         node: "{{ inventory_hostname }}"
         version: "{{ __power_inputs.version }}"
-        timeout: "{{ startup_timeout | default(600) }}"
+        timeout: "{{ lookup('quorum.kubeadm.option', 'startup_timeout') }}"
 
 # Nodes are uncordoned together, or the first one would get all pending pods. One that failed above stays cordoned.
 - name: Service | Return the healthy machines to service

@@ -8,24 +8,12 @@ description: >-
 argument_specs:
   upgrade_cni:
     short_description: Options of the upgrade_cni playbook
+    topic: Upgrade and reconfigure
+    position: 4
     changes: The pod network.
     check_mode: Print the plan and validate the manifest.
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_cni -i INVENTORY
-    options:
-      kube_cni_client_seconds:
-        description: Longest acceptable client wait, from 2 to 3600.
-        type: int
-        default: 10
-        metavar: SECONDS
-      kube_cni_client_rate:
-        description: Probe requests of each kind per second, from 1 to 10. Use 2 on small machines.
-        type: int
-        default: 4
-        metavar: N
-      kube_verify_image:
-        description: Probe pod image, for registries that lack the Kubernetes test images.
-        type: str
-        default_text: agnhost
-        metavar: IMAGE
+    option_sets: [probes]
+    options: {}

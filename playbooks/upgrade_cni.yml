@@ -76,7 +76,7 @@
     - name: Plan | Check the rollout
       ansible.builtin.import_tasks: tasks/pod_network/checks.yml
       vars:
-        kube_cni_workload_image: &image "{{ kube_verify_image | default(__kube_cni_plan.probe_image) }}"
+        kube_cni_workload_image: &image "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__kube_cni_plan.probe_image) }}"
 
 - name: Software | Install the CNI plugins and images on every node
   hosts: kube_control_plane:kube_node

@@ -6,10 +6,13 @@ description: >-
 argument_specs:
   upgrade_etcd:
     short_description: Options of the upgrade_etcd playbook
+    topic: Upgrade and reconfigure
+    position: 5
     changes: Members that run a different version.
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_etcd -i INVENTORY -e kube_version=VERSION
+    unused_options: [roll_pools, roll_batches]
     options:
       kube_version:
         description: Target Kubernetes version. Required unless the inventory sets it.
@@ -18,18 +21,6 @@ argument_specs:
         metavar: VERSION
       roll_only:
         description: Upgrade only the members in these inventory groups, separated by commas.
-        type: list
-        elements: str
-        default_text: all
         metavar: zone_a
-        selects: groups
-      roll_before_tasks:
-        description: Task files to run on each machine before it is taken out of service, separated by commas.
-        type: list
-        elements: str
-        metavar: FILE
-      roll_after_tasks:
-        description: Task files to run on each machine after it has returned to service, separated by commas.
-        type: list
-        elements: str
-        metavar: FILE
+      roll_before_tasks: {}
+      roll_after_tasks: {}

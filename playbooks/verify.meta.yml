@@ -5,20 +5,16 @@ description: >-
 argument_specs:
   verify:
     short_description: Options of the verify playbook
+    topic: Build and inspect
+    position: 3
     changes: Nothing. Probe pods run briefly in a dedicated namespace.
     examples: ansible-playbook quorum.kubeadm.verify -i INVENTORY
     options:
-      verify_output:
+      output:
         description: Report format. V(json) prints one JSON document on a line that starts with C({"verify":).
-        type: str
-        default: table
-        choices: [table, json]
-        metavar: json
-      verify_output_file:
-        description: Also write the JSON document to this file on the controller.
-        type: path
-        format: output_file
-        metavar: FILE
+        aliases: [verify_output]
+      output_file:
+        aliases: [verify_output_file]
       verify_probe_pods:
         description: Start probe pods. Without them, DNS, pod-to-pod traffic and Services are not checked, and the
           add-ons' proofs do not run.
@@ -42,8 +38,4 @@ argument_specs:
         default: 6
         minimum: 0
         metavar: PODS
-      kube_verify_image:
-        description: Probe pod image, for registries that lack the Kubernetes test images.
-        type: str
-        default_text: agnhost
-        metavar: IMAGE
+      kube_verify_image: {}

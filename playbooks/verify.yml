@@ -1,13 +1,15 @@
 ---
 # Checks that the cluster matches the inventory and works end to end. Prints a table, and fails if any check fails.
 # Changes: Nothing. Probe pods run briefly in a dedicated namespace.
-#   -e verify_output=json        Report format (table)
-#   -e verify_output_file=FILE   Also write the JSON document to this file on the controller
+#   -e output=json               Report format (table)
+#   -e output_file=FILE          Also write the JSON document to this file on the controller
 #   -e verify_probe_pods=false   Start probe pods (true)
 #   -e verify_timeout=SECONDS    How long to wait for the cluster to settle (120)
 #   -e verify_sample=NODES       Number of nodes that get a probe pod (6)
 #   -e verify_pods_at_once=PODS  Number of probe pods that start or stop in parallel (6)
 #   -e kube_verify_image=IMAGE   Probe pod image, for registries that lack the Kubernetes test images (agnhost)
+#   -e verify_output=json        Old name of output (table)
+#   -e verify_output_file=FILE   Old name of output_file
 # `make docs` generates this comment from verify.meta.yml.
 
 - name: Start
@@ -98,16 +100,16 @@
         absent: "{{ verify_absent | default(omit) }}"
         concerned: *scope
         dns_domain: "{{ kube_dns_domain }}"
-        image: &image "{{ kube_verify_image | default(__verify.image) }}"
-        probe_pods: &probe_pods "{{ verify_probe_pods | default(omit) }}"
+        image: &image "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__verify.image) }}"
+        probe_pods: &probe_pods "{{ lookup('quorum.kubeadm.option', 'verify_probe_pods') }}"
         # Right after a change, the figures would show the change's load instead of the cluster's usual state.
         performance: "{{ not __imported | default(false) }}"
         joined: "{{ verify_joined | default(omit) }}"
-        sample: "{{ verify_sample | default(omit) }}"
-        pods_at_once: "{{ verify_pods_at_once | default(omit) }}"
+        sample: "{{ lookup('quorum.kubeadm.option', 'verify_sample') }}"
+        pods_at_once: "{{ lookup('quorum.kubeadm.option', 'verify_pods_at_once') }}"
         pod_network: "{{ kube_cni != 'none' }}"
         report_addons: false
-        timeout: &timeout "{{ verify_timeout | default(__verify.timeout) }}"
+        timeout: &timeout "{{ lookup('quorum.kubeadm.option', 'verify_timeout', default=__verify.timeout) }}"
       register: __kube_verify_cluster
       delegate_to: "{{ kube_api_via }}"
       ignore_unreachable: true
@@ -189,8 +191,8 @@
           certificate_register: __kube_verify_certificates
           certificate_warn_days: "{{ kube_certificates_warn_days | default(omit) }}"
           certificate_fail_days: "{{ kube_certificates_fail_days | default(omit) }}"
-          output: "{{ verify_output | default(omit) }}"
-          output_file: "{{ verify_output_file | default(omit) }}"
+          output: "{{ lookup('quorum.kubeadm.option', 'output', playbook='verify') }}"
+          output_file: "{{ lookup('quorum.kubeadm.option', 'output_file', playbook='verify', default=omit) }}"
       register: __kube_verify_report
       run_once: true
       ignore_errors: "{{ verify_is_one_check | default(false) }}" # noqa: ignore-errors - a drill includes this in its report

@@ -2,56 +2,74 @@
 
 from __future__ import annotations
 
+import math
 import re
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
+from itertools import groupby
 from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 
 from .source import ROOT, load, page, plain, table
 
 FOLDER = ROOT / "playbooks"
-NO_INVENTORY = {"bundle"}
-TOPICS = {
-    "Build and inspect": ("site", "adopt", "verify", "diff", "certificates", "monitoring", "drill"),
-    "Add and remove machines": ("add_nodes", "replace_node", "move_node", "remove_node", "scale_etcd", "reset"),
-    "Upgrade and reconfigure": (
-        "upgrade",
-        "rolling_restart",
-        "upgrade_containerd",
-        "upgrade_cni",
-        "upgrade_etcd",
-        "migrate_cni",
-        "change_endpoint",
-    ),
-    "Reboot and power off": ("reboot", "shutdown", "startup"),
-    "Certificates and keys": (
-        "renew_certificates",
-        "rotate_ca",
-        "approve_serving_certificates",
-        "enable_encryption",
-        "rotate_encryption_key",
-    ),
-    "Backup and recovery": ("free_etcd_space", "backup_etcd", "restore_etcd", "recover_quorum", "restore_cluster"),
-    "User access": ("kubeconfig",),
-    "Add-ons": ("remove_addon",),
-    "Air-gapped installs": ("bundle",),
-}
+# The headings of the page, in order. A playbook's specification names its topic.
+TOPICS = (
+    "Build and inspect",
+    "Add and remove machines",
+    "Upgrade and reconfigure",
+    "Reboot and power off",
+    "Certificates and keys",
+    "Backup and recovery",
+    "User access",
+    "Add-ons",
+    "Air-gapped installs",
+)
 INTRO = """\
 # Playbooks
 
 ```sh
-ansible-playbook quorum.kubeadm.verify -i INVENTORY -e verify_output=json
+ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
 ```
 
-The command is the same in a clone and with the installed collection. Pass options with `-e`, or set them in the
-inventory. The first task validates their values and reports all invalid ones at once.
+The command is the same in a clone and with the installed collection. The first task validates the
+[options](#options) and reports all invalid ones at once.
 
 A playbook that changes a cluster inspects it first, prints its findings and its plan, and can be run again after a
 failure. Only one such run is allowed at a time: a second one exits immediately and names the first.
 
-`make docs` generates this page from `playbooks/*.meta.yml`.
+`make docs` generates this page from `playbooks/*.meta.yml` and `playbooks/options/`.
+"""
+OPTIONS_INTRO = """\
+## Options
+
+Pass an option with `-e`, set it in the `vars` of an `import_playbook`, or set it in the inventory. Only the
+[common options](#common-options) are restricted:
+
+| Set in | `confirm` and `nodes` | Other common options |
+|---|---|---|
+| `-e name=value`, or the `vars` of an `import_playbook` | Used | Used |
+| `-e @file`, which is also how AWX passes variables | Ignored, with a warning | Used |
+| The inventory, a fact or a registered result | Ignored | Ignored |
+
+A file that was written for one playbook therefore cannot confirm another, or make it remove a machine. `reboot` and
+`rolling_restart` do take `nodes` from a file, because it only narrows their run; `-e nodes=all` overrides it.
+`add_nodes` takes it from anywhere.
+
+Where a common name is ignored, use the playbook's old name for it, such as `reset_confirm` in a file or
+`upgrade_allow_downtime` in the inventory. Old names work everywhere, and get a deprecation warning only where the
+common name would work too.
+
+If an option is set under both names, an extra variable overrides the `vars` of an import, which override the inventory.
+Different values at the same level are an error, with two exceptions: `upgrade_drain_*` always takes precedence, and
+`nodes` in a file yields to the old name.
+
+An unknown extra variable that looks like a selector, such as `rolling_restart -e restart_hosts=w1`, is refused if
+ignoring it would run the playbook on every machine. It is accepted if the playbook's own selector is set too, or if it
+is in a file and the playbook has no selector. Other unknown options get a warning with the right name.
 """
 COMMENT_WIDTH = 130
 # The document marker and the comment that directly follows it.
@@ -67,7 +85,8 @@ class Option:
     text: str
     default: str = ""
     is_required: bool = False
-    is_deprecated: bool = False
+    # The current name, if this is an alias.
+    alias_of: str = ""
 
 
 @dataclass(frozen=True)
@@ -84,26 +103,30 @@ class Playbook:
     options: tuple[Option, ...]
     includes: tuple[str, ...]
 
+    @property
+    def needs_inventory(self) -> bool:
+        return " -i " in self.command
+
 
 def names() -> list[str]:
-    """Return the public playbooks in page order."""
-    return [name for topic in TOPICS.values() for name in topic]
+    """Return the public playbooks in page order. Within a topic, those without a position come last."""
+
+    def place(name: str) -> tuple[int, float]:
+        return TOPICS.index(specs.entry(name)["topic"]), specs.entry(name).get("position", math.inf)
+
+    return sorted(specs.public_playbooks(), key=place)
 
 
-def spec(name: str) -> Mapping[str, Any]:
-    return dict(load(FOLDER / f"{name}.meta.yml")["argument_specs"][name])
-
-
-def _options(specs: Mapping[str, Any]) -> Iterator[Option]:
+def _options(declared: Mapping[str, Any]) -> Iterator[Option]:
     aliases = []
-    for name, option in specs.items():
+    for name, option in declared.items():
         literal = f"`{str(option['default']).lower()}`" if "default" in option else ""
         default = plain(option.get("default_text")) or literal
         # A flag is shown with the value that changes something.
         value = str(not option["default"]).lower() if option["type"] == "bool" else option["metavar"]
         yield Option(name, value, plain(option["description"]), default, option.get("required", False))
         aliases += [
-            Option(alias, value, f"Deprecated name of `{name}`.", default, is_deprecated=True)
+            Option(alias, value, f"Old name of `{name}`.", default, alias_of=name)
             for alias in option.get("aliases", ())
         ]
     yield from aliases
@@ -111,7 +134,7 @@ def _options(specs: Mapping[str, Any]) -> Iterator[Option]:
 
 @cache
 def playbook(name: str) -> Playbook:
-    document, entry = load(FOLDER / f"{name}.meta.yml"), spec(name)
+    document, entry = load(FOLDER / f"{name}.meta.yml"), specs.entry(name)
     return Playbook(
         name=name,
         title=document["short_description"],
@@ -120,7 +143,7 @@ def playbook(name: str) -> Playbook:
         check=plain(entry.get("check_mode")),
         notes=plain(entry.get("notes")),
         command=entry["examples"],
-        options=tuple(_options(entry["options"])),
+        options=tuple(_options(specs.own_options(name))),
         includes=tuple(entry.get("imports", ())),
     )
 
@@ -130,30 +153,73 @@ def _also_accepts(one: Playbook, link: str) -> str:
     return f"It also accepts the options of {' and '.join(others)}." if others else ""
 
 
-def section(one: Playbook) -> list[str]:
+def _option_table(options: Iterable[Option]) -> list[str]:
     rows = [
         (f"`{option.name}={option.value}`", "**required**" if option.is_required else option.default, option.text)
-        for option in one.options
+        for option in options
     ]
+    return [*table(("Option", "Default", "Description"), rows)]
+
+
+def _documented_sets(name: str) -> list[Mapping[str, Any]]:
+    included = [specs.option_sets()[set_name] for set_name in specs.entry(name).get("option_sets", ())]
+    return [option_set for option_set in included if "title" in option_set]
+
+
+def _link(heading: str) -> str:
+    return f"[{heading[0].lower()}{heading[1:]}](#{heading.lower().replace(' ', '-')})"
+
+
+def _old_names(one: Playbook) -> str:
+    aliases = [option for option in one.options if option.alias_of]
+    listed = [f"`{alias.name}`" for alias in aliases if alias.alias_of in specs.entry(one.name)["options"]]
+    listed += ["`upgrade_drain_*`"] if len(listed) < len(aliases) else []
+    return f"Old names: {', '.join(listed)}." if listed else ""
+
+
+def section(one: Playbook) -> list[str]:
+    listed = specs.entry(one.name)["options"]
+    sets = [_link(option_set["title"]) for option_set in _documented_sets(one.name)]
+    more = (f"Shared options: {', '.join(sets)}." if sets else "", _also_accepts(one, "[{name}](#{name})"))
     return [
         f"### {one.name}\n",
         f"{one.summary}\n",
         f"```sh\n{one.command}\n```\n",
         f"**Changes:** {one.changes}\n",
         f"**With `--check`:** {one.check}\n" if one.check else "",
-        *table(("Option", "Default", "Description"), rows),
-        _also_accepts(one, "[{name}](#{name})") + "\n",
+        *_option_table(option for option in one.options if option.name in listed),
+        " ".join(filter(None, (*more, _old_names(one)))) + "\n",
         f"{one.notes}\n",
     ]
+
+
+def _common_section(option_set: Mapping[str, Any]) -> list[str]:
+    rows = []
+    for name, option in option_set["options"].items():
+        declared = [specs.own_options(user)[name] for user in names() if name in specs.own_options(user)]
+        aliases = dict.fromkeys(f"`{alias}`" for own in declared for alias in own.get("aliases", ()))
+        rows.append((f"`{name}`", plain(option["description"]), ", ".join(aliases)))
+    return [*table(("Option", "Meaning", "Old names"), rows)]
+
+
+def _set_section(set_name: str, option_set: Mapping[str, Any]) -> list[str]:
+    lines = [f"### {option_set['title']}\n", f"{plain(option_set['description'])}\n"]
+    if set_name == "common":
+        return lines + _common_section(option_set)
+    users = [f"[{name}](#{name})" for name in names() if set_name in specs.entry(name).get("option_sets", ())]
+    return [*lines, *_option_table(_options(option_set["options"])), f"Playbooks: {', '.join(users)}.\n"]
 
 
 def render() -> str:
     overview = [(f"[{name}](#{name})", playbook(name).title) for name in names()]
     lines = [INTRO, *table(("Playbook", "Purpose"), overview)]
-    for topic, members in TOPICS.items():
+    for topic, members in groupby(names(), key=lambda name: specs.entry(name)["topic"]):
         lines.append(f"\n## {topic}\n")
         for name in members:
             lines += section(playbook(name))
+    lines.append(OPTIONS_INTRO)
+    for set_name, option_set in specs.option_sets().items():
+        lines += _set_section(set_name, option_set) if "title" in option_set else []
     return page(lines)
 
 

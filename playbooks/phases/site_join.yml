@@ -95,7 +95,7 @@
 - name: Workers | Join in parallel
   hosts: "{{ groups['kube_site_join_worker'] | default([]) }}"
   gather_facts: false
-  serial: "{{ kube_worker_batch | default(100) }}"
+  serial: "{{ lookup('quorum.kubeadm.option', 'roll_batch', playbook='site') }}"
   vars:
     kube_worker_ca_pem: *ca_pem
     kube_worker_token: "{{ __worker_token.token }}"

@@ -18,6 +18,7 @@
         name: playbook_options
         args:
           playbook: "{{ start_playbook }}"
+      register: __options
 
     # This is the only task that the tags of a user's playbook cannot skip by accident.
     - name: Start | Warn if tags skip the playbook

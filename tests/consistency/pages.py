@@ -84,7 +84,7 @@ def problems_of_command(command: str) -> Iterator[str]:
         yield f"names the playbook {match[1]}, which does not exist"
     elif match[1] != "NAME":
         name = match[1]
-        if name not in playbooks.NO_INVENTORY and not re.search(r"(?<!\S)-i\s+\S", command):
+        if playbooks.playbook(name).needs_inventory and not re.search(r"(?<!\S)-i\s+\S", command):
             yield "has no -i: without hosts it does nothing, and ends well"
         known = options_of(name).union(*map(variables.options, variables.ROLES))
         yield from (f"{name} does not know -e {one}=" for one in EXTRA.findall(command) if one not in known)

@@ -33,8 +33,5 @@ def test_drain_options_come_from_the_variables_that_messages_name() -> None:
     assert len(calls) >= 6
     for name, call in calls:
         assert call.get("variable_prefix") == "drain_", name
-        direct = {option: f"{{{{ {variable} | default(omit) }}}}" for option, variable in VARIABLES.items()}
-        # The rolling playbooks also accept the deprecated names, which drain_options resolves.
-        resolved = {option: f"{{{{ __drain.options.{option} | default(omit) }}}}" for option in VARIABLES}
-        expected = direct if name.startswith(("remov", "replace", "reset")) else resolved
-        assert {option: call.get(option) for option in VARIABLES} == expected, name
+        for option, variable in VARIABLES.items():
+            assert call.get(option) == f"{{{{ lookup('quorum.kubeadm.option', '{variable}') }}}}", name

@@ -3,38 +3,31 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from functools import cache
-from importlib import import_module
 from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
+from jinja2 import Environment, nodes
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import step_action
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import drain_options
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import accepted_options, by_spelling
 from docs.reference import playbooks
-from docs.reference.source import documentation, set_by_plays
-from tests.consistency.repo import ROLES, STEPS, call, load, options, playbook_files
+from docs.reference.source import assigned, set_by_plays
+from tests.consistency.repo import ROLES, load, options, playbook_files, where
+from tests.consistency.test_wiring import FILES, templates
 
 FOLDER = playbooks.FOLDER
 NAMES = playbooks.names()
 IMPORT = re.compile(r"import_playbook: (\w+)\.yml")
 READ = re.compile(r"(?<![\w.'\"$])(?<!\| )([a-z]\w*) \| default\(")
+LOOKUP = re.compile(r"lookup\('quorum\.kubeadm\.option', '(\w+)'(?:, playbook='(\w+)')?(?:, default=([^)]+))?")
 ROLE_VARIABLES = {name: option for role in ROLES for name, option in options(role).items()}
+RULES = ("type", "default", "choices", "minimum", "format")
 MAGIC = {"groups", "hostvars", "ansible_failed_task"}
-# These are read by a shared part, but have no effect in this playbook.
-UNUSED = {
-    "diff": {"addon_wait_seconds"},
-    "remove_node": {"replace_anew"},
-    "replace_node": {"remove_confirm_even", "remove_confirm_no_tolerance"},
-    "upgrade": {"restart_nodes", "restart_pods"},
-    "upgrade_etcd": {"roll_pools", "roll_batches"},
-    "upgrade_containerd": {"restart_nodes", "restart_pods"},
-}
+# The roles read their own variables, including those that a playbook also documents as options.
+OPTIONS = specs.all_playbook_options().keys() - ROLE_VARIABLES.keys()
 
 
 def referenced_files(path: Path, text: str) -> Iterator[Path]:
@@ -49,7 +42,7 @@ def referenced_files(path: Path, text: str) -> Iterator[Path]:
 
 
 @cache
-def source(name: str) -> str:
+def files_of(name: str) -> dict[Path, str]:
     """Return the text of a playbook, its task files and the internal playbooks that it imports, without comments."""
     todo, seen = [FOLDER / f"{name}.yml"], {}
     while todo:
@@ -58,70 +51,73 @@ def source(name: str) -> str:
             continue
         text = seen[path] = re.sub(r"(?m)^ *#.*\n", "", path.read_text())
         todo += [file for file in referenced_files(path, text) if not file.with_suffix(".meta.yml").exists()]
-    return "\n".join(seen.values())
+    return seen
 
 
-def module_arguments(value: Any) -> Iterator[tuple[str, str, str]]:
-    """Yield the module, option and value of every argument that is passed to one of our modules."""
-    if isinstance(value, Mapping):
-        for key, inner in value.items():
-            if isinstance(inner, Mapping) and str(key).startswith("quorum.kubeadm."):
-                name, options = call(key, inner)
-                yield from ((name, option, str(given)) for option, given in options.items())
-        value = list(value.values())
-    for inner in value if isinstance(value, list) else ():
-        yield from module_arguments(inner)
+def source(name: str) -> str:
+    return "\n".join(files_of(name).values())
 
 
-def documented_options(name: str) -> dict[str, Any]:
-    if name in STEPS:
-        return dict(import_module(f"{step_action.PACKAGE}.{name}").SPEC)
-    return dict(documentation("modules", name).get("options", {}))
+def looked_up(name: str) -> set[str]:
+    return {option for option, _playbook, _default in LOOKUP.findall(source(name))}
 
 
-@cache
-def omitted_defaults() -> dict[str, list[Any]]:
-    """Map each variable that is read with `default(omit)` to the defaults of the module options that receive it."""
-    drain = documentation("modules", "kube_drain")["options"]
-    found = {name: [drain[option]["default"]] for option, name in drain_options.VARIABLES.items()}
-    for path in playbook_files("**/*.yml"):
-        for module, option, given in module_arguments(load(path)):
-            for name in re.findall(r"(?<![\w.])([a-z]\w*) \| default\(omit\)", given):
-                documented = documented_options(module).get(option, {})
-                found.setdefault(name, []).extend([documented["default"]] if "default" in documented else [])
-    return found
+def variables_in(path: Path) -> set[str]:
+    """Return the variables that the file's templates and conditions read."""
+    trees = [Environment(autoescape=True).parse(text) for text in templates(load(path)) if "{" in text]
+    return {variable.name for tree in trees for variable in tree.find_all(nodes.Name)}
 
 
-def defaults_in_code(playbook: str, name: str) -> list[Any]:
-    literals = re.findall(rf"(?<![\w.]){name} \| default\((\d+|true|false|'[\w%]+')\)", source(playbook))
-    role = [ROLE_VARIABLES[name]["default"]] if "default" in ROLE_VARIABLES.get(name, {}) else []
-    return [*map(yaml.safe_load, literals), *omitted_defaults().get(name, ()), *role]
+@pytest.mark.parametrize("path", FILES, ids=where)
+def test_an_option_is_read_only_through_the_lookup(path: Path) -> None:
+    """A plain variable would miss the aliases, and would take `nodes` or `confirm` from the inventory."""
+    read = sorted(variables_in(path) & {*OPTIONS, "__drain"})
+    assert not read, "use lookup('quorum.kubeadm.option', 'NAME')"
+    text = path.read_text()
+    assert not set(re.findall(r"hostvars\[.*?\]\.(\w+)", text)) & OPTIONS
+    current = {option for name in NAMES for option in specs.own_options(name)}
+    assert len(LOOKUP.findall(text)) == text.count("quorum.kubeadm.option")
+    for option, _playbook, default in LOOKUP.findall(text):
+        assert option in current, f"{option} is not the current name of an option"
+        assert not re.fullmatch(r"\d+|true|false|'.*'", default), f"specify the default of {option}"
+
+
+@pytest.mark.parametrize("path", FILES, ids=where)
+def test_no_play_sets_a_common_option(path: Path) -> None:
+    """It would count as the user's value."""
+    assert not set(assigned(load(path))) & specs.common_options().keys()
+
+
+@pytest.mark.parametrize("path", playbook_files(), ids=where)
+def test_a_common_option_names_its_playbook_where_the_running_one_is_unknown_or_another(path: Path) -> None:
+    is_imported = any(path in files_of(imported) for name in NAMES for imported in specs.entry(name).get("imports", ()))
+    for play in load(path):
+        whole = is_imported or play.get("hosts") == "localhost"
+        for text in templates(play if whole else [play.get("hosts"), play.get("serial")]):
+            for option, playbook, _default in LOOKUP.findall(text):
+                assert playbook or option not in specs.common_options(), f"{play['name']}: add playbook= for {option}"
+                assert not playbook or option in specs.own_options(playbook)
 
 
 @pytest.mark.parametrize("name", NAMES)
 def test_every_variable_that_a_playbook_reads_is_specified(name: str) -> None:
-    known = {*by_spelling(accepted_options(name)), *ROLE_VARIABLES, *set_by_plays(), *MAGIC, *UNUSED.get(name, ())}
-    assert not set(READ.findall(source(name))) - known, f"add them to playbooks/{name}.meta.yml"
+    declared = {*specs.accepted_options(name), *specs.entry(name).get("unused_options", ())}
+    assert not looked_up(name) - declared, f"add them to playbooks/{name}.meta.yml"
+    assert not set(READ.findall(source(name))) - {*ROLE_VARIABLES, *set_by_plays(), *MAGIC}
 
 
 @pytest.mark.parametrize("name", NAMES)
 def test_every_specified_option_is_read(name: str) -> None:
-    read = {*re.findall(r"\w+", source(name)), *ROLE_VARIABLES}
-    if "drain_options" in read:
-        read |= {
-            prefix + one for one in drain_options.VARIABLES.values() for prefix in ("", drain_options.DEPRECATED_PREFIX)
-        }
-    assert not set(by_spelling(playbooks.spec(name)["options"])) - read
+    assert not specs.own_options(name).keys() - looked_up(name) - ROLE_VARIABLES.keys()
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_specified_defaults_equal_those_in_the_code(name: str) -> None:
-    for option, spec in playbooks.spec(name)["options"].items():
+def test_specified_defaults_are_valid_and_equal_those_of_the_roles(name: str) -> None:
+    for option, spec in specs.own_options(name).items():
         if "default" in spec:
             assert not expected(spec, spec["default"])
-            # This default depends on the pod network, so the playbook computes it.
-            if option != "verify_timeout":
-                assert set(defaults_in_code(name, option)) == {spec["default"]}, option
+            for spelling in ROLE_VARIABLES.keys() & specs.spellings(option, spec):
+                assert spec["default"] == ROLE_VARIABLES[spelling]["default"], spelling
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -133,11 +129,19 @@ def test_an_option_has_the_same_rules_everywhere() -> None:
     """Whether it is required, its description and its aliases may depend on the playbook."""
     rules: dict[str, list[Any]] = {}
     for name in NAMES:
-        for option, spec in playbooks.spec(name)["options"].items():
-            own = [spec.get(key) for key in ("type", "default", "choices", "minimum", "format")]
+        for option, spec in specs.own_options(name).items():
+            # A common option keeps the type and the default that its old name has in each playbook.
+            keys = ("selects", "format") if option in specs.common_options() else RULES
+            own = [spec.get(key) for key in keys]
             assert rules.setdefault(option, own) == own, f"{name}: {option}"
             for key in ("type", "choices") if option in ROLE_VARIABLES else ():
                 assert spec.get(key) == ROLE_VARIABLES[option].get(key), f"{name}: {key} of {option}"
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_common_concept_has_its_common_name(name: str) -> None:
+    concept = re.compile(r"\w+_(allow_downtime|confirm|acknowledge|until|lost|output|output_file|hosts|nodes)|node")
+    assert not list(filter(concept.fullmatch, specs.own_options(name).keys() - specs.common_options()))
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -7,7 +7,7 @@
     kubeconfig: "{{ __kube_api_kubeconfig }}"
     endpoints: "{{ __cluster.api_urls }}"
     nodes: "{{ __cluster.nodes }}"
-    wait_seconds: "{{ addon_wait_seconds | default(omit) }}"
+    wait_seconds: "{{ lookup('quorum.kubeadm.option', 'addon_wait_seconds') }}"
     quiet: "{{ addons_quiet | default(false) }}"
     controller_kubeconfig: "{{ addons_kubeconfig | default(omit, true) }}"
     new_cluster: "{{ addons_new_cluster | default(false) }}"

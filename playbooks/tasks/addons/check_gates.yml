@@ -7,8 +7,8 @@
     endpoints: "{{ __cluster.api_urls }}"
     state: checked
     nodes: "{{ gates_nodes | default(omit) }}"
-    wait_seconds: "{{ addon_gate_seconds | default(omit) }}"
-    skip: "{{ addon_gates_skip | default([]) | quorum.kubeadm.as_list }}"
+    wait_seconds: "{{ lookup('quorum.kubeadm.option', 'addon_gate_seconds') }}"
+    skip: "{{ lookup('quorum.kubeadm.option', 'addon_gates_skip') | quorum.kubeadm.as_list }}"
   register: __addon_gates
   delegate_to: "{{ kube_api_via }}"
   run_once: true

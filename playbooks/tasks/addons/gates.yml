@@ -7,8 +7,8 @@
     kubeconfig: "{{ __kube_api_kubeconfig }}"
     endpoints: "{{ __cluster.api_urls }}"
     nodes: "{{ ansible_play_batch }}"
-    wait_seconds: "{{ addon_gate_seconds | default(omit) }}"
-    skip: "{{ addon_gates_skip | default([]) | quorum.kubeadm.as_list }}"
+    wait_seconds: "{{ lookup('quorum.kubeadm.option', 'addon_gate_seconds') }}"
+    skip: "{{ lookup('quorum.kubeadm.option', 'addon_gates_skip') | quorum.kubeadm.as_list }}"
     leaving: "{{ gates_leaving | default(omit) }}"
     resume: "{{ gates_resume | default(omit) }}"
   when: __addon_gates.gated | default([]) is truthy

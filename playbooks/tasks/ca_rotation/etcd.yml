@@ -12,5 +12,5 @@
     action: restart
     name: "{{ inventory_hostname }}"
     endpoints: "{{ __cluster.etcd_urls }}"
-    allow_downtime: "{{ rotate_allow_downtime | default(false) }}"
+    allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     wait_seconds: 60

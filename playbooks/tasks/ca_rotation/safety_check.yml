@@ -9,4 +9,4 @@
     kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-    kube_control_plane_allow_downtime: "{{ rotate_allow_downtime | default(false) }}"
+    kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"

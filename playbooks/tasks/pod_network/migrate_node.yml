@@ -26,10 +26,10 @@
         node: "{{ inventory_hostname }}"
         # In a single-node cluster the pods cannot be rescheduled, so they are restarted in place.
         state: "{{ 'drained' if kube_cni_nodes | int > 1 else 'cordoned' }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-        drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-        unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
         variable_prefix: drain_
       delegate_to: "{{ kube_api_via }}"
 

@@ -6,4 +6,4 @@
 - name: power | power_off | Wait until the machine has stopped
   quorum.kubeadm.machine_wait:
     state: stopped
-    timeout: "{{ shutdown_timeout | default(600) }}"
+    timeout: "{{ lookup('quorum.kubeadm.option', 'shutdown_timeout') }}"

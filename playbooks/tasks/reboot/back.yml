@@ -12,8 +12,8 @@
     roles: "{{ __power_inputs.roles }}"
     node: "{{ inventory_hostname }}"
     version: "{{ __power_inputs.version }}"
-    stable_seconds: "{{ reboot_stable_seconds | default(omit) }}"
-    timeout: "{{ reboot_timeout | default(omit) }}"
+    stable_seconds: "{{ lookup('quorum.kubeadm.option', 'reboot_stable_seconds') }}"
+    timeout: "{{ lookup('quorum.kubeadm.option', 'reboot_timeout') }}"
 
 - name: reboot | back | Wait until the etcd member is healthy
   quorum.kubeadm.etcd_info:

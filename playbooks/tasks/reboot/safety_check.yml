@@ -12,7 +12,7 @@
     action: restart
     name: "{{ inventory_hostname }}"
     endpoints: "{{ __cluster.etcd_urls }}"
-    allow_downtime: "{{ reboot_allow_downtime | default(false) }}"
+    allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     moves_leader: true
     wait_seconds: 60
   when: __power_inputs.etcd_gate

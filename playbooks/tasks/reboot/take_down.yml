@@ -28,16 +28,16 @@
     endpoints: "{{ __cluster.api_urls }}"
     node: "{{ inventory_hostname }}"
     state: "{{ __power_inputs.drain }}"
-    policy: "{{ __drain.options.policy | default(omit) }}"
-    drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-    drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-    unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
     variable_prefix: drain_
   delegate_to: "{{ kube_api_via }}"
   when: __power_inputs.is_node
 
 - name: reboot | take_down | Upgrade the OS packages
-  when: reboot_upgrade_packages | default(false) | bool
+  when: lookup('quorum.kubeadm.option', 'reboot_upgrade_packages')
   block:
     # The upgrade may restart HAProxy.
     - name: reboot | take_down | Move the VIP away before the upgrade
@@ -83,5 +83,5 @@
 - name: reboot | take_down | Reboot
   quorum.kubeadm.machine_step:
     step: reboot
-    only_if_needed: "{{ reboot_only_if_needed | default(false) }}"
+    only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
   register: __reboot_requested

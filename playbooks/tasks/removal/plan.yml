@@ -55,10 +55,10 @@
     endpoints: "{{ __cluster.api_urls }}"
     state: checked
     nodes: "{{ __nodes }}"
-    policy: "{{ drain_policy | default(omit) }}"
-    drain_seconds: "{{ drain_seconds | default(omit) }}"
-    drain_wait_seconds: "{{ drain_wait_seconds | default(omit) }}"
-    unmanaged: "{{ drain_unmanaged | default(omit) }}"
+    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
     variable_prefix: drain_
   register: __removal_drains
   delegate_to: "{{ kube_api_via }}"
@@ -91,11 +91,11 @@
       api_via: "{{ hostvars[inventory_hostname].kube_api_via | default(omit) }}"
       cluster: "{{ __removal_cluster }}"
       drains: "{{ __removal_drains.blocked | default([]) }}"
-      policy: "{{ drain_policy | default(omit) }}"
-      confirm_even: "{{ remove_confirm_even | default(omit) }}"
-      confirm_no_tolerance: "{{ remove_confirm_no_tolerance | default(omit) }}"
-      confirm_local_volumes: "{{ remove_confirm_local_volumes | default(omit) }}"
-      replace_working: "{{ replace_anew | default(omit) }}"
+      policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+      confirm_even: "{{ lookup('quorum.kubeadm.option', 'remove_confirm_even') }}"
+      confirm_no_tolerance: "{{ lookup('quorum.kubeadm.option', 'remove_confirm_no_tolerance') }}"
+      confirm_local_volumes: "{{ lookup('quorum.kubeadm.option', 'remove_confirm_local_volumes') }}"
+      replace_working: "{{ lookup('quorum.kubeadm.option', 'replace_anew') }}"
   register: __removal
   run_once: true
 

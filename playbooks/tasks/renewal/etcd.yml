@@ -10,7 +10,7 @@
     rolespec_validate: false
   vars:
     etcd_member_urls: "{{ __cluster.etcd_urls }}"
-    etcd_allow_downtime: "{{ renew_allow_downtime | default(false) }}"
+    etcd_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     etcd_restart_reads: [/etc/kubernetes/pki/etcd/server.crt, /etc/kubernetes/pki/etcd/peer.crt]
 
 - name: renewal | etcd | Check the served certificates

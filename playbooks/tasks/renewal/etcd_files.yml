@@ -12,6 +12,6 @@
     rolespec_validate: false
   vars:
     etcd_renew_stages: "{{ renew_etcd_stages | default(['files']) }}"
-    etcd_renew_within_days: "{{ renew_within_days | default(90) }}"
-    etcd_renew_valid_days: "{{ renew_valid_days | default(0) }}"
-    etcd_renew_all: "{{ renew_all | default(false) }}"
+    etcd_renew_within_days: "{{ lookup('quorum.kubeadm.option', 'renew_within_days') }}"
+    etcd_renew_valid_days: "{{ lookup('quorum.kubeadm.option', 'renew_valid_days') }}"
+    etcd_renew_all: "{{ lookup('quorum.kubeadm.option', 'renew_all') }}"

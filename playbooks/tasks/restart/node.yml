@@ -8,7 +8,7 @@
   ansible.builtin.systemd_service:
     name: containerd.service
     state: restarted
-  when: restart_containerd | default(false) | bool
+  when: lookup('quorum.kubeadm.option', 'restart_containerd')
 
 - name: restart | node | Configure the kubelet's service
   ansible.builtin.import_tasks: ../kubelet/configure.yml

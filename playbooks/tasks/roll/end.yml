@@ -6,5 +6,5 @@
       event: done
       path: "{{ __upgrade_record.path }}"
       nodes: "{{ ansible_play_hosts }}"
-      availability_file: "{{ upgrade_availability_file | default('') }}"
+      availability_file: "{{ lookup('quorum.kubeadm.option', 'upgrade_availability_file') }}"
   run_once: true

@@ -20,10 +20,10 @@
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
         node: "{{ inventory_hostname }}"
-        policy: "{{ __drain.options.policy | default(omit) }}"
-        drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-        drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-        unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
         variable_prefix: drain_
       register: __upgrade_drain
       delegate_to: "{{ kube_api_via }}"
@@ -87,4 +87,4 @@
           results: >-
             {{ [ansible_failed_result
                 | default({'unreachable': true, 'msg': inventory_hostname ~ ' became unreachable: see the error above'})] }}
-          availability_file: "{{ upgrade_availability_file | default('') }}"
+          availability_file: "{{ lookup('quorum.kubeadm.option', 'upgrade_availability_file') }}"

@@ -5,12 +5,12 @@
   quorum.kubeadm.step:
     name: roll_options
     args:
-      pools: "{{ roll_pools | default(omit) }}"
-      only: "{{ roll_only | default(omit) }}"
-      batches: "{{ roll_batches | default(omit) }}"
+      pools: "{{ lookup('quorum.kubeadm.option', 'roll_pools', default=omit) }}"
+      only: "{{ lookup('quorum.kubeadm.option', 'roll_only', default=omit) }}"
+      batches: "{{ lookup('quorum.kubeadm.option', 'roll_batches', default=omit) }}"
       batch: "{{ roll_default_batch | default(omit) }}"
-      before_tasks: "{{ roll_before_tasks | default(omit) }}"
-      after_tasks: "{{ roll_after_tasks | default(omit) }}"
+      before_tasks: "{{ lookup('quorum.kubeadm.option', 'roll_before_tasks', default=omit) }}"
+      after_tasks: "{{ lookup('quorum.kubeadm.option', 'roll_after_tasks', default=omit) }}"
   register: __roll_options
   any_errors_fatal: true
 

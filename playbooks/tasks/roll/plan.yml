@@ -47,8 +47,8 @@
       version: "{{ kube_version }}"
       containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
       nodes: "{{ __upgrade_cluster.cluster.nodes }}"
-      restart_nodes: "{{ restart_nodes | default(omit) }}"
-      restart_pods: "{{ restart_pods | default(omit) }}"
+      restart_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', default=omit) }}"
+      restart_pods: "{{ lookup('quorum.kubeadm.option', 'restart_pods', default=omit) }}"
   register: __roll_scope
   run_once: true
 
@@ -65,15 +65,10 @@
   ignore_unreachable: true
   ignore_errors: true # noqa: ignore-errors - the plan reports this with everything else
 
-- name: roll | plan | Read the drain options
-  quorum.kubeadm.step:
-    name: drain_options
-  register: __drain
-
 - name: roll | plan | Check the pools and task files
   ansible.builtin.import_tasks: options.yml
   vars:
-    roll_default_batch: "{{ upgrade_batch | default(1) }}"
+    roll_default_batch: "{{ lookup('quorum.kubeadm.option', 'roll_batch') }}"
 
 - name: roll | plan | Check which pods can be evicted
   quorum.kubeadm.kube_drain:
@@ -81,10 +76,10 @@
     endpoints: "{{ __cluster.api_urls }}"
     state: checked
     nodes: "{{ __roll_scope.nodes }}"
-    policy: "{{ __drain.options.policy | default(omit) }}"
-    drain_seconds: "{{ __drain.options.drain_seconds | default(omit) }}"
-    drain_wait_seconds: "{{ __drain.options.drain_wait_seconds | default(omit) }}"
-    unmanaged: "{{ __drain.options.unmanaged | default(omit) }}"
+    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
     variable_prefix: drain_
   register: __upgrade_drains
   delegate_to: "{{ kube_api_via }}"
@@ -111,10 +106,10 @@
       ignored_checks: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
       # hostvars excludes the role's default, which the plan derives from kube_version.
       etcd_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
-      policy: "{{ __drain.options.policy | default(omit) }}"
-      last: "{{ upgrade_until | default(omit) }}"
-      allow_downtime: "{{ upgrade_allow_downtime | default(omit) }}"
-      allow_deprecated: "{{ upgrade_allow_deprecated_apis | default(omit) }}"
+      policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+      last: "{{ lookup('quorum.kubeadm.option', 'roll_until', default=omit) }}"
+      allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+      allow_deprecated: "{{ lookup('quorum.kubeadm.option', 'upgrade_allow_deprecated_apis') }}"
       addons: "{{ __addon_gates }}"
       allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
       settings_only: "{{ __roll_scope.settings_only }}"
@@ -172,7 +167,7 @@
     args:
       event: started
       path: >-
-        {{ upgrade_record_directory | default(lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
+        {{ lookup('quorum.kubeadm.option', 'upgrade_record_directory', default=lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
            now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version }}
       cluster: "{{ kube_cluster_name }}"
       plan: "{{ __upgrade.plan }}"

@@ -9,6 +9,7 @@ each name, because a missing result looks the same as a host that did not respon
 
 from __future__ import annotations
 
+PLAYBOOK_OPTIONS = "__options"
 PREFLIGHT_FACTS = "__kube_preflight_node"
 SITE_PLAN = "__kube_preflight_plan"
 CONTAINERD_CONFIG = "__containerd_config"
@@ -66,7 +67,6 @@ THANOS_FACTS = "__thanos_info"
 # Rolling changes.
 MACHINE_STATE = "__machine"
 BALANCER_STATE = "__kube_lb_seen"
-DRAIN_OPTIONS = "__drain"
 ROLL_OPTIONS = "__roll_options"
 ROLL_PENDING = "__roll_pending"
 FACTS_AFTER_UPGRADE = "__upgrade_after"

@@ -5,13 +5,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections import ChainMap
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import DRAIN_OPTIONS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PLAYBOOK_OPTIONS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import (
+    OptionVariables,
+    running_playbook,
+)
 
 # The playbook option for each option of kube_drain.
 VARIABLES = {
@@ -20,7 +25,6 @@ VARIABLES = {
     "drain_wait_seconds": "drain_wait_seconds",
     "unmanaged": "drain_unmanaged",
 }
-DEPRECATED_PREFIX = "upgrade_"
 EFFECTS = {
     ("policy", "force"): "pods are deleted even if a PodDisruptionBudget forbids it",
     ("policy", "wait"): "a drain waits for pods that a PodDisruptionBudget protects",
@@ -28,28 +32,24 @@ EFFECTS = {
 }
 
 
-def resolve(variables: Mapping[str, Any], render: Callable[[Any], Any]) -> dict[str, Any]:
-    """Return the kube_drain options that the user has set, and the variable that each one comes from.
-
-    The deprecated name wins, so that an inventory with different values for upgrades and removals behaves as before.
-    """
-    sources = {
-        option: name
-        for option, current in VARIABLES.items()
-        for name in (current, DEPRECATED_PREFIX + current)
-        if name in variables
-    }
-    return {"options": {option: render(variables[name]) for option, name in sources.items()}, "sources": sources}
+def drain_variables(variables: Mapping[str, Any], playbook: str) -> dict[str, str]:
+    """Return the kube_drain options that the user has set, each with the variable that it comes from."""
+    # The drain options count wherever they are set, so the origin of a variable is irrelevant.
+    reader = OptionVariables(variables, ExtraVariables())
+    spellings = {option: reader.spelling(name, playbook, playbook) for option, name in VARIABLES.items()}
+    return {option: spelling for option, spelling in spellings.items() if spelling}
 
 
 def drain_warnings(nodes: Iterable[str], hostvars: Mapping[str, Any]) -> list[Finding]:
     """Report non-default drain behavior. The inventory may have set it with only remove_node in mind."""
     affected: dict[tuple[str, str, str], list[str]] = {}
     for node in nodes:
-        resolved = result_of(hostvars[node], [DRAIN_OPTIONS])
+        of_host = hostvars[node]
+        variables = ChainMap(dict(of_host.get(PLAYBOOK_OPTIONS, {}).get("passed", {})), of_host)
+        sources = drain_variables(variables, running_playbook(of_host))
         for (option, value), effect in EFFECTS.items():
-            if (resolved.get("options") or {}).get(option) == value:
-                affected.setdefault((resolved["sources"][option], value, effect), []).append(node)
+            if option in sources and variables[sources[option]] == value:
+                affected.setdefault((sources[option], value, effect), []).append(node)
     return [
         warning(
             host_list(names), "drain", f"{name} is {value}: {effect}", f"If this is not intended, add -e {name}=fail"

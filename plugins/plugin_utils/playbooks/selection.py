@@ -34,10 +34,8 @@ NEEDED_GROUPS: dict[str, Sequence[str]] = {
 }
 # The options that name the hosts to work on, which --limit must include as well.
 NAMING_OPTIONS = {
-    "add_nodes": ("nodes",),
-    "remove_node": ("node",),
-    "replace_node": ("node", "replacement"),
-    "reset": ("reset_hosts",),
+    **dict.fromkeys(("add_nodes", "remove_node", "reset"), ("nodes",)),
+    "replace_node": ("nodes", "replacement"),
 }
 
 

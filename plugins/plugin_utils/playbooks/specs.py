@@ -4,14 +4,25 @@
 """Read the argument specifications of the public playbooks, playbooks/NAME.meta.yml.
 
 The files use the format of ansible-core's `validate_argspec`, with one entry named after the playbook. The format
-allows extra keys, and we use these:
+allows extra keys, and we use these.
 
-- In the entry: `imports` (public playbooks whose options also apply), `changes_all_machines` (unless a selector
-  narrows the run), and for the docs `changes`, `check_mode` and `notes`.
-- In an option: `minimum` and `format` (see option_checks.FORMATS), `selects` (see SELECTOR_VALUES), and `metavar` and
-  `default_text` for the docs.
+In the entry:
 
-Every name in `aliases` is deprecated.
+- `option_sets`: the files in playbooks/options/ whose options the playbook has.
+- `imports`: the public playbooks whose options also apply.
+- `changes_all_machines`: true if the run disrupts every machine unless a selector narrows it.
+- `unused_options`, for the tests: options that a shared task file reads, but that have no effect in this playbook.
+- `topic`, `position`, `changes`, `check_mode` and `notes`, for the docs.
+
+In an option:
+
+- `minimum` and `format`: see option_checks.FORMATS.
+- `selects`: see SELECTOR_VALUES.
+- `source`: see option_values.SOURCES.
+- `alias_wins`: true if an alias takes precedence over the option's name. Every name in `aliases` is deprecated.
+- `metavar` and `default_text`, for the docs.
+
+An option with the name of a shared one inherits its specification, and lists only what differs.
 """
 
 from __future__ import annotations
@@ -24,6 +35,7 @@ from typing import Any
 from ansible.module_utils.common.yaml import yaml_load
 
 PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
+OPTION_SETS = PLAYBOOKS / "options"
 SUFFIX = ".meta.yml"
 # The kinds of selectors in order of preference, each with the placeholder that messages show.
 SELECTOR_VALUES = {"machines": "NAME", "groups": "GROUP", "last": "HOST"}
@@ -41,8 +53,32 @@ def entry(playbook: str) -> dict[str, Any]:
     return dict(document["argument_specs"][playbook])
 
 
+@cache
+def option_sets() -> dict[str, dict[str, Any]]:
+    return {path.stem: yaml_load(path.read_text(encoding="utf-8")) for path in sorted(OPTION_SETS.glob("*.yml"))}
+
+
+def common_options() -> dict[str, dict[str, Any]]:
+    """Return the options whose names every playbook uses for the same concept."""
+    return dict(option_sets()["common"]["options"])
+
+
+@cache
+def shared_options() -> dict[str, dict[str, Any]]:
+    """Return the options that the sets declare. A set without a title only amends the options of another."""
+    declaring = [option_set for option_set in option_sets().values() if "title" in option_set]
+    return {name: option for option_set in declaring for name, option in option_set["options"].items()}
+
+
+@cache
 def own_options(playbook: str) -> dict[str, dict[str, Any]]:
-    return dict(entry(playbook)["options"])
+    """Return the options that the playbook lists, followed by those of its sets."""
+    listed = entry(playbook)["options"]
+    options = {name: shared_options().get(name, {}) for name in listed}
+    for set_name in entry(playbook).get("option_sets", ()):
+        for name, option in option_sets()[set_name]["options"].items():
+            options[name] = options.get(name, {}) | option
+    return {name: option | listed.get(name, {}) for name, option in options.items()}
 
 
 @cache
@@ -69,6 +105,13 @@ def all_playbook_options() -> dict[str, dict[str, Any]]:
     return {
         name: option for playbook in public_playbooks() for name, option in by_spelling(own_options(playbook)).items()
     }
+
+
+def find_option(playbook: str, name: str) -> dict[str, Any]:
+    """Return an option's specification. A shared task file may read one that this playbook does not have."""
+    if playbook and name in accepted_options(playbook):
+        return accepted_options(playbook)[name]
+    return shared_options().get(name) or all_playbook_options()[name]
 
 
 def playbooks_with(spelling: str) -> list[str]:

@@ -4,7 +4,8 @@
 """Resolve a host's drain options, including their deprecated aliases.
 
 Reads `drain_policy`, `drain_seconds`, `drain_wait_seconds` and `drain_unmanaged` from the host's variables. The
-deprecated `upgrade_drain_*` aliases take precedence.
+deprecated `upgrade_drain_*` aliases take precedence. Only this released name needs the step: the playbooks use the
+`option` lookup.
 
 Results:
     options: The options for `kube_drain` that the user has set.
@@ -18,7 +19,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import resolve
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_variables
 
 SPEC: dict[str, Any] = {}
 
@@ -27,4 +28,6 @@ class Step(PlanAction):
     SPEC = SPEC
 
     def plan(self, _options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        return resolve(task_vars, lambda value: plain(self._templar.template(value)))
+        sources = drain_variables(task_vars, "upgrade")
+        options = {option: plain(self._templar.template(task_vars[name])) for option, name in sources.items()}
+        return {"options": options, "sources": sources}

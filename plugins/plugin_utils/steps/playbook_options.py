@@ -16,28 +16,33 @@ Options:
     tags_only: Only warn if the tags of the run skip the playbook.
 
 Results:
+    playbook: The option of that name. The `option` lookup reads it from `__options`.
+    passed: The options that are set in the `vars` of an import_playbook.
     error: The parts of the error message, under the keys `what`, `where`, `found` and `next`.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from ansible import context
-from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES, deprecate
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import (
+    GivenOptions,
+    by_name,
+    check_values,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import OptionVariables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
@@ -45,9 +50,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments
 SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}, "tags_only": {"type": "bool", "default": False}}
 
 MINIMUM_ANSIBLE = (2, 19)
-MAX_HOSTS_SHOWN = 3
-# Option name, then the value as JSON, then the hosts that have this value.
-GivenValues = dict[str, dict[str, list[str]]]
 
 
 def check_ansible_version(version: Mapping[str, Any]) -> None:
@@ -72,40 +74,6 @@ def ignored_variable_folders(playbooks: Sequence[str], playbook_dir: str, invent
         yield from (directory / name for name in ("group_vars", "host_vars") if (directory / name).is_dir())
 
 
-def check_values(playbook: str, given: GivenValues, host_count: int) -> None:
-    """Report all invalid values in one error. Each distinct value is checked once, however many hosts have it."""
-    options = specs.by_spelling(specs.accepted_options(playbook))
-    problems, fixes = [], []
-    for name, values in given.items():
-        for text, hosts in values.items():
-            value = json.loads(text)
-            if valid := expected(options[name], value):
-                scope = f" on {_host_list(hosts)}" if len(hosts) < host_count else ""
-                # A mapping may contain secrets, as a malformed kube_addons does.
-                problems.append(f"{name} is {'a mapping' if isinstance(value, dict) else repr(value)}{scope}")
-                fixes.append(f"{name} to {valid}")
-    if problems:
-        raise InputError(
-            f"{'An option is' if len(problems) == 1 else 'Several options are'} invalid. Nothing was changed",
-            where=f"playbook quorum.kubeadm.{playbook}",
-            found="; ".join(problems),
-            next_step=f"Set {'; set '.join(dict.fromkeys(fixes))}",
-        )
-
-
-def _host_list(hosts: Sequence[str]) -> str:
-    hidden = len(hosts) - MAX_HOSTS_SHOWN
-    return ", ".join(hosts[:MAX_HOSTS_SHOWN]) + (f" and {hidden} more" if hidden > 0 else "")
-
-
-def warn_about_aliases(playbook: str, given: GivenValues) -> None:
-    for name, option in specs.accepted_options(playbook).items():
-        for alias in given.keys() & option.get("aliases", ()):
-            deprecate(f"The playbook option `{alias}`", name)
-            if name in given and given[name] != given[alias]:
-                Display().warning(f"Both {name} and its old name {alias} are set. {alias} takes precedence; remove it.")
-
-
 def warn_if_skipped(playbook: str, import_tags: Collection[str]) -> None:
     if selection.is_skipped_by_tags(import_tags, context.CLIARGS):
         tags = f"the tags {', '.join(sorted(import_tags))}" if import_tags else "no tags"
@@ -119,19 +87,19 @@ class Step(StepAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         try:
-            self._check(task_vars or {})
+            outcome = self._check(task_vars or {})
         except KubeadmError as exc:
             return result | {"changed": False, "failed": True} | exc.result()
-        return result | {"changed": False}
+        return result | {"changed": False} | outcome
 
-    def _check(self, variables: Mapping[str, Any]) -> None:
+    def _check(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         check_ansible_version(variables["ansible_version"])
         _validated, arguments = self.validate_argument_spec(SPEC)
         playbook = str(arguments["playbook"])
         selection.check_task_filters(context.CLIARGS)
         if arguments["tags_only"]:
             warn_if_skipped(playbook, {str(tag) for tag in self._task.tags} - {"always"})
-            return
+            return {}
         if playbook not in specs.public_playbooks():
             raise InputError(
                 "The playbook has no argument specification",
@@ -147,36 +115,19 @@ class Step(StepAction):
                 f"Ansible does not apply {folder} to the imported quorum.kubeadm playbooks. "
                 "If it contains cluster settings, move them next to the inventory."
             )
-        hosts = [str(host) for host in variables["ansible_play_hosts_all"]]
-        given = self._given_values(list(specs.by_spelling(specs.accepted_options(playbook))), hosts, variables)
-        warn_about_aliases(playbook, given)
-        check_values(playbook, given, len(hosts))
         extra = read_extra_variables(self._loader)
+        options = GivenOptions(playbook, OptionVariables(variables, extra), self._templar.template)
+        hosts = [str(host) for host in variables["ansible_play_hosts_all"]]
+        given = options.values(hosts)
+        for alias, name in options.deprecated(given):
+            deprecate(f"The playbook option `{alias}`", name)
+        check_values(playbook, given, len(hosts))
+        options.check_conflicts()
         inventory_names = {*variables["groups"], *variables["groups"]["all"]}
         unknown = UnknownOptions(playbook, extra, {*all_options(), *VARIABLES}, inventory_names)
         with_value = [name for name, values in given.items() if any(map(json.loads, values))]
-        for text in (*unknown.check(with_value), *check_cluster_wide(playbook, variables)):
+        for text in (*options.warnings(given), *unknown.check(with_value), *check_cluster_wide(playbook, variables)):
             Display().warning(text)
         if limit := variables.get("ansible_limit"):
-            values = {name: list(map(json.loads, given.get(name, ()))) for name in specs.accepted_options(playbook)}
-            selection.check_limit(playbook, str(limit), hosts, variables["groups"], values)
-
-    def _given_values(self, names: Sequence[str], hosts: Sequence[str], variables: Mapping[str, Any]) -> GivenValues:
-        given: GivenValues = {}
-
-        def collect(host: str, scope: Mapping[str, Any], render: Callable[[Any], Any]) -> None:
-            for name in (name for name in names if name in scope):
-                try:
-                    value = plain(render(scope[name]))
-                except AnsibleError:
-                    # A template may refer to role defaults or facts, which this play has not loaded.
-                    continue
-                given.setdefault(name, {}).setdefault(json.dumps(value, default=str), []).append(host)
-
-        for host in hosts:
-            if host == variables["inventory_hostname"]:
-                # Unlike hostvars, the task's variables include the `vars` of an import_playbook.
-                collect(host, variables, self._templar.template)
-            else:
-                collect(host, variables["hostvars"][host], lambda value: value)
-        return given
+            selection.check_limit(playbook, str(limit), hosts, variables["groups"], by_name(playbook, given))
+        return {"playbook": playbook, "passed": options.passed()}

@@ -8,6 +8,7 @@
       fail_days: "{{ kube_certificates_fail_days }}"
       register: __kube_certificates_info
       metrics_register: __kube_certificates_metrics
-      output: "{{ kube_certificates_output }}"
-      output_file: "{{ kube_certificates_output_file }}"
+      # The certificates playbook passes its options `output` and `output_file` in the private variables.
+      output: "{{ __kube_certificates_output | default(kube_certificates_output) }}"
+      output_file: "{{ __kube_certificates_output_file | default(kube_certificates_output_file) }}"
   register: __kube_certificates_report

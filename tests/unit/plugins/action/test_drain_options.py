@@ -5,44 +5,43 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import (
     VARIABLES,
+    drain_variables,
     drain_warnings,
-    resolve,
 )
 
 
-def resolved(**variables: Any) -> dict[str, Any]:
-    return resolve(variables, lambda value: value)
-
-
+@pytest.mark.parametrize(
+    "playbook", ["upgrade", "rolling_restart", "upgrade_containerd", "migrate_cni", "reboot", "move_node"]
+)
 @pytest.mark.parametrize(("option", "name"), VARIABLES.items())
-def test_both_names_work_and_the_deprecated_one_wins(option: str, name: str) -> None:
+def test_both_names_work_and_the_deprecated_one_wins(playbook: str, option: str, name: str) -> None:
     alias = f"upgrade_{name}"
-    assert resolved(**{name: 1}) == {"options": {option: 1}, "sources": {option: name}}
-    assert resolved(**{alias: 0}) == {"options": {option: 0}, "sources": {option: alias}}
-    assert resolved(**{name: 1, alias: 0}) == resolved(**{alias: 0})
+    assert drain_variables({name: 1}, playbook) == {option: name}
+    assert drain_variables({alias: 0}, playbook) == drain_variables({name: 1, alias: 0}, playbook) == {option: alias}
 
 
-@pytest.mark.parametrize("playbook", ["upgrade", "rolling_restart", "upgrade_containerd", "migrate_cni"])
-def test_the_playbooks_declare_the_aliases_that_are_resolved(playbook: str) -> None:
-    options = specs.accepted_options(playbook)
-    assert [list(options[name]["aliases"]) for name in VARIABLES.values()] == [
-        [f"upgrade_{name}"] for name in VARIABLES.values()
-    ]
+@pytest.mark.parametrize("playbook", ["remove_node", "replace_node"])
+def test_a_removal_ignores_the_names_for_upgrades(playbook: str) -> None:
+    assert drain_variables({"upgrade_drain_policy": "force"}, playbook) == {}
+
+
+def test_a_plan_warns_about_the_vars_of_an_import() -> None:
+    registered = {"playbook": "upgrade", "passed": {"drain_policy": "force"}}
+    (finding,) = drain_warnings(["w1"], {"w1": {"__options": registered, "drain_policy": "wait"}})
+    assert finding.found.startswith("drain_policy is force")
 
 
 def test_a_plan_warns_about_non_default_behavior_on_the_nodes_that_it_drains() -> None:
+    registered = {"__options": {"playbook": "upgrade"}}
     hostvars = {
-        "cp1": {"__drain": resolved(drain_policy="fail", drain_seconds=5)},
-        "w1": {"__drain": resolved(drain_policy="force")},
-        "w2": {"__drain": resolved(drain_policy="force", upgrade_drain_unmanaged="delete")},
-        "w3": {"__drain": resolved(drain_policy="wait")},
+        "cp1": registered | {"drain_policy": "fail", "drain_seconds": 5},
+        "w1": registered | {"drain_policy": "force"},
+        "w2": registered | {"drain_policy": "force", "upgrade_drain_unmanaged": "delete"},
+        "w3": registered | {"drain_policy": "wait"},
     }
     found = drain_warnings(["cp1", "w1", "w2"], hostvars)
     assert [(one.host, one.level, one.found.partition(":")[0], one.next_step.split()[-1]) for one in found] == [

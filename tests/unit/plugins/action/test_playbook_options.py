@@ -12,11 +12,12 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import check_values
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import playbook_options as action
 
 
 def check(playbook: str, **values: Any) -> None:
-    action.check_values(playbook, {name: {json.dumps(value): ["cp1"]} for name, value in values.items()}, 1)
+    check_values(playbook, {name: {json.dumps(value): ["cp1"]} for name, value in values.items()}, 1)
 
 
 @pytest.mark.parametrize(
@@ -52,6 +53,8 @@ def test_valid_values_pass(playbook: str, values: dict[str, Any]) -> None:
         ("restore_etcd", "restore_lost", {"cp1": 1}, "a list"),
         # add_nodes imports site, which imports verify.
         ("add_nodes", "verify_output", "yaml", "table or json"),
+        ("add_nodes", "output", "yaml", "table or json"),
+        ("reboot", "nodes", "", "at least one inventory name"),
     ],
 )
 def test_an_invalid_value_is_refused_with_the_fix(playbook: str, name: str, value: Any, fix: str) -> None:
@@ -66,7 +69,7 @@ def test_one_error_lists_every_invalid_value_and_its_hosts() -> None:
     workers = [f"w{number}" for number in range(1, 1000)]
     given = {"drain_seconds": {'"5m"': workers, "60": ["cp1"]}, "upgrade_batch": {'"x"': ["cp1", *workers]}}
     with pytest.raises(InputError) as error:
-        action.check_values("upgrade", given, 1000)
+        check_values("upgrade", given, 1000)
     assert error.value.found == "drain_seconds is '5m' on w1, w2, w3 and 996 more; upgrade_batch is 'x'"
 
 

@@ -84,9 +84,10 @@ def test_a_shared_file_works_with_playbooks_that_have_no_selector(playbook: str)
     ("playbook", "name", "advice"),
     [
         ("verify", "node", "It has no option that selects machines"),
-        ("reset", "reset_nodes", "To select machines, use -e reset_hosts=NAME"),
-        ("reboot", "upgrade_batch", "Use reboot_batch"),
-        ("reboot", "allow_downtime", "Use reboot_allow_downtime"),
+        ("reset", "reset_nodes", "To select machines, use -e nodes=NAME"),
+        ("reboot", "upgrade_batch", "Use roll_batch"),
+        ("reboot", "upgrade_allow_downtime", "Use allow_downtime"),
+        ("reboot", "batch", "Use roll_batch"),
         ("reboot", "drain_polcy", "Use drain_policy"),
         ("verify", "rotate_drop", "It is an option of rotate_ca"),
     ],

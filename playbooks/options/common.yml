@@ -1,0 +1,54 @@
+---
+title: Common options
+description: >-
+  Each of these means the same in every playbook that lists it. Their names are so general that an inventory may use them for
+  something else, so they are never read from the inventory.
+options:
+  nodes:
+    description: The machines to work on, as exact inventory names separated by commas.
+    type: str
+    metavar: w1,w2
+    selects: machines
+    source: command_line
+  confirm:
+    description: The cluster name, C(kube_cluster_name), as confirmation.
+    type: str
+    metavar: CLUSTER
+    source: command_line
+  allow_downtime:
+    description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
+    type: bool
+    default: false
+    source: extra_vars
+  roll_batch:
+    description: Number or percentage of workers to take out of service at a time.
+    type: raw
+    default: 1
+    format: batch
+    metavar: N
+    source: extra_vars
+  roll_until:
+    description: Stop after this node, and leave the rest unchanged.
+    type: str
+    metavar: HOST
+    selects: last
+    source: extra_vars
+  lost_nodes:
+    description: Unreachable hosts that will never return with their data.
+    type: list
+    elements: str
+    metavar: HOST,HOST
+    source: extra_vars
+  output:
+    description: Report format. V(json) prints one JSON document on one line.
+    type: str
+    default: table
+    choices: [table, json]
+    metavar: json
+    source: extra_vars
+  output_file:
+    description: Also write the JSON document to this file on the controller.
+    type: path
+    format: output_file
+    metavar: FILE
+    source: extra_vars
