@@ -101,8 +101,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import PKI
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pem import only_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import public_pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import client_certificate as client
 
@@ -128,7 +128,7 @@ def run(host: KubeadmHost, params: dict[str, Any], *, effects: bool) -> dict[str
     """Run one step and return its result."""
     state, path, serving = params["state"], params["path"], params["serving"]
     if state == "queried":
-        ca_pem = public_pem(host.read_text(f"{PKI}/ca.crt"))
+        ca_pem = only_certificates(host.read_text(f"{PKI}/ca.crt"))
         if not ca_pem:
             step = "Run this on a control plane"
             raise InputError("This host does not have the cluster's CA", where=f"{PKI}/ca.crt", next_step=step)

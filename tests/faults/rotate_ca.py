@@ -19,7 +19,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from bench.faults import probing, report

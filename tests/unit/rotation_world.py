@@ -18,11 +18,13 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import issued_for
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import PREFIX, plan_rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import SERVICE_ACCOUNT, parse_record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import FILE_FLAGS, RotationHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS, SAVED_MANIFESTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.host_results import read_facts
@@ -243,7 +245,7 @@ class World:
         trusted = {subject: self.bundles(subject) for subject in self.cas}
         for machine, slot, text in self.contents("cert"):
             key = machine.read_text(slot.key)
-            key = pem.kubeconfig_field(key, "key", "") if slot.form == slots.KUBECONFIG else pem.private_key(key)
+            key = kubeconfig_text.only_field(key, "key", "") if slot.form == slots.KUBECONFIG else pem.private_key(key)
             assert issue.is_pair(issue.KeyPair(text, key)), (machine.root, slot.path)
             for bundle in trusted[slot.subject]:
                 assert any(issue.is_issued_by(text, ca) for ca in bundle), (machine.root, slot.path)

@@ -12,8 +12,8 @@ from typing import Any
 from ..common.commands import playbook_command
 from ..common.urls import host_port, split_endpoint, with_port
 from ..common.version import Version, known_version
-from ..host.etcd_manifest import flag
 from ..host.kubernetes import parse_version
+from ..host.manifest_flags import flag
 from ..host.software_origin import TOOLS
 from ..releases.version_skew import ETCD_UPGRADE_FROM
 from ..releases.versions import RELEASES, ComponentVersions

@@ -19,12 +19,12 @@ from ..errors import KubeadmError
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
 from ..host.containerd_runtimes import too_new_imports
 from ..host.containerd_settings import CRI, RUNTIMES, read_lost_settings, read_settings
-from ..host.etcd_manifest import flag
 from ..host.facts import read_hardware
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS
 from ..host.kubernetes import PROGRAMS, manifest_image, node_name, parse_version, read_versions, yaml_scalar
+from ..host.manifest_flags import flag
 from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api

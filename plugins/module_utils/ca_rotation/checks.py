@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from ..certificates.inventory import MONITOR
-from ..common import x509
+from ..common import pem, x509
 from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
-from . import pem
+from ..common.x509 import expiry_of
 from .facts import RotationFacts, RotationMachine, RotationRequest
 from .record import (
     CLUSTER_CA,
@@ -132,7 +132,7 @@ def expired_cas(facts: RotationFacts, subjects: Collection[str]) -> list[str]:
         for subject in subjects
         if subject != SERVICE_ACCOUNT and pending
     }
-    return [subject for subject, found in bundles.items() if found and pem.expires(found[0]) <= facts.now]
+    return [subject for subject, found in bundles.items() if found and expiry_of(found[0]) <= facts.now]
 
 
 def _has_pending_part(facts: RotationFacts, machine: RotationMachine) -> bool:
@@ -175,7 +175,7 @@ def _file_problems(
         is_same = own == trusted if slot.subject == SERVICE_ACCOUNT else x509.same_ca(own, trusted)
         if (trusted or (slot.form == BUNDLE and slot.key)) and not is_same:
             yield f"{slot.path} differs from that of the other hosts", "Find out why with the certificates playbook"
-        if renewal and "cert" in content and (not content["cert"] or pem.expires(content["cert"]) <= facts.now):
+        if renewal and "cert" in content and (not content["cert"] or expiry_of(content["cert"]) <= facts.now):
             yield (
                 f"{slot.path} has expired or is damaged",
                 f"Renew it first: {playbook_command('renew_certificates', inventory=renewal.inventory)}",

@@ -11,15 +11,16 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ..certificates.inventory import ROTATION_CONFIG_MAP
-from ..common import x509
+from ..common import pem, x509
 from ..common.polling import wait
-from ..common.unchecked import mapping, rows
+from ..common.unchecked import base64_text, mapping, rows
 from ..core_addons.rollout import wait_for_rollout
 from ..errors import CommandError, KubeadmError
+from ..host import kubeconfig_text
 from ..kube.client import KubeApi, Object, node_path
 from ..kube.node import read_node
-from . import pem
 from .record import RUN_AGAIN, HostRecord
+from .tokens import token_part
 
 CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 EXTENSION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
@@ -52,18 +53,18 @@ def _data(obj: Object, key: str) -> str:
 
 
 def _signer_of(secret: Object) -> str:
-    return str(pem.token_part(pem.decoded(_data(secret, "token")), 0).get("kid") or "")
+    return str(token_part(base64_text(_data(secret, "token")), 0).get("kid") or "")
 
 
 def _bundled(obj: Object) -> list[str]:
     spec = mapping(obj.get("spec"))
     clients = [*rows(obj.get("webhooks")), mapping(mapping(spec.get("conversion")).get("webhook"))]
     holders = [spec, *(mapping(one.get("clientConfig")) for one in clients)]
-    return [found for one in holders for found in _tolerant(pem.fingerprints, pem.decoded(one.get("caBundle"))) or ()]
+    return [found for one in holders for found in _tolerant(pem.fingerprints, base64_text(one.get("caBundle"))) or ()]
 
 
 def _authority_of(secret: Object) -> str:
-    chain = _tolerant(x509.certificates, pem.decoded(_data(secret, "tls.crt")))
+    chain = _tolerant(x509.certificates, base64_text(_data(secret, "tls.crt")))
     identifiers = _tolerant(x509.key_identifiers, chain[0]) if chain else None
     return identifiers[1].hex() if identifiers else ""
 
@@ -79,7 +80,7 @@ def _tolerant(parse: Any, value: Any) -> Any:
 def read_cluster(api: KubeApi) -> dict[str, Any]:
     """Only names, key IDs and fingerprints. The fields are those of ClusterObjects."""
     bundles = {f"{kind} {name_of(one)}": _bundled(one) for kind, path in CA_BUNDLES.items() for one in api.pages(path)}
-    issued = (pem.decoded(mapping(one.get("status")).get("certificate")) for one in api.pages(REQUESTS))
+    issued = (base64_text(mapping(one.get("status")).get("certificate")) for one in api.pages(REQUESTS))
     return {
         "nodes": {node.name: node.ready for node in map(read_node, api.pages(node_path()))},
         "token_secrets": {name_of(one): _signer_of(one) for one in _secrets(api, TOKEN_SECRET)},
@@ -106,8 +107,10 @@ def publish_cas(api: KubeApi, cluster_ca: str, front_proxy_ca: str, former: str)
     """Update the CA for joining nodes, and remove former CAs from the list that API servers only ever add to."""
     info, extension = api.get(CLUSTER_INFO), api.get(EXTENSION)
     text = _data(info, "kubeconfig")
-    is_current = pem.fingerprints(pem.kubeconfig_field(text, "trust", CLUSTER_INFO)) == pem.fingerprints(cluster_ca)
-    edited = {} if is_current else {"kubeconfig": pem.with_kubeconfig_field(text, "trust", cluster_ca)}
+    is_current = pem.fingerprints(kubeconfig_text.only_field(text, "trust", CLUSTER_INFO)) == pem.fingerprints(
+        cluster_ca
+    )
+    edited = {} if is_current else {"kubeconfig": kubeconfig_text.with_field(text, "trust", cluster_ca)}
     # Keys are compared, because a CA that was ever reissued by hand is in the list more than once.
     bundles, dropped = {}, set(map(x509.ca_hash, pem.blocks(former)))
     for key, own in (("client-ca-file", cluster_ca), ("requestheader-client-ca-file", front_proxy_ca)):

@@ -9,13 +9,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timezone
 
 from ..certificates.inventory import CONTROL_PLANE
-from ..common import x509
+from ..common import pem, x509
 from ..common.commands import playbook_command
 from ..common.findings import Finding, warning
-from . import pem
 from .checks import CHECK
 from .facts import RotationFacts, RotationRequest
 from .record import CLUSTER_CA, SERVICE_ACCOUNT
+from .tokens import key_id
 
 MAX_NAMES = 20
 Dependent = tuple[str, str]  # what was found, and the next step
@@ -101,7 +101,7 @@ def before_drop(facts: RotationFacts, request: RotationRequest, outgoing: Mappin
             yield found, f"Replace them: {request.command()}"
     yield from in_objects(facts, outgoing)
     if SERVICE_ACCOUNT in outgoing:
-        yield from _tokens(facts, request, pem.key_id(outgoing[SERVICE_ACCOUNT]))
+        yield from _tokens(facts, request, key_id(outgoing[SERVICE_ACCOUNT]))
     if CLUSTER_CA in outgoing:
         yield from _clients(facts, outgoing[CLUSTER_CA])
 

@@ -11,11 +11,12 @@ import stat
 from collections.abc import Collection, Iterable, Mapping
 
 from ..certificates.inventory import ROTATION_RECORD
+from ..common import pem
 from ..errors import CommandError, RefusedError
+from ..host import kubeconfig_text
 from ..host.atomic_write import KEEP, new_file
 from ..host.host import Host
 from ..kubeadm.host import KubeadmHost
-from . import pem
 from .record import HostRecord, parse_record
 from .slots import AUTHORITIES, KEYS, KUBECONFIG, LEAF, Slot, slots_of
 
@@ -34,7 +35,9 @@ class CertificateFiles:
 
     def _public(self, slot: Slot, text: str) -> dict[str, str]:
         if slot.form == KUBECONFIG:
-            found = {name: pem.joined([pem.kubeconfig_field(text, name, slot.path)]) for name in ("trust", "cert")}
+            found = {
+                name: pem.joined([kubeconfig_text.only_field(text, name, slot.path)]) for name in ("trust", "cert")
+            }
             return {name: value for name, value in found.items() if value}
         if slot.form != LEAF:
             return {"trust": pem.joined([text])}
@@ -90,7 +93,7 @@ class CertificateFiles:
             slot, text = self._slots[path], self._host.read_text(path) or ""
             if slot.form == KUBECONFIG:
                 for name, value in change.items():
-                    text = pem.with_kubeconfig_field(text, name, value)
+                    text = kubeconfig_text.with_field(text, name, value)
                 texts[path] = text
             elif slot.key == path:
                 texts[path] = change["cert"] + (change.get("key") or pem.private_key(text))

@@ -16,8 +16,8 @@ from ..common.timeouts import scaled
 from ..kube.client import KubeApi
 from ..kubeadm.static_pod_host import health_url
 from ..kubeadm.static_pods import API
-from . import pem
 from .record import CLUSTER_CA, ETCD_CA, FRONT_PROXY
+from .tokens import key_id, token_part
 
 USER = "quorum-kubeadm-probe"
 SECONDS = scaled(5.0)
@@ -103,7 +103,7 @@ def serving_problem(servers: Sequence[Server], cas: Mapping[str, str]) -> str:
 
 def token_problem(api: KubeApi, trusted: Sequence[str]) -> str:
     """The API server must sign tokens with the first of these public keys, and know exactly these keys."""
-    wanted = [pem.key_id(key) for key in trusted]
+    wanted = [key_id(key) for key in trusted]
     # This document does not exist if the issuer is not an https URL.
     published = api.raw("GET", "/openid/v1/jwks", accept="*/*")
     if published.status != 404:
@@ -112,5 +112,5 @@ def token_problem(api: KubeApi, trusted: Sequence[str]) -> str:
             return f"{API} accepts the service account keys {', '.join(sorted(known))} instead of {', '.join(wanted)}"
     body = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {"expirationSeconds": 600}}
     token = api.parsed(api.raw("POST", TOKEN_REQUEST, body), "POST", TOKEN_REQUEST)["status"]["token"]
-    signer = pem.token_part(token, 0).get("kid")
+    signer = token_part(token, 0).get("kid")
     return "" if signer == wanted[0] else f"{API} signs tokens with the key {signer} instead of {wanted[0]}"

@@ -16,15 +16,16 @@ from ..common.polling import wait
 from ..errors import CommandError
 from ..host.host import Host
 from ..host.kubernetes import MARKER
+from ..host.manifest_flags import flag, with_flag
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.run import marker_text, redact
 from ..kubeadm.static_pods import SAVED_MANIFESTS, StaticPodIo, StaticPodRunner, plan_static_pods
-from . import pem
 from .files import CertificateFiles
 from .record import CLUSTER_CA, RUN_AGAIN, TRUSTED, HostRecord
 from .slots import AUTHORITIES, KUBELET, SIGNER, restarted_pods
 
 MARKER_ACTION = "rotate_ca"
+SIGNING_FLAG = "cluster-signing-cert-file"
 # Stored with the saved manifests, so that one rename discards both.
 SAVED_FILES = f"{SAVED_MANIFESTS}/certificates.json"
 # Prometheus and Alertmanager read their files for every connection, and Thanos reads its CA once.
@@ -34,6 +35,11 @@ COMMANDS = {
     ETCD: ("restart", "etcd.service"),
 }
 Texts = Mapping[str, "str | None"]
+
+
+def with_signing_file(manifest: str, name: str) -> str:
+    """kube-controller-manager's manifest, with this file of the same directory as its signing certificate."""
+    return with_flag(manifest, SIGNING_FLAG, os.path.join(os.path.dirname(flag(manifest, SIGNING_FLAG)), name))
 
 
 class PartRunner:
@@ -61,7 +67,7 @@ class PartRunner:
         desired = {**self._pods.saved_manifests(), **current}
         if CLUSTER_CA in subjects:
             signer = os.path.basename(SIGNER if len(TRUSTED[record.stage]) > 1 else AUTHORITIES[CLUSTER_CA])
-            desired[CONTROLLER_MANAGER] = pem.with_signing_file(desired[CONTROLLER_MANAGER], signer)
+            desired[CONTROLLER_MANAGER] = with_signing_file(desired[CONTROLLER_MANAGER], signer)
         self._files.write(MARKER, marker_text(MARKER_ACTION, time.time()), 0o600)
         plan = plan_static_pods(current, desired, restarted_pods(subjects))
         StaticPodRunner(self._pods, self._timeout).run(plan, partial(self._replace, texts), self._restore)

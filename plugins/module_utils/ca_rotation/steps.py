@@ -12,17 +12,19 @@ from functools import cached_property, partial
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, FORMER_CAS, ROTATION_RECORD
+from ..common import pem
 from ..common.polling import wait
 from ..common.urls import https_url
+from ..common.x509 import is_issued_by
 from ..errors import CommandError, KubeadmError, RefusedError
-from ..host.etcd_manifest import flag
 from ..host.host import Host
 from ..host.kubernetes import read_endpoint_change, read_marker
+from ..host.manifest_flags import flag
 from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load
 from ..kubeadm.kubelet_lease import lease_problem
 from ..kubeadm.static_pods import API, StaticPodIo
-from . import cluster, leak, pem, probes, usage
+from . import cluster, leak, probes, usage
 from .files import CertificateFiles, Contents
 from .record import (
     CLUSTER_CA,
@@ -38,8 +40,9 @@ from .record import (
     UNSIGN,
     HostRecord,
 )
-from .restart import PartRunner
+from .restart import SIGNING_FLAG, PartRunner
 from .slots import ADMIN_CONF, AUTHORITIES, KUBELET, SIGNER, key_file
+from .tokens import key_id
 
 # client-go reads a pod's token again once a minute.
 TOKEN_RELOAD_SECONDS = 70
@@ -50,7 +53,7 @@ FILE_FLAGS = {
     (API, "service-account-key-file"): (AUTHORITIES[SERVICE_ACCOUNT],),
     (API, "service-account-signing-key-file"): (key_file(AUTHORITIES[SERVICE_ACCOUNT]),),
     (CONTROLLER_MANAGER, "root-ca-file"): (AUTHORITIES[CLUSTER_CA],),
-    (CONTROLLER_MANAGER, pem.SIGNING_FLAG): (AUTHORITIES[CLUSTER_CA], SIGNER),
+    (CONTROLLER_MANAGER, SIGNING_FLAG): (AUTHORITIES[CLUSTER_CA], SIGNER),
 }
 
 
@@ -149,7 +152,7 @@ class RotationHost:
         changed, api, record, notes = self.publish(), self.api(), self.record(), []
         cluster.wait_for_root_cas(api, self._text(AUTHORITIES[CLUSTER_CA]), self.timeout)
         if SERVICE_ACCOUNT in record.rotation.subjects and record.stage in (SIGN, UNSIGN):
-            signer, other = map(pem.key_id, record.rotation.trusted(SERVICE_ACCOUNT, record.stage))
+            signer, other = map(key_id, record.rotation.trusted(SERVICE_ACCOUNT, record.stage))
             names = cluster.reissue_token_secrets(api, [other], self.timeout) if token_secrets else []
             notes += [f"reissued the token in the Secret {name}" for name in names]
             notes += [f"restarted {name}" for name in cluster.restart_token_writers(api, signer, self.timeout)]
@@ -162,7 +165,7 @@ class RotationHost:
         if CLUSTER_CA in rotation.subjects:
             # The cross-signed certificate keeps the clients working that have only the old CA.
             signer, certificates = TRUSTED[stage][0], rotation.certificates[CLUSTER_CA]
-            is_crossed = stage == SIGN and pem.is_crossed(rotation.chains[NEW], certificates[OLD])
+            is_crossed = stage == SIGN and is_issued_by(rotation.chains[NEW], certificates[OLD])
             cas = {age: certificates[age] for age in (signer, *([OLD] if is_crossed else []))}
 
         def problem() -> str:

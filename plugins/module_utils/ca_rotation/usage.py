@@ -16,8 +16,8 @@ from typing import Any
 
 from ..common.unchecked import mapping
 from ..host.host import Host
-from . import pem
 from .probes import USER
+from .tokens import token_part
 
 PROJECTED = "/var/lib/kubelet/pods/*/volumes/kubernetes.io~projected/*/*"
 MAX_TOKEN_BYTES = 16384
@@ -30,7 +30,7 @@ def pod_tokens(host: Host) -> dict[str, str]:
     found = {}
     for path in glob.glob(host.real(PROJECTED)):
         token = host.read_text(path[len(host.root) :], MAX_TOKEN_BYTES) or ""
-        claims, key = mapping(pem.token_part(token, 1).get("kubernetes.io")), pem.token_part(token, 0).get("kid")
+        claims, key = mapping(token_part(token, 1).get("kubernetes.io")), token_part(token, 0).get("kid")
         if key and "pod" in claims:
             found[f"{claims.get('namespace')}/{mapping(claims['pod']).get('name')}"] = str(key)
     return found

@@ -11,14 +11,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, Protocol
 
+from ..common import pem
 from ..common.x509 import certificates, public_key_info
 from ..errors import InputError
-from ..host.kubernetes import public_pem
 from ..kubeadm.run import KubeadmCommand, KubeadmPlan, is_control_plane
 from .inventory import CA_CHAIN, CLUSTER_CA, PKI
 
 API_CERTIFICATE = f"{PKI}/apiserver.crt"
-END = "-----END CERTIFICATE-----\n"
 # The phases that end with apiserver.crt and start nothing. The full command repeats them without changing the file.
 CERTIFICATE_PHASES = {
     "init": (KubeadmCommand(("init", "phase", "certs", "apiserver"), "generate the API server certificate"),),
@@ -38,16 +37,11 @@ class ChainHost(Protocol):
     def write(self, path: str, text: str, mode: int) -> None: ...
 
 
-def first_certificate(pem: str) -> str:
-    leaf, end, _rest = (public_pem(pem) or "").partition(END)
-    return leaf + end
-
-
 def read_chain(host: ChainHost) -> str:
     """The chain, or "" unless it starts with the key of the CA that kubeadm signs with: the first one in ca.crt."""
     if not (host.exists(CA_CHAIN) and host.exists(CLUSTER_CA.path)):
         return ""
-    chain = public_pem(host.read(CA_CHAIN)) or ""
+    chain = pem.only_certificates(host.read(CA_CHAIN))
     signer = [public_key_info(der) for der in certificates(host.read(CLUSTER_CA.path))[:1]]
     try:
         keys = [public_key_info(der) for der in certificates(chain)]
@@ -63,7 +57,7 @@ def append_chain(host: ChainHost, path: str = API_CERTIFICATE) -> None:
     chain = read_chain(host)
     if chain and host.exists(path):
         current = host.read(path)
-        complete = first_certificate(current) + chain
+        complete = "".join(pem.certificates(current)[:1]) + chain
         if complete != current:
             host.write(path, complete, 0o644)
 

@@ -9,9 +9,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from ..common.pem import only_certificates
 from ..common.x509 import same_ca
 from ..errors import RefusedError
-from ..host.kubernetes import public_pem
 from .inventory import CA_CHAIN
 from .own_ca_variables import VARIABLES
 
@@ -35,7 +35,7 @@ def installed_cas(host: CaHost, purposes: Iterable[str]) -> dict[str, str]:
     """The certificates of the CAs that this host has together with their keys."""
     paths = {purpose: VARIABLES[purpose].path for purpose in purposes}
     return {
-        purpose: public_pem(host.read(f"{path}.crt")) or ""
+        purpose: only_certificates(host.read(f"{path}.crt"))
         for purpose, path in paths.items()
         if host.exists(f"{path}.crt") and host.exists(f"{path}.key")
     }

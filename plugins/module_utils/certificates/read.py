@@ -17,9 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ..common.http_client import unverified_context
+from ..common.pem import only_certificates
 from ..errors import InputError
 from ..host.host import Host
-from ..host.kubernetes import public_pem
 from ..kube import kubeconfig
 from .inventory import ETCD_PEER_PORT, ETCD_PORT, KUBECONFIG, PKI, CertificateLocation, key_path
 
@@ -111,7 +111,7 @@ def _read(host: Host, location: CertificateLocation) -> dict[str, Any]:
     result.update(state=state, found=error)
     if state == "present":
         result.update(
-            _kubeconfig(host, location, text) if location.kind == KUBECONFIG else {"pem": public_pem(text) or ""}
+            _kubeconfig(host, location, text) if location.kind == KUBECONFIG else {"pem": only_certificates(text)}
         )
     # The mode of a kubeconfig matters even when the key is in another file.
     if state != "absent":
@@ -140,14 +140,14 @@ def _kubeconfig(host: Host, location: CertificateLocation, text: str) -> dict[st
         content, state, error = read_file(host.real(full))
         if state != "present":
             raise InputError("The kubeconfig references a file that cannot be read", where=full, found=error or state)
-        named[full] = public_pem(content) or ""
+        named[full] = only_certificates(content)
         return content
 
     try:
         config = kubeconfig.parse(text, location.path, read)
     except InputError as exc:
         return {"state": "damaged", "found": str(exc)}
-    pem, ca_pem = public_pem(config.client_cert_pem) or "", public_pem(config.ca_pem) or ""
+    pem, ca_pem = only_certificates(config.client_cert_pem), only_certificates(config.ca_pem)
     if config.client_cert_pem and not pem:
         return {"state": "damaged", "found": "its client certificate is not complete PEM"}
     uses = [path for path, certificate in named.items() if pem and certificate == pem]

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Mapping
 from typing import Any
 
@@ -31,3 +32,11 @@ def number(value: Any) -> int | None:
 
 def flag(value: Any) -> bool | None:
     return value if isinstance(value, bool) else None
+
+
+def base64_text(value: Any) -> str:
+    """The text that a base64 value encodes, or "" if it encodes none."""
+    try:
+        return base64.b64decode(str(value or "")).decode()
+    except ValueError:
+        return ""

@@ -6,16 +6,16 @@
 from __future__ import annotations
 
 import base64
-import binascii
 import hashlib
 import ipaddress
 import re
 from datetime import datetime, timezone
 
 from ..errors import InputError
+from . import pem
 from .der import Element, children, element
 
-_BLOCK = re.compile(r"-----BEGIN CERTIFICATE-----\s+([A-Za-z0-9+/=\s]+?)-----END CERTIFICATE-----")
+_BASE64 = re.compile(r"[A-Za-z0-9+/=]+")
 _SEQUENCE, _VERSION, _EXTENSIONS = 0x30, 0xA0, 0xA3
 _ALTERNATIVE_NAMES = bytes.fromhex("0603551d11")
 _DNS_NAME, _IP_ADDRESS = 0x82, 0x87
@@ -26,18 +26,25 @@ _COMMON_NAME = bytes.fromhex("0603550403")
 _UTC_TIME = 0x17
 
 
-def certificates(pem: str) -> list[bytes]:
-    """The certificates in a PEM text, in DER."""
-    try:
-        return [base64.b64decode("".join(block.split()), validate=True) for block in _BLOCK.findall(pem)]
-    except (binascii.Error, ValueError):
-        raise InputError("A PEM certificate is damaged", found="invalid base64") from None
+def certificates(text: str) -> list[bytes]:
+    """The certificates in a PEM text, in DER. A block that holds other text, such as a placeholder, is none."""
+    return [pem.der(block) for block in pem.certificates(text) if _BASE64.fullmatch(pem.body(block))]
 
 
-def _wrapped(pem: str) -> frozenset[str]:
+def expiry_of(block: str) -> float:
+    """When a PEM certificate expires, in seconds since the epoch."""
+    return validity(pem.der(block))[1].timestamp()
+
+
+def is_issued_by(chain: str, ca: str) -> bool:
+    """Whether a PEM chain starts with a certificate that names this CA's key as its signer."""
+    own = key_identifiers(pem.der(ca))[0]
+    return any(key_identifiers(pem.der(block))[1] == own for block in pem.blocks(chain)[:1])
+
+
+def _wrapped(text: str) -> frozenset[str]:
     """Extract a bundle's certificates without whitespace, because line lengths and comments may differ."""
-    parts = pem.split("-----BEGIN CERTIFICATE-----")[1:]
-    return frozenset("".join(part.split("-----END CERTIFICATE-----")[0].split()) for part in parts)
+    return frozenset(map(pem.body, pem.certificates(text)))
 
 
 def _issuer_and_subject(encoded: str) -> tuple[bytes, bytes]:
@@ -58,9 +65,9 @@ def _public_key(encoded: str) -> bytes:
         return encoded.encode("utf-8", "replace")
 
 
-def _signers(pem: str) -> frozenset[bytes]:
+def _signers(text: str) -> frozenset[bytes]:
     """The public keys of a bundle's certificates, except for those that are higher up in the chain of another one."""
-    names = {encoded: _issuer_and_subject(encoded) for encoded in _wrapped(pem)}
+    names = {encoded: _issuer_and_subject(encoded) for encoded in _wrapped(text)}
     parents = {issuer for issuer, subject in names.values() if issuer != subject}
     return frozenset(_public_key(encoded) for encoded, (_issuer, subject) in names.items() if subject not in parents)
 
@@ -75,19 +82,19 @@ def same_ca(one: str, other: str) -> bool:
     return bool(mine & theirs) if mine and theirs else one.split() == other.split()
 
 
-def has_several_cas(pem: str) -> bool:
+def has_several_cas(text: str) -> bool:
     """Whether a bundle has CAs with different keys, as during a rotation. An intermediate's chain does not count."""
-    return len(_signers(pem)) > 1
+    return len(_signers(text)) > 1
 
 
-def has_intermediate(pem: str) -> bool:
+def has_intermediate(text: str) -> bool:
     """Whether a certificate in this bundle was issued by a CA with another name."""
-    return any(issuer != subject for issuer, subject in map(_issuer_and_subject, _wrapped(pem)))
+    return any(issuer != subject for issuer, subject in map(_issuer_and_subject, _wrapped(text)))
 
 
-def ca_hash(pem: str) -> str:
+def ca_hash(text: str) -> str:
     """The first certificate's hash for kubeadm's --discovery-token-ca-cert-hash."""
-    found = certificates(pem)
+    found = certificates(text)
     if not found:
         raise InputError("There is no certificate in the PEM text", next_step="Use the cluster's ca.crt")
     return hash_of(found[0])
@@ -198,9 +205,9 @@ def comparable_name(text: str) -> str:
         return text.strip().lower()
 
 
-def names_of(pem: str) -> frozenset[str]:
+def names_of(text: str) -> frozenset[str]:
     """The DNS names and IP addresses that the first certificate is valid for."""
-    found = certificates(pem)
+    found = certificates(text)
     if not found:
         return frozenset()
     der = found[0]

@@ -14,11 +14,11 @@ from typing import Any
 
 from ..common.unchecked import mapping
 from ..errors import KubeadmError
-from ..host.etcd_manifest import flag
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import KUBEADM_FLAGS, read_flags
 from ..host.kubernetes import manifest_image, parse_version, read_ca_rotation, read_versions
+from ..host.manifest_flags import flag
 from ..kube.client import KubeApi
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.component_files import directory

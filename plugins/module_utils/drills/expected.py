@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, fields, replace
 from typing import Any
 
+from ..host.manifest_flags import flag
 from .catalog import CONTROL_PLANE, INGRESS, LOAD_BALANCER, Drill
 
 SECONDS = {"us": 1e-6, "ms": 1e-3, "": 1e-3, "s": 1.0, "m": 60.0}
@@ -89,8 +90,8 @@ def parse_keepalived(text: str) -> dict[str, float]:
 
 def parse_election(text: str) -> dict[str, float]:
     """Read the election timeout from etcd's static pod manifest."""
-    match = re.search(r"--election-timeout=(\d+)", text)
-    return {"etcd_election": int(match[1]) / 1000} if match else {}
+    milliseconds = flag(text, "election-timeout")
+    return {"etcd_election": int(milliseconds) / 1000} if milliseconds.isdecimal() else {}
 
 
 def slowest(found: Iterable[Mapping[str, float]]) -> FailoverSettings:

@@ -14,8 +14,8 @@ from typing import Any, Protocol
 from ..common.commands import playbook_command
 from ..errors import RefusedError
 from ..host.atomic_write import write_file
-from ..host.etcd_manifest import flag
 from ..host.kubeadm_files import ENCRYPTION_MARKER
+from ..host.manifest_flags import flag
 from ..kube.cluster_info import KUBEADM_CONFIG
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG

@@ -14,6 +14,7 @@ from ..core_addons.plan import CONFIG_MAPS, KUBE_PROXY, WORKLOADS
 from ..core_addons.rollout import STRATEGIC, wait_for_rollout
 from ..errors import KubeadmError
 from ..host.kubeadm_files import parse_document
+from ..host.kubeconfig_text import server_of, with_server
 from ..kube.client import KubeApi, Object, node_path
 from ..kube.cluster_info import KUBEADM_CONFIG
 from ..kube.node import read_node
@@ -65,8 +66,8 @@ class ClusterEndpoint:
         return {
             "stored": str(mapping(parse_document(stored)).get("controlPlaneEndpoint") or ""),
             "stored_names": edits.stored_names(stored),
-            "cluster_info": edits.server_of(self._api.get(CLUSTER_INFO)["data"]["kubeconfig"]),
-            "kube_proxy": edits.server_of(mapping(mapping(proxy).get("data")).get("kubeconfig.conf") or ""),
+            "cluster_info": server_of(self._api.get(CLUSTER_INFO)["data"]["kubeconfig"]),
+            "kube_proxy": server_of(mapping(mapping(proxy).get("data")).get("kubeconfig.conf") or ""),
             "pod_network": sorted(set(filter(None, network))),
             "restart_due": _is_restart_due(proxy) or _is_restart_due(calico),
             "nodes": {node.name: node.ready for node in map(read_node, self._api.list(node_path()))},
@@ -138,7 +139,7 @@ class ClusterEndpoint:
 
     @staticmethod
     def _server_edit(server: str, path: str) -> Callable[[str], str]:
-        return lambda text: edits.with_server(text, server, f"the ConfigMap {_name(path)}")
+        return lambda text: with_server(text, server, f"the ConfigMap {_name(path)}")
 
     def _edit(self, path: str, key: str, edit: Callable[[str], str], *, restarts: bool = False) -> bool:
         config_map = self._api.get(path)

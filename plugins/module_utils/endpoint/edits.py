@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Replace the API endpoint in kubeconfigs and in kubeadm's stored configuration, and change nothing else. Pure."""
+"""Replace the API endpoint in kubeadm's stored configuration, and change nothing else. Pure."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..common.commands import playbook_command
 from ..common.unchecked import mapping
 from ..common.x509 import comparable_name
 from ..errors import RefusedError
-from ..host.kubeadm_files import SERVER_LINE, parse_document
+from ..host.kubeadm_files import parse_document
 
 STORED = "the ConfigMap kube-system/kubeadm-config"
 _ENDPOINT = re.compile(r"^controlPlaneEndpoint:.*\n", re.MULTILINE)
@@ -21,23 +21,6 @@ _API_SERVER = re.compile(r"^apiServer:(?: \{\})?\n((?: .*\n)*)", re.MULTILINE)
 _NAMES = re.compile(r"^  certSANs:.*\n(?:  +- .*\n)*", re.MULTILINE)
 # A name or an IPv4 address, which YAML reads as a string without quotes.
 _PLAIN = re.compile(r"localhost|[A-Za-z][\w-]*(?:\.[\w-]+)+(?::\d+)?|\d+(?:\.\d+){3}(?::\d+)?", re.ASCII)
-
-
-def server_of(kubeconfig: str) -> str:
-    """The server as HOST:PORT. Empty unless the file has exactly one."""
-    found = SERVER_LINE.findall(kubeconfig)
-    return str(found[0][1]).rstrip("/") if len(found) == 1 else ""
-
-
-def with_server(kubeconfig: str, server: str, where: str) -> str:
-    if not server_of(kubeconfig):
-        raise RefusedError(
-            "The kubeconfig cannot be edited safely",
-            where=where,
-            found=f"{len(SERVER_LINE.findall(kubeconfig))} servers instead of one",
-            next_step="Remove the clusters that kubeadm did not write",
-        )
-    return SERVER_LINE.sub(lambda found: f"{found[1]}https://{server}", kubeconfig)
 
 
 def changed_names(names: Iterable[str], add: Sequence[str], drop: Sequence[str]) -> list[str]:

@@ -24,13 +24,13 @@ from ..common.urls import split_endpoint
 from ..errors import CommandError, KubeadmError, UnreachableError
 from ..host.atomic_write import write_file
 from ..host.host import Host
+from ..host.kubeconfig_text import server_of, with_server
 from ..host.kubernetes import parse_kubeconfig, read_endpoint_change
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_change import RECORD
 from ..site.facts import READY_STATUS
 from .balancer import read_served
-from .edits import server_of, with_server
 from .facts import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 
 KUBERNETES = "/etc/kubernetes"

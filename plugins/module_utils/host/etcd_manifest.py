@@ -13,11 +13,12 @@ from __future__ import annotations
 
 import re
 
+from .manifest_flags import flag, with_lines_after, without_flags, written_flags
+
 # The possible behaviors of a member that starts without its data.
 REFUSES, BOOTSTRAPS, REJOINS = "refuses", "bootstraps", "rejoins"
 PEER_FLAG = "initial-advertise-peer-urls"
-INITIAL_FLAGS = re.compile(r"""^ *- ['"]?--initial-cluster(?:-state)?=.*\n""", re.MULTILINE)
-PEER_LINE = re.compile(rf"""^( *)- ['"]?--{PEER_FLAG}=.*\n""", re.MULTILINE)
+INITIAL_FLAGS = ("initial-cluster", "initial-cluster-state")
 # node_reset reads this comment to find the other members.
 JOINED = "# Joined with --initial-cluster="
 JOINED_LINE = re.compile(rf"^ *{JOINED}(\S+)\n", re.MULTILINE)
@@ -28,12 +29,6 @@ UID_NOTE = (
 )
 UID_LINE = re.compile(r"^ +uid: .*\n", re.MULTILINE)
 UID_NOTE_LINES = re.compile(rf"^ +(?:{'|'.join(map(re.escape, UID_NOTE))})\n", re.MULTILINE)
-
-
-def flag(manifest: str, name: str) -> str:
-    """The value of a command-line flag in a manifest, or "" if it is not set. The last occurrence wins."""
-    found = re.findall(rf"^\s*- ['\"]?--{re.escape(name)}=([^'\"\n]*)['\"]?\s*$", manifest, re.MULTILINE)
-    return str(found[-1]).strip() if found else ""
 
 
 def start_without_data(manifest: str) -> str:
@@ -64,11 +59,7 @@ def with_guard(manifest: str, members: str = "") -> str:
     alone = ",".join(f"{name}={url}" for url in urls.split(","))
     lines = [f"{JOINED}{members}"] if members else []
     lines += [f"- --initial-cluster={alone}", "- --initial-cluster-state=existing"]
-    return PEER_LINE.sub(
-        lambda found: found.group(0) + "".join(f"{found.group(1)}{line}\n" for line in lines),
-        JOINED_LINE.sub("", INITIAL_FLAGS.sub("", manifest)),
-        count=1,
-    )
+    return with_lines_after(JOINED_LINE.sub("", without_flags(manifest, INITIAL_FLAGS)), PEER_FLAG, lines)
 
 
 def has_uid(manifest: str) -> bool:
@@ -94,13 +85,12 @@ def with_uid(manifest: str, uid: str) -> str:
 
 def without_guard(manifest: str) -> str:
     """The part of the manifest that matters to a member that has its data."""
-    for pattern in (INITIAL_FLAGS, JOINED_LINE, UID_LINE, UID_NOTE_LINES):
+    for pattern in (JOINED_LINE, UID_LINE, UID_NOTE_LINES):
         manifest = pattern.sub("", manifest)
-    return manifest
+    return without_flags(manifest, INITIAL_FLAGS)
 
 
 def pending_flags(manifest: str, arguments: tuple[str, ...]) -> list[str]:
     """The flags that differ between the manifest and the running process, ignoring the guard flags."""
-    written = re.findall(r"""^ *- ['"]?(--[^'"\n]*?)['"]? *$""", manifest, re.MULTILINE)
-    differing = set(written) ^ {argument for argument in arguments if argument.startswith("--")}
+    differing = set(written_flags(manifest)) ^ {argument for argument in arguments if argument.startswith("--")}
     return sorted({str(one).partition("=")[0] for one in differing} - {"--initial-cluster", "--initial-cluster-state"})

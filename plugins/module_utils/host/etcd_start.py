@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.paths import ETCD_MEMBER
-from .etcd_manifest import BOOTSTRAPS, PEER_FLAG, REFUSES, flag, has_uid, pending_flags, start_without_data
+from .etcd_manifest import BOOTSTRAPS, PEER_FLAG, REFUSES, has_uid, pending_flags, start_without_data
 from .host import Host
+from .manifest_flags import flag
 
 MANIFEST, ENVIRONMENT = "/etc/kubernetes/manifests/etcd.yaml", "/etc/etcd/etcd.env"
 DATA_DIR = "/var/lib/etcd"

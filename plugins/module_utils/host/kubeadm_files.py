@@ -23,8 +23,6 @@ KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
 ENCRYPTION_MARKER = "/etc/kubernetes/encryption/enabling"
 # HTTP headers for the static pod URL, which may contain credentials.
 SECRET_FIELDS = ("staticPodURLHeader",)
-# A kubeconfig's server. The groups are the text before the URL, and HOST:PORT.
-SERVER_LINE = re.compile(r"""^([ \t-]*["']?server["']?:[ \t]+["']?)https://([^"'\s,]+)""", re.MULTILINE)
 # Matches secret-looking flags. The kubelet has some through its embedded cAdvisor.
 SECRET_FLAG = re.compile(r"--?[a-z-]*(?:password|secret|token)")
 

@@ -5,15 +5,16 @@
 
 from __future__ import annotations
 
-import base64
 import json
 import re
 from typing import Any
 
 from ..common.paths import CA_ROTATION
+from ..common.pem import only_certificates
 from ..common.x509 import certificates, common_name
 from ..errors import InputError
 from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
+from . import kubeconfig_text
 from .etcd_start import read_etcd_start
 from .file_cache import FileCache, json_object
 from .host import Host
@@ -65,30 +66,17 @@ def parse_kubeconfig(text: str, read_file: Any) -> dict[str, str | None] | None:
     server = yaml_scalar(text, "server")
     if not server:
         return None
-    data = yaml_scalar(text, "certificate-authority-data")
+    authority = kubeconfig_text.first_field(text, "trust")
     path = yaml_scalar(text, "certificate-authority")
-    authority: str | None = None
-    if data:
-        try:
-            authority = base64.b64decode(data, validate=True).decode("ascii")
-        except ValueError:
-            authority = None
-    elif path and path.startswith("/"):
+    if not authority and path and path.startswith("/"):
         authority = read_file(path)
-    return {"server": server, "ca_pem": public_pem(authority)}
-
-
-def public_pem(text: str | None) -> str | None:
-    """Only the certificates in a PEM text, never a private key that may be in the same file."""
-    blocks = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", text or "")
-    return "".join(block + "\n" for block in blocks) or None
+    return {"server": server, "ca_pem": only_certificates(authority) or None}
 
 
 def node_name(host: Host, kubelet_conf: str) -> str | None:
     """This machine's node name, read from the kubelet's client certificate."""
     try:
-        embedded = base64.b64decode(yaml_scalar(kubelet_conf, "client-certificate-data") or "").decode("ascii")
-        found = certificates(host.read_text(KUBELET_CERTIFICATE) or embedded)
+        found = certificates(host.read_text(KUBELET_CERTIFICATE) or kubeconfig_text.first_field(kubelet_conf, "cert"))
         user = common_name(found[0]) if found else ""
     except (ValueError, InputError):
         return None
@@ -196,9 +184,9 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
     marker, initial = read_marker(host), etcd_initial(host)
     return {
         **read_versions(host),
-        "ca_pem": public_pem(host.read_text(f"{etc}/pki/ca.crt")),
-        "etcd_ca_pem": public_pem(host.read_text(f"{etc}/pki/etcd/ca.crt")),
-        "front_proxy_ca_pem": public_pem(host.read_text(f"{etc}/pki/front-proxy-ca.crt")),
+        "ca_pem": only_certificates(host.read_text(f"{etc}/pki/ca.crt")) or None,
+        "etcd_ca_pem": only_certificates(host.read_text(f"{etc}/pki/etcd/ca.crt")) or None,
+        "front_proxy_ca_pem": only_certificates(host.read_text(f"{etc}/pki/front-proxy-ca.crt")) or None,
         "kubelet_conf": parse_kubeconfig(kubelet_conf, host.read_text) if kubelet_conf else None,
         "node_name": node_name(host, kubelet_conf) if kubelet_conf else None,
         "admin_conf": host.exists(f"{etc}/admin.conf"),

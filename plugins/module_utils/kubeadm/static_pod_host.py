@@ -17,8 +17,8 @@ from ..common.http_client import probe
 from ..common.urls import https_url
 from ..errors import CommandError
 from ..host.atomic_write import copy_file, new_file
-from ..host.etcd_manifest import flag
 from ..host.host import Host
+from ..host.manifest_flags import flag
 from ..host.network_probes import API_TIMEOUT
 from .host import KubeadmHost
 from .run import find_document, format_documents, redact

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..host.etcd_manifest import flag
+from ..host.manifest_flags import flag
 
 FLAGS = ("default-not-ready-toleration-seconds", "default-unreachable-toleration-seconds")
 # The node controller needs up to 55 s to notice a dead node. This leaves 20 s of two minutes for the new pod to start.

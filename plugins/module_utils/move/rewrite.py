@@ -15,17 +15,19 @@ from dataclasses import dataclass
 
 from ..common.addresses import is_address, parse_address
 from ..host.etcd_manifest import JOINED_LINE, UID_LINE, UID_NOTE_LINES
-from ..host.kubeadm_files import SERVER_LINE
+from ..host.kubeconfig_text import SERVER_LINE
+from ..host.manifest_flags import with_changed_values
 
 _FLAGS = (
-    "advertise-address|advertise-client-urls|initial-advertise-peer-urls|initial-cluster|listen-client-urls|"
-    "listen-peer-urls"
+    "advertise-address",
+    "advertise-client-urls",
+    "initial-advertise-peer-urls",
+    "initial-cluster",
+    "listen-client-urls",
+    "listen-peer-urls",
 )
-# The flags, kubeadm's annotations, the host of each probe, and the comment with the members at the time of the join.
-MANIFEST_LINE = re.compile(
-    rf"""^ *(?:- ['"]?--(?:{_FLAGS})=|kubeadm\.kubernetes\.io/\S*advertise\S*: |host: |# Joined with ).*$""",
-    re.MULTILINE,
-)
+# kubeadm's annotations, the host of each probe, and the comment with the members at the time of the join.
+OTHER_LINE = re.compile(r"^ *(?:kubeadm\.kubernetes\.io/\S*advertise\S*: |host: |# Joined with ).*$", re.MULTILINE)
 NODE_IP = re.compile(r"(?<=--node-ip=)[0-9A-Fa-f.:,]+")
 # An IPv6 address in a URL, an IPv4 address, or an IPv6 address that is a whole value.
 ADDRESS = re.compile(
@@ -75,7 +77,7 @@ def _within(pattern: re.Pattern[str], text: str, move: Move) -> str:
 
 def moved_manifest(manifest: str, move: Move) -> str:
     """A changed manifest loses its fixed pod UID, with which the kubelet would keep the old pod's status."""
-    moved = _within(MANIFEST_LINE, manifest, move)
+    moved = _within(OTHER_LINE, with_changed_values(manifest, _FLAGS, move.replace), move)
     return moved if moved == manifest else UID_NOTE_LINES.sub("", UID_LINE.sub("", moved))
 
 

@@ -12,8 +12,9 @@ from typing import Protocol
 
 from ..common.addresses import split
 from ..errors import CommandError, KubeadmError
-from ..host.etcd_manifest import PEER_FLAG, flag
+from ..host.etcd_manifest import PEER_FLAG
 from ..host.kubelet_files import KUBEADM_FLAGS
+from ..host.manifest_flags import flag
 from ..kubeadm.static_pods import COMPONENTS, ETCD, StaticPodRunner, plan_static_pods
 from ..kubeadm.static_pods_hold import stop_pods
 from .rewrite import NODE_IP, Move, canonical, certificate_names, moved_kubeconfig, moved_kubelet_flags, moved_manifest

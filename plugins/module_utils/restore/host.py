@@ -19,9 +19,9 @@ from ..certificates.inventory import FORMER_CAS, ROTATION_RECORD
 from ..errors import KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.service import accepts_connections
-from ..host.etcd_manifest import flag
 from ..host.file_specs import check_path
 from ..host.host import Host
+from ..host.manifest_flags import flag
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.static_pod_host import StaticPodHost

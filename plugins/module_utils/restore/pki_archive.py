@@ -13,6 +13,7 @@ import tarfile
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Protocol
 
+from ..common import pem
 from ..common.commands import playbook_command
 from ..encryption.config import parse
 from ..errors import InputError, RefusedError
@@ -28,7 +29,6 @@ CA_CHAIN, FORMER_CAS = "pki/ca-chain.crt", "pki/ca-former.crt"
 # Only an archive that was taken during a CA rotation has this file. It is never restored.
 ROTATION_KEYS = "pki/rotation.json"
 OPTIONAL_FILES = (CA_CHAIN, FORMER_CAS, ROTATION_KEYS)
-PEM_BLOCK = re.compile(r"-----BEGIN [A-Z ]+-----[^-]+-----END [A-Z ]+-----")
 ENCRYPTION_CONFIG = "encryption/config.yaml"
 RETIRED_KEYS = re.compile(r"encryption/retired-[-\w.]+\.yaml", re.ASCII)
 # Far more than any of these files needs; protects against a manipulated archive.
@@ -89,9 +89,9 @@ def without_rotation(files: Mapping[str, str]) -> dict[str, str]:
     if ROTATION_KEYS not in files:
         return dict(files)
     bundles = [name for name in (*(cert for cert, _key in KEY_PAIRS), SERVICE_ACCOUNT_KEYS[0]) if name in files]
-    blocks = {name: [f"{block}\n" for block in PEM_BLOCK.findall(files[name])] for name in bundles}
+    blocks = {name: pem.all_blocks(files[name]) for name in bundles}
     dropped = [block for cert, _key in KEY_PAIRS[:2] for block in blocks.get(cert, [])[1:]]
-    former = "".join([*(f"{block}\n" for block in PEM_BLOCK.findall(files.get(FORMER_CAS, ""))), *dropped])
+    former = "".join([*pem.all_blocks(files.get(FORMER_CAS)), *dropped])
     kept = {name: text for name, text in files.items() if name != ROTATION_KEYS}
     signers = {name: found[0] for name, found in blocks.items() if found}
     return {**kept, **signers, **({FORMER_CAS: former} if former else {})}

@@ -9,17 +9,15 @@ key, so the CA can be found by scanning the file, unless ConfigMaps are encrypte
 
 from __future__ import annotations
 
-import base64
-import binascii
-import hashlib
-import re
 from collections.abc import Iterator
 from typing import Protocol
+
+from ..common import pem
+from ..errors import InputError
 
 KEY = b"/kube-root-ca.crt"
 # The object's name, labels and managed fields are stored between the key and the certificate.
 MAX_DISTANCE = 8192
-PEM = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
 
 
 class Bytes(Protocol):
@@ -30,22 +28,22 @@ class Bytes(Protocol):
     def __getitem__(self, index: slice, /) -> bytes: ...
 
 
-def fingerprint(pem: bytes) -> str:
-    """SHA-256 of the first certificate in a PEM file, like `openssl x509 -fingerprint -sha256`. Empty if none."""
-    found = PEM.search(pem)
-    return _digest(found.group(1)) if found else ""
+def fingerprint(content: bytes) -> str:
+    """The fingerprint of the first certificate in a PEM file. Empty if there is none, or it is damaged."""
+    return next(_digests(content), "")
 
 
-def fingerprints(pem: bytes) -> list[str]:
-    """Like `fingerprint`, for every certificate in the file."""
-    return [digest for match in PEM.finditer(pem) if (digest := _digest(match.group(1)))]
+def fingerprints(content: bytes) -> list[str]:
+    """The fingerprints of all undamaged certificates."""
+    return [digest for digest in _digests(content) if digest]
 
 
-def _digest(body: bytes) -> str:
-    try:
-        return hashlib.sha256(base64.b64decode(b"".join(body.split()), validate=True)).hexdigest()
-    except binascii.Error:
-        return ""
+def _digests(content: bytes) -> Iterator[str]:
+    for block in pem.certificates(content.decode("ascii", "replace")):
+        try:
+            yield pem.fingerprint(block)
+        except InputError:
+            yield ""
 
 
 def _values(content: Bytes) -> Iterator[bytes]:
@@ -60,5 +58,4 @@ def _values(content: Bytes) -> Iterator[bytes]:
 
 def cluster_ca_fingerprints(content: Bytes) -> list[str]:
     """Fingerprints of all published CAs, sorted."""
-    found = {_digest(match.group(1)) for piece in _values(content) for match in PEM.finditer(piece)}
-    return sorted(found - {""})
+    return sorted({digest for value in _values(content) for digest in fingerprints(value)})

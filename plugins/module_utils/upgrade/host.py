@@ -9,18 +9,19 @@ without their values.
 
 from __future__ import annotations
 
-import base64
 import os
 from typing import Any
 
 from ..certificates.inventory import CA_CHAIN, FORMER_CAS
+from ..common.pem import only_certificates
+from ..host import kubeconfig_text
 from ..host.containerd_settings import read_lost_settings
 from ..host.facts import read_disk
 from ..host.host import Host
 from ..host.kubeadm_files import KUBELET_CONFIG, read_static_pods, without_secrets
 from ..host.kubelet_dropins import read_effective_config
 from ..host.kubelet_files import parse_environment
-from ..host.kubernetes import parse_version, public_pem, yaml_scalar
+from ..host.kubernetes import parse_version
 
 ETC = "/etc/kubernetes"
 ENVIRONMENTS = ("/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet", "/etc/sysconfig/kubelet")
@@ -57,12 +58,9 @@ def read_kubelet(host: Host, pid: int, version: str | None) -> dict[str, Any]:
     }
 
 
-def embedded_certificate(text: str) -> str | None:
-    """The client certificate inside a kubeconfig."""
-    try:
-        return public_pem(base64.b64decode(yaml_scalar(text, "client-certificate-data") or "").decode("ascii"))
-    except ValueError:
-        return None
+def embedded_certificate(text: str) -> str:
+    """The client certificate inside a kubeconfig, or ""."""
+    return only_certificates(kubeconfig_text.first_field(text, "cert"))
 
 
 def read_certificates(host: Host) -> dict[str, str]:
@@ -70,8 +68,8 @@ def read_certificates(host: Host) -> dict[str, str]:
     found = {f"{ETC}/{name}": embedded_certificate(host.read_text(f"{ETC}/{name}") or "") for name in KUBECONFIGS}
     for folder in PKI:
         paths = [f"{folder}/{name}" for name in host.names(folder) if name.endswith(".crt")]
-        found.update({path: public_pem(host.read_text(path)) for path in paths})
-    found[CLIENT_CERTIFICATE] = public_pem(host.read_text(CLIENT_CERTIFICATE))
+        found.update({path: only_certificates(host.read_text(path)) for path in paths})
+    found[CLIENT_CERTIFICATE] = only_certificates(host.read_text(CLIENT_CERTIFICATE))
     # Former CAs, and the certificates that they signed, expire without consequences.
     return {path: pem for path, pem in found.items() if pem and path not in (CA_CHAIN, FORMER_CAS)}
 

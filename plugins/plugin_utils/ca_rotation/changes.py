@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
-from ...module_utils.ca_rotation import pem, probes
+from ...module_utils.ca_rotation import probes
 from ...module_utils.ca_rotation.files import Contents
 from ...module_utils.ca_rotation.record import (
     CLUSTER_CA,
@@ -34,7 +34,8 @@ from ...module_utils.ca_rotation.slots import (
     slots_of,
 )
 from ...module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
-from ...module_utils.common import x509
+from ...module_utils.common import pem, x509
+from ...module_utils.common.x509 import expiry_of
 from ..certificates import issue
 from ..certificates.issue import KeyPair
 
@@ -94,7 +95,7 @@ class HostStage:
         if not current:
             return False
         is_signed = issue.is_issued_by(current, self.rotation.certificates[slot.subject][self._signer])
-        return not is_signed or "problem" in self.files[slot.path] or pem.expires(current) <= self.now.timestamp()
+        return not is_signed or "problem" in self.files[slot.path] or expiry_of(current) <= self.now.timestamp()
 
     def _chain(self, slot: Slot) -> str:
         is_served = slot.subject == CLUSTER_CA and issue.is_server(self.files[slot.path]["cert"])

@@ -9,13 +9,13 @@ import secrets
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 
-from ...module_utils.ca_rotation import pem
 from ...module_utils.ca_rotation.checks import CHECK
 from ...module_utils.ca_rotation.record import CLUSTER_CA, EXTEND, LEAK, NEW, OLD, SERVICE_ACCOUNT, Rotation
 from ...module_utils.ca_rotation.slots import AUTHORITIES, key_file
 from ...module_utils.certificates.own_ca_variables import VARIABLES
-from ...module_utils.common import x509
+from ...module_utils.common import pem, x509
 from ...module_utils.common.findings import Finding, fatal, warning
+from ...module_utils.common.x509 import expiry_of
 from ...module_utils.errors import RefusedError
 from ..certificates import issue
 from ..certificates.issue import KeyPair
@@ -31,7 +31,7 @@ def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa
         if mode != EXTEND and is_same:
             step = f"Set {names.cert} and {names.key} to a new CA, remove them, or leave {subject} out of rotate"
             yield fatal("", CHECK, f"{names.cert} is the CA that is already in use", step)
-        elif mode == EXTEND and not (is_same and pem.expires(target) > pem.expires(current[subject])):
+        elif mode == EXTEND and not (is_same and expiry_of(target) > expiry_of(current[subject])):
             step = f"Have its issuer renew it with the same key, or leave {subject} out of rotate"
             yield fatal("", CHECK, f"{names.cert} is not a renewal of the CA that is in use", step)
         elif mode == EXTEND and (change := issue.identity_change(current[subject], target)):
@@ -68,7 +68,7 @@ def new_rotation(
     new = {subject: _successor(subject, mode, old, own.get(subject), now) for subject, old in current.items()}
     chains = {}
     if CLUSTER_CA in current:
-        earlier = [block for block in pem.blocks(chain) if pem.expires(block) > now.timestamp()]
+        earlier = [block for block in pem.blocks(chain) if expiry_of(block) > now.timestamp()]
         supplied = own[CLUSTER_CA].chain if CLUSTER_CA in own else ""
         chains = {OLD: chain, NEW: _new_chain(mode, current[CLUSTER_CA], new[CLUSTER_CA].cert, supplied, earlier)}
     group = f"quorum-kubeadm:rotation-{secrets.token_hex(8)}" if mode == LEAK else ""

@@ -103,7 +103,7 @@ def test_chain_of_a_ca_that_does_not_sign_is_ignored(pems: Pems) -> None:
 
 
 def test_damaged_chain_is_named(pems: Pems) -> None:
-    damaged = f"-----BEGIN CERTIFICATE-----\nAAAA\n{chain.END}"
+    damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
     with pytest.raises(InputError, match=CA_CHAIN):
         chain.read_chain(FakeNode({CLUSTER_CA.path: pems.new, CA_CHAIN: damaged}))
 

@@ -10,9 +10,10 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import cluster, leak, pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import cluster, leak
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import HostRecord, Rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response

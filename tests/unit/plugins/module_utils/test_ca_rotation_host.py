@@ -14,11 +14,13 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, probes, slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import probes, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import CertificateFiles
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS, PKI
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of, same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from tests.unit.rotation_world import EXTERNAL, STACKED, KilledError, World
 
@@ -26,7 +28,7 @@ MANAGER = "kube-controller-manager"
 
 
 def old_keys(world):
-    return [pem.private_key(text) or pem.kubeconfig_field(text, "key", "") for text in world.texts().values()]
+    return [pem.private_key(text) or kubeconfig_text.only_field(text, "key", "") for text in world.texts().values()]
 
 
 @pytest.mark.parametrize("roles", [STACKED, EXTERNAL])
@@ -145,7 +147,7 @@ def test_an_extension_keeps_the_keys_and_replaces_only_expired_certificates(tmp_
     assert plan.values["outage"] == (days < 0)
     ((extended,),) = world.bundles("ca")
     assert same_ca(extended, world.cas["ca"].cert)
-    assert pem.expires(extended) > pem.expires(world.cas["ca"].cert) + 3600 * 86400
+    assert expiry_of(extended) > expiry_of(world.cas["ca"].cert) + 3600 * 86400
     assert ([text for _machine, _slot, text in world.contents("cert")] == before) == (days > 0)
 
 

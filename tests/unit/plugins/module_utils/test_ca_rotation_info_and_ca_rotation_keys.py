@@ -15,8 +15,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.x509.name import _ASN1Type
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots, usage
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import slots, usage
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, PKI
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_info import read

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import pem, slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.tokens import key_id
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import PKI, ROTATION_RECORD
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem, x509
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from tests.unit.rotation_world import World, certificate
 
@@ -127,7 +128,7 @@ def test_a_control_plane_with_stopped_pods_goes_first_and_unchecked(paused):
 
 
 def test_each_dependent_blocks_the_drop_by_name(paused):
-    ca, key = paused.cas["ca"], pem.key_id(paused.cas["service-account"].cert)
+    ca, key = paused.cas["ca"], key_id(paused.cas["service-account"].cert)
     paused.cluster = {
         "token_secrets": {"ci/deployer": key, "ci/fresh": "another"},
         "tls_secrets": {"web/tls": x509.key_identifiers(pem.der(ca.cert))[0].hex(), "web/public": ""},

@@ -18,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import (
     KubeadmError,
     RefusedError,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeconfig_text import with_server
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     Endpoint,
     EndpointChange,
@@ -56,7 +57,7 @@ def test_a_layout_that_kubeadm_does_not_write_is_refused() -> None:
     with pytest.raises(RefusedError, match="cannot be stored safely"):
         edits.with_endpoint('{"kind": "ClusterConfiguration"}', NEW, ["192.0.2.20"])
     with pytest.raises(RefusedError, match="cannot be edited safely"):
-        edits.with_server(KUBECONFIG * 2, NEW, "admin.conf")
+        with_server(KUBECONFIG * 2, NEW, "admin.conf")
 
 
 @pytest.mark.parametrize(

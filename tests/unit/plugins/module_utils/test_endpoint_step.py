@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint import edits
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import RESTART_DUE, EndpointHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import (
     CommandError,
     UnreachableError,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeconfig_text import server_of
 
 OLD, NEW = "192.0.2.10:6443", "192.0.2.20:8443"
 KUBECONFIG = f"clusters:\n- cluster:\n    certificate-authority: /ca.crt\n    server: https://{OLD}\n  name: default\n"
@@ -35,7 +35,7 @@ class Node(Host):
 
     def run(self, argv: list[str], timeout: float = 60.0) -> Result:
         if "restart" in argv:
-            self.restarts.append(edits.server_of(self.conf.read_text()))
+            self.restarts.append(server_of(self.conf.read_text()))
         return Result(0, "", "")
 
 

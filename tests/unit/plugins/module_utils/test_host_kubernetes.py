@@ -89,14 +89,6 @@ def test_kubeconfig_takes_any_text(text: str) -> None:
     assert found is None or found["server"]
 
 
-def test_a_key_beside_a_certificate_is_never_passed_on() -> None:
-    assert subject.public_pem(KEY + PEM + KEY + PEM) == PEM + PEM
-    # The text is truncated in the middle of a certificate, and a key and another certificate follow.
-    assert subject.public_pem(PEM[:40] + "\n" + KEY + PEM) == PEM
-    assert subject.public_pem(KEY) is None
-    assert subject.public_pem(None) is None
-
-
 @pytest.mark.parametrize(
     ("text", "image"),
     [
