@@ -18,7 +18,8 @@ LOCK_SECONDS, LOCK_PAUSE = 900.0, 5.0
 BUSY_MESSAGES = ("Could not get lock", "is another process using it", "Waiting for process")
 WAIT_STEP = "Wait until the process that holds the lock has finished, then run the same playbook again"
 REFRESH_SECONDS, INSTALL_SECONDS = 300.0, 900.0
-LINES = 12
+# How much of each stream an error message quotes.
+LINES, CHARACTERS = 12, 1500
 INSTALL = {
     "apt": ("apt-get", "install", "--yes", "-o", "Dpkg::Options::=--force-confold"),
     "dnf": ("dnf", "--assumeyes", "install"),
@@ -47,9 +48,13 @@ def is_locked(answer: Result) -> bool:
 
 
 def last_lines(answer: Result) -> str:
-    """The end of the output on one line, for an error message."""
-    lines = [line.strip() for line in answer.text.splitlines() if line.strip()]
-    return " / ".join(lines[-LINES:])[-1500:]
+    """The end of each stream on one line, so that progress on stdout cannot push out the error on stderr."""
+    return " / ".join(filter(None, (_end_of(answer.err), _end_of(answer.out))))
+
+
+def _end_of(stream: str) -> str:
+    lines = [line.strip() for line in stream.splitlines() if line.strip()]
+    return " / ".join(lines[-LINES:])[-CHARACTERS:]
 
 
 def refresh_lists(host: Host, manager: str, sleep: Sleep = time.sleep) -> Result:

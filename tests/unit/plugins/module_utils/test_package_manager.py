@@ -78,3 +78,12 @@ def test_dnf_reads_its_lists_itself(tmp_path: Path) -> None:
     with pytest.raises(CommandError, match="find a match: rclone") as caught:
         subject.install_from_distribution(host, "dnf", ["rclone"])
     assert "dnf install --assumeyes epel-release && dnf --assumeyes install rclone" in caught.value.next_step
+
+
+def test_progress_does_not_push_the_error_out_of_the_message() -> None:
+    progress = "".join(f"({number}/40): {'package' * 30}.rpm\n" for number in range(1, 41))
+    error = "Error: installing package kernel needs 9MB more space on the /boot filesystem"
+    message = subject.last_lines(Result(1, f"{progress}Running transaction test\n", f"{error}\n"))
+    assert message.startswith(error)
+    assert message.endswith("Running transaction test")
+    assert "(1/40)" not in message
