@@ -20,6 +20,8 @@ WAIT_STEP = "Wait until the process that holds the lock has finished, then run t
 REFRESH_SECONDS, INSTALL_SECONDS = 300.0, 900.0
 # How much of each stream an error message quotes.
 LINES, CHARACTERS = 12, 1500
+# On Ubuntu, needrestart would restart every outdated service, on all hosts at once and without a drain.
+ENVIRONMENT = ("DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1")
 INSTALL = {
     "apt": ("apt-get", "install", "--yes", "-o", "Dpkg::Options::=--force-confold"),
     "dnf": ("dnf", "--assumeyes", "install"),
@@ -34,7 +36,7 @@ Sleep = Callable[[float], None]
 
 def run_unlocked(host: Host, command: Sequence[str], seconds: float, sleep: Sleep = time.sleep) -> Result:
     """Run a package manager command, retrying for up to LOCK_SECONDS while another process holds the lock."""
-    argv = ["env", "DEBIAN_FRONTEND=noninteractive", *command]
+    argv = ["env", *ENVIRONMENT, *command]
     for _attempt in polling.attempts_with_pauses([LOCK_PAUSE] * int(LOCK_SECONDS / LOCK_PAUSE), sleep):
         answer = host.run(argv, timeout=seconds)
         if not is_locked(answer):

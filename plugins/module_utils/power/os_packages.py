@@ -44,8 +44,7 @@ def _pinning_apt(host: Host) -> Iterator[list[str]]:
     # The file replaces /etc/apt/preferences, and the first pin of a package wins.
     write_file(host.real(path), "\n".join([*pins, host.read_text("/etc/apt/preferences") or ""]))
     try:
-        # On Ubuntu, needrestart would restart containerd and the kubelet.
-        yield ["NEEDRESTART_SUSPEND=1", "apt-get", "-o", f"Dir::Etc::Preferences={path}"]
+        yield ["apt-get", "-o", f"Dir::Etc::Preferences={path}"]
     finally:
         with suppress(FileNotFoundError):
             os.unlink(host.real(path))

@@ -8,13 +8,16 @@ from __future__ import annotations
 import os
 import re
 
-from ..common.text_tables import natural
+from ..common.text_tables import host_list, natural
 from ..host.host import Host
 
 FLAG, FLAG_PACKAGES = "/run/reboot-required", "/run/reboot-required.pkgs"
 NEEDS_RESTARTING = ("dnf", "--disablerepo=*", "needs-restarting", "--reboothint")
 INSTALL_PLUGIN = "dnf install --assumeyes dnf-plugins-core"
 KERNEL = "vmlinuz-"
+# The cgroup of a system service. Containers and login sessions do not match.
+SERVICE_CGROUP = re.compile(r":/system\.slice/(?:[^/\n]+\.slice/)*([^/\n]+)\.service$", re.MULTILINE)
+DELETED_LIBRARY = re.compile(r" /(?:usr/)?lib(?:64)?/\S+\.so\S* \(deleted\)$", re.MULTILINE)
 
 
 def flavor(release: str) -> str:
@@ -62,9 +65,21 @@ def _red_hat(host: Host) -> tuple[list[str], str]:
     return [], f"dnf needs-restarting failed: {answer.text[:200]}" if answer.code else ""
 
 
+def outdated_services(host: Host) -> list[str]:
+    """The services that still run on a library that an update has replaced."""
+    services = set()
+    for pid in filter(str.isdigit, host.names("/proc")):
+        service = SERVICE_CGROUP.search(host.read_text(f"/proc/{pid}/cgroup") or "")
+        if service and DELETED_LIBRARY.search(host.read_text(f"/proc/{pid}/maps") or ""):
+            services.add(service[1])
+    return sorted(services)
+
+
 def reboot_reasons(host: Host, manager: str) -> tuple[list[str], str]:
     """Why the machine needs a reboot, and the problem if only its kernel could be checked."""
     running = (host.read_text("/proc/sys/kernel/osrelease") or "").strip()
     newer = newer_kernel(running, host.names("/boot"))
     reasons, problem = _red_hat(host) if manager == "dnf" else (_debian(host, running), "")
+    if services := outdated_services(host):
+        reasons.append(f"replaced libraries are in use by {host_list(services)}")
     return [*([f"kernel {newer} is installed"] if newer else []), *reasons], problem

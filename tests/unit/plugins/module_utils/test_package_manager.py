@@ -14,7 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import package
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
-RUN = "env DEBIAN_FRONTEND=noninteractive"
+RUN = "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1"
 UPDATE, INSTALL = f"{RUN} apt-get update", f"{RUN} apt-get install"
 LOCKED = Result(
     100, "", "E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 812 (unattended-upgr)"
@@ -46,7 +46,7 @@ class Machine(FakeHost):
 def test_the_lists_are_read_before_the_installation(tmp_path: Path) -> None:
     host = Machine(tmp_path)
     assert subject.install_from_distribution(host, "apt", ["socat", "conntrack"], host.wait) == ""
-    assert [line.split()[3] for line in host.commands()] == ["update", "install"]
+    assert [line.split()[4] for line in host.commands()] == ["update", "install"]
     assert host.commands()[-1].endswith(" socat conntrack")
 
 

@@ -28,7 +28,7 @@ from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 APT = "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get"
-DNF = "env DEBIAN_FRONTEND=noninteractive dnf"
+DNF = "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 dnf"
 PEER = {"services": {"keepalived.service": {"active": "active"}}, "backends_up": 2}
 
 
@@ -136,6 +136,27 @@ def test_a_kernel_that_was_replaced_under_its_name(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
+    ("cgroup", "mapped", "needed"),
+    [
+        ("/system.slice/haproxy.service", "/usr/lib/x86_64-linux-gnu/libssl.so.3 (deleted)", True),
+        ("/system.slice/system-a.slice/haproxy.service", "/usr/lib64/libc.so.6;63f1a2 (deleted)", True),
+        ("/system.slice/haproxy.service", "/usr/lib/x86_64-linux-gnu/libssl.so.3", False),
+        ("/system.slice/haproxy.service", "/dev/zero (deleted)", False),
+        ("/system.slice/haproxy.service", "/tmp/lib/libjni.so (deleted)", False),
+        ("/kubepods.slice/cri-containerd-1.scope", "/usr/lib/libssl.so.3 (deleted)", False),
+        ("/user.slice/user-0.slice/session-1.scope", "/usr/lib/libssl.so.3 (deleted)", False),
+    ],
+)
+def test_a_service_on_a_replaced_library_needs_a_reboot(tmp_path: Path, cgroup: str, mapped: str, needed: bool) -> None:
+    host = machine(tmp_path)
+    host.write("/var/lib/dpkg/status", "")
+    host.write("/proc/40/cgroup", f"0::{cgroup}\n")
+    host.write("/proc/40/maps", f"7f00-7f10 r-xp 00026000 08:01 1234    {mapped}\n7f20-7f30 rw-p 0 00:00 0  [stack]\n")
+    assert reboot_reasons(host, "apt")[0] == (["replaced libraries are in use by haproxy"] if needed else [])
+    assert step(host, "reboot", only_if_needed=True) is needed
+
+
+@pytest.mark.parametrize(
     ("answer", "reasons", "has_problem"),
     [
         (ok("Reboot should not be necessary."), [], False),
@@ -179,7 +200,7 @@ def test_an_upgrade_that_would_pull_in_a_runtime_is_refused(tmp_path: Path) -> N
 
 def test_an_unreachable_mirror_is_reported_and_check_mode_does_not_refresh(tmp_path: Path) -> None:
     host = debian(tmp_path, "", [])
-    host.programs["env DEBIAN_FRONTEND=noninteractive apt-get update"] = Result(100, "", "Failed to fetch")
+    host.programs[f"{APT} update"] = Result(100, "", "Failed to fetch")
     params = {"roles": ["worker"], "reboot_reasons": False, "updates": True}
     assert machine_info.read_machine(host, params, check_mode=True)["updates"] == []
     assert "Failed to fetch" in machine_info.read_machine(host, params, check_mode=False)["updates_error"]["found"]

@@ -36,8 +36,8 @@ PARAMS: dict[str, Any] = {
     "ca_pem": "",
 }
 SOURCE = "/etc/apt/sources.list.d/quorum-kubernetes.sources"
-UPDATE = "env DEBIAN_FRONTEND=noninteractive apt-get update"
-INSTALL = "env DEBIAN_FRONTEND=noninteractive apt-get install"
+UPDATE = "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get update"
+INSTALL = "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install"
 
 
 def debian(tmp_path: Path, **packages: str) -> FakeHost:
@@ -75,7 +75,7 @@ def test_repository_then_index_then_packages(tmp_path: Path) -> None:
     result = bring(host)
     assert result["changed"]
     commands = host.commands()
-    assert [line.split()[3] for line in commands] == ["update", "install", "install"]
+    assert [line.split()[4] for line in commands] == ["update", "install", "install"]
     assert "--download-only" in commands[1]
     assert "--download-only" not in commands[2]
     assert commands[2].endswith("kubeadm=1.36.3-* kubelet=1.36.3-*")
