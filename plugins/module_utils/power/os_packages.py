@@ -17,11 +17,13 @@ from ..host.facts import read_packages
 from ..host.host import Host, Result
 from ..host.package_manager import REFRESH_SECONDS, WAIT_STEP, Sleep, is_locked, last_lines, run_unlocked
 from ..host.software_origin import RUNTIME_PACKAGES
+from ..host.source_files import APT_SOURCE
 
 # Only `upgrade` and `upgrade_containerd` may change what these packages contain.
 PINNED = ("kubeadm", "kubelet", "kubectl", "kubernetes-cni", "cri-tools", *RUNTIME_PACKAGES, "runc")
 UPGRADE_SECONDS = 3600.0
 PREFERENCES = "/run/quorum-kubeadm/apt-preferences"
+OTHER_SOURCES = "/run/quorum-kubeadm/apt-sources"
 # dnf check-update exits with this status if there are updates.
 HAS_UPDATES = 100
 DNF = ("dnf", "--assumeyes", f"--exclude={','.join(PINNED)}")
@@ -50,6 +52,27 @@ def _pinning_apt(host: Host) -> Iterator[list[str]]:
             os.unlink(host.real(path))
 
 
+@contextmanager
+def _without_kubernetes_source(host: Host) -> Iterator[list[str]]:
+    """Yield apt options that skip the Kubernetes repository. Its packages are pinned, and its key can expire."""
+    if not host.exists(APT_SOURCE):
+        yield []
+        return
+    sources, skipped = os.path.split(APT_SOURCE)
+    folder = f"{OTHER_SOURCES}.{os.getpid()}"
+    os.makedirs(os.path.dirname(host.real(folder)), mode=0o700, exist_ok=True)
+    os.makedirs(host.real(folder), exist_ok=True)
+    try:
+        for name in set(host.names(sources)) - {skipped, *host.names(folder)}:
+            os.symlink(f"{sources}/{name}", host.real(f"{folder}/{name}"))
+        # Without the second option, apt would delete the index of the skipped repository.
+        yield ["-o", f"Dir::Etc::SourceParts={folder}", "-o", "APT::Get::List-Cleanup=false"]
+    finally:
+        for name in host.names(folder):
+            os.unlink(host.real(f"{folder}/{name}"))
+        os.rmdir(host.real(folder))
+
+
 def _require(answer: Result, what: str, command: str, accepted: Sequence[int] = (0,)) -> str:
     if answer.code not in accepted:
         raise CommandError(
@@ -65,7 +88,8 @@ def _require(answer: Result, what: str, command: str, accepted: Sequence[int] = 
 
 def _apt_updates(host: Host, sleep: Sleep, *, refresh: bool) -> list[str]:
     if refresh:
-        answer = run_unlocked(host, APT_UPDATE, REFRESH_SECONDS, sleep)
+        with _without_kubernetes_source(host) as options:
+            answer = run_unlocked(host, [*APT_UPDATE, *options], REFRESH_SECONDS, sleep)
         _require(answer, "Cannot refresh the package index", "apt-get update")
     with _pinning_apt(host) as apt:
         answer = run_unlocked(host, [*apt, "--simulate", *APT_UPGRADE], REFRESH_SECONDS, sleep)

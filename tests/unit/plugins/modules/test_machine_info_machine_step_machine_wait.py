@@ -206,6 +206,23 @@ def test_an_unreachable_mirror_is_reported_and_check_mode_does_not_refresh(tmp_p
     assert "Failed to fetch" in machine_info.read_machine(host, params, check_mode=False)["updates_error"]["found"]
 
 
+def test_a_broken_kubernetes_repository_does_not_block_os_updates(tmp_path: Path) -> None:
+    host, refreshed = debian(tmp_path, "Inst openssl [1] (2)\n", []), []
+    for name in ("debian.sources", "quorum-kubernetes.sources"):
+        host.write(f"/etc/apt/sources.list.d/{name}", "")
+
+    def update(argv: list[str]) -> Result:
+        options = dict(word.split("=") for word in argv if "::" in word)
+        refreshed.extend(host.names(options.get("Dir::Etc::SourceParts", "/etc/apt/sources.list.d")))
+        assert options["APT::Get::List-Cleanup"] == "false"
+        return Result(100, "", "EXPKEYSIG") if "quorum-kubernetes.sources" in refreshed else ok()
+
+    host.programs[f"{APT} update"] = update
+    assert os_packages.list_updates(host, refresh=True) == ["openssl"]
+    assert refreshed == ["debian.sources"]
+    assert not host.names("/run/quorum-kubeadm")
+
+
 def test_dnf_excludes_kubernetes(tmp_path: Path) -> None:
     listing = (
         "\nkernel.x86_64  5.14.0-570.el9  baseos\nvery-long.noarch\n   1:2-3.el9  appstream\nObsoleting Packages\n"
