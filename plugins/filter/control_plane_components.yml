@@ -15,7 +15,7 @@ DOCUMENTATION:
     _input:
       description:
         - The role variables C(files), C(volumes), C(audit_policy), C(authentication), C(authorization), C(admission) and
-          C(pod_security), without their prefix.
+          C(pod_security), without their prefix. C(kube_version) selects the API version of the authentication file.
       type: dict
       required: true
     running:

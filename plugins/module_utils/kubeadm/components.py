@@ -18,6 +18,7 @@ from typing import Any
 from ..common.flag_values import invalid
 from ..common.unchecked import mapping, rows
 from ..common.validators import HOST_PATH, LABEL
+from ..common.version import known_version
 from . import api_schemas as schemas
 from .component_files import WITH_FILES, component_of, directory
 from .static_pods import API
@@ -64,6 +65,8 @@ class ApiDocument:
 
 
 CONFIG_GROUP = "apiserver.config.k8s.io"
+AUTHENTICATION_V1, AUTHENTICATION_V1BETA1 = f"{CONFIG_GROUP}/v1", f"{CONFIG_GROUP}/v1beta1"
+AUTHENTICATION_VERSIONS = (AUTHENTICATION_V1, AUTHENTICATION_V1BETA1)
 AUDIT = ApiDocument("audit_policy", "audit-policy-file", "Policy", "audit.k8s.io", schemas.audit_policy)
 AUTHENTICATION = ApiDocument(
     "authentication", "authentication-config", "AuthenticationConfiguration", CONFIG_GROUP, schemas.authentication
@@ -99,9 +102,20 @@ def _require(variable: str, problems: Iterable[str]) -> None:
         raise invalid(variable, "; ".join([*found[:PROBLEMS_SHOWN], *more]), step)
 
 
-def _document(kind: ApiDocument, given: Mapping[str, Any]) -> dict[str, Any]:
+def has_authentication_v1(kube_version: str | None) -> bool:
+    """Kubernetes 1.34 added v1 of AuthenticationConfiguration. Earlier API servers read the same fields as v1beta1."""
+    version = known_version(kube_version)
+    return version is None or (version.major, version.minor) >= (1, 34)
+
+
+def _document(kind: ApiDocument, given: Mapping[str, Any], kube_version: str | None = None) -> dict[str, Any]:
     """The complete document. apiVersion and kind are optional, so that upstream's examples can be pasted."""
     header = {"apiVersion": f"{kind.group}/v1", "kind": kind.kind}
+    if kind is AUTHENTICATION and given.get("apiVersion") in AUTHENTICATION_VERSIONS:
+        # Either one may stay in the inventory across an upgrade.
+        given = {name: value for name, value in given.items() if name != "apiVersion"}
+    if kind is AUTHENTICATION and not has_authentication_v1(kube_version):
+        header["apiVersion"] = AUTHENTICATION_V1BETA1
     body = {name: value for name, value in given.items() if name not in header}
     wrong = [f"{name} must be {value}" for name, value in header.items() if given.get(name, value) != value]
     _require(kind.variable, [*wrong, *kind.problems(body)])
@@ -118,7 +132,8 @@ def _pod_security_plugin(given: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _api_documents(values: Mapping[str, Any]) -> dict[ApiDocument, dict[str, Any]]:
-    documents = {kind: _document(kind, values[kind.key]) for kind in DOCUMENTS if values.get(kind.key)}
+    version = values.get("kube_version")
+    documents = {kind: _document(kind, values[kind.key], version) for kind in DOCUMENTS if values.get(kind.key)}
     if values.get(SECURITY.key):
         plugins = rows(mapping(documents.get(ADMISSION)).get("plugins"))
         if any(plugin["name"] == "PodSecurity" for plugin in plugins):

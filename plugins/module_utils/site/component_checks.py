@@ -151,6 +151,18 @@ def authentication(config: Configuration) -> Iterator[SettingProblem]:
         yield from _anonymous(mapping(document["anonymous"]), flags)
 
 
+def authentication_version(config: Configuration) -> Iterator[SettingProblem]:
+    version, document = config.cluster.get("kubernetesVersion"), config.document(components.AUTHENTICATION) or {}
+    if components.has_authentication_v1(version):
+        return
+    if document.get("apiVersion") == components.AUTHENTICATION_V1:
+        found = f"Kubernetes {version} cannot read {components.AUTHENTICATION_V1} of AuthenticationConfiguration"
+        yield _fatal(found, f"Use {components.AUTHENTICATION_V1BETA1} in {components.FILES}")
+    if any("egressSelectorType" in mapping(entry.get("issuer")) for entry in rows(document.get("jwt"))):
+        found = f"Kubernetes {version} does not know the field egressSelectorType of structured authentication"
+        yield _fatal(found, "Remove it until the cluster runs 1.34")
+
+
 def _anonymous(anonymous: Mapping[str, Any], flags: Mapping[str, str]) -> Iterator[SettingProblem]:
     allowed = [condition.get("path") for condition in rows(anonymous.get("conditions"))] or ANONYMOUS_PATHS
     denied = [path for path in ANONYMOUS_PATHS if path not in allowed or anonymous.get("enabled") is not True]
@@ -236,6 +248,7 @@ CHECKS = (
     unreadable_documents,
     audit,
     authentication,
+    authentication_version,
     authorization,
     admission,
     tolerations,

@@ -19,6 +19,7 @@ __kube_control_plane_serving: >-
 # The user may omit the port.
 __kube_control_plane_endpoint: "{{ kube_control_plane_endpoint | quorum.kubeadm.host_port(kube_api_port) }}"
 __kube_control_plane_component_inputs:
+  kube_version: "{{ kube_version | string }}"
   files: "{{ kube_control_plane_files | quorum.kubeadm.as_dict }}"
   volumes: "{{ kube_control_plane_volumes | quorum.kubeadm.as_dict }}"
   audit_policy: "{{ kube_control_plane_audit_policy | quorum.kubeadm.as_dict }}"

@@ -348,3 +348,28 @@ def test_the_inherited_toleration_time_is_no_pending_change() -> None:
         now["static_pods"][API]["args"] += [f"--{name}=45" for name in tolerations.FLAGS]
 
     assert list(live_inputs.find_differences("cp1", settings(created_new), "site")) == []
+
+
+@pytest.mark.parametrize("pasted", [None, "v1", "v1beta1"])
+@pytest.mark.parametrize(("version", "written"), [("1.32.9", "v1beta1"), ("1.33.5", "v1beta1"), ("1.34.1", "v1")])
+def test_authentication_is_written_in_a_version_that_the_api_server_reads(
+    pasted: str | None, version: str, written: str
+) -> None:
+    header = {"apiVersion": f"apiserver.config.k8s.io/{pasted}"} if pasted else {}
+    values = {"kube_version": version, "authentication": {**header, "jwt": [JWT]}}
+    document = json.loads(components.build(values).files[components.AUTHENTICATION.path])
+    assert document["apiVersion"] == f"apiserver.config.k8s.io/{written}"
+    assert problems(values, {}, version=version) == []
+
+
+@pytest.mark.parametrize(
+    ("api_version", "issuer", "words"),
+    [("v1", {}, "cannot read"), ("v1beta1", {"egressSelectorType": "cluster"}, "egressSelectorType")],
+)
+def test_authentication_that_needs_1_34_is_refused_before(api_version: str, issuer: dict[str, str], words: str) -> None:
+    header = {"apiVersion": f"apiserver.config.k8s.io/{api_version}", "kind": "AuthenticationConfiguration"}
+    values = {"files": {API: {"own.yaml": {**header, "jwt": [{"issuer": issuer}]}}}}
+    flags = {"authentication-config": f"{FOLDER}/own.yaml"}
+    (problem,) = problems(values, flags, version="1.33.5")
+    assert words in problem.found
+    assert problems(values, flags, version="1.34.1") == []
