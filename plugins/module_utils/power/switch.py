@@ -21,42 +21,72 @@ from .record import REQUESTED, read_boot, read_record, write_record
 UNIT = "quorum-kubeadm-power"
 # The module needs this long to return its result.
 DELAY_SECONDS = 2
-API_STOP_SECONDS, POLL_SECONDS = 30.0, 0.1
+RESUME_UNIT = "quorum-kubeadm-resume-api-server"
+# The API server starts again if the machine is still up after this long.
+RESUME_SECONDS = 300
+API_MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
+# The kubelet reads its manifests every 20 s, and gives a pod 30 s to stop.
+KUBELET_SECONDS, API_STOP_SECONDS, POLL_SECONDS = 55.0, 30.0, 0.1
 Processes = Callable[[str], "list[int]"]
 
 
-def stop_api_server(host: Host, running: Processes = processes, sleep: Callable[[float], None] = time.sleep) -> None:
-    """Let the API server finish its requests while its etcd still runs. systemd would stop both at the same time."""
-    if not host.exists("/etc/kubernetes/manifests/kube-apiserver.yaml"):
-        return
-    pids = set(running("kube-apiserver"))
-    if pids:
-        host.run(["sh", "-c", f"kill -TERM {' '.join(map(str, sorted(pids)))}"])
-    for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * int(API_STOP_SECONDS / POLL_SECONDS), sleep):
-        if not pids & set(running("kube-apiserver")):
-            return
-
-
-def schedule(host: Host, verb: str) -> None:
-    """Run `systemctl reboot` or `poweroff` shortly. It goes through logind, so the kubelet can stop its pods first."""
-    stop_api_server(host)
+def _run_later(host: Host, unit: str, seconds: int, command: list[str]) -> None:
     # An earlier attempt may have left the units behind.
-    host.run(["systemctl", "stop", f"{UNIT}.timer"])
-    host.run(["systemctl", "reset-failed", f"{UNIT}.timer", f"{UNIT}.service"])
-    timer = [f"--unit={UNIT}", f"--on-active={DELAY_SECONDS}", "--timer-property=AccuracySec=100ms"]
-    answer = host.run(["systemd-run", "--quiet", *timer, "systemctl", verb])
+    host.run(["systemctl", "stop", f"{unit}.timer"])
+    host.run(["systemctl", "reset-failed", f"{unit}.timer", f"{unit}.service"])
+    timer = [f"--unit={unit}", f"--on-active={seconds}", "--timer-property=AccuracySec=100ms"]
+    answer = host.run(["systemd-run", "--quiet", *timer, *command])
     if answer.code:
         raise CommandError(
-            f"Cannot schedule systemctl {verb}",
+            f"Cannot schedule {' '.join(command)}",
             where="systemd-run",
             found=answer.text,
             next_step="Check `systemctl status` on the machine, then run the same playbook again",
         )
 
 
+def _is_manifest_hidden(host: Host) -> bool:
+    return f" {API_MANIFEST} " in (host.read_text("/proc/self/mountinfo") or "")
+
+
+def _hide_manifest(host: Host) -> bool:
+    """Cover the manifest with a mount. Unlike a moved file, it is back after any boot, and the timer comes first."""
+    _run_later(host, RESUME_UNIT, RESUME_SECONDS, ["umount", API_MANIFEST])
+    return _is_manifest_hidden(host) or not host.run(["mount", "--bind", "/dev/null", API_MANIFEST]).code
+
+
+def resume_api_server(host: Host) -> None:
+    if _is_manifest_hidden(host) and not host.run(["umount", API_MANIFEST]).code:
+        host.run(["systemctl", "stop", f"{RESUME_UNIT}.timer"])
+
+
+def stop_api_server(host: Host, running: Processes = processes, clock: polling.Clock = polling.SYSTEM_CLOCK) -> None:
+    """Stop the API server until the next boot, while its etcd still runs. systemd would stop both at the same time."""
+    if not host.exists(API_MANIFEST):
+        return
+    if _hide_manifest(host):
+        # A signal from here would make the kubelet restart it, and a second one would cut its requests short.
+        polling.wait(lambda: running("kube-apiserver"), KUBELET_SECONDS, POLL_SECONDS, clock)
+    # A kubelet that is down, or that has never reached an API server, does not stop static pods.
+    if pids := set(running("kube-apiserver")):
+        host.run(["sh", "-c", f"kill -TERM {' '.join(map(str, sorted(pids)))}"])
+        polling.wait(lambda: pids.intersection(running("kube-apiserver")), API_STOP_SECONDS, POLL_SECONDS, clock)
+
+
+def schedule(host: Host, verb: str) -> None:
+    """Run `systemctl reboot` or `poweroff` shortly. It goes through logind, so the kubelet can stop its pods first."""
+    stop_api_server(host)
+    try:
+        _run_later(host, UNIT, DELAY_SECONDS, ["systemctl", verb])
+    except CommandError:
+        resume_api_server(host)
+        raise
+
+
 def check_accepted(host: Host) -> None:
     """Fail if systemd has refused the scheduled command."""
     if read_units(host, [UNIT])[f"{UNIT}.service"].active == "failed":
+        resume_api_server(host)
         raise CommandError(
             "The machine refused to shut down",
             where=f"{UNIT}.service",

@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 import itertools
+import re
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.action.machine_wait import wait
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_settled import NodeHealth
@@ -103,11 +105,62 @@ def test_an_inhibited_shutdown_fails_at_once(tmp_path: Path) -> None:
         machine_wait.run(machine(tmp_path, **{switch.UNIT: "failed"}), {"state": "stopped"})
 
 
-def test_the_api_server_is_awaited_but_not_its_replacement(tmp_path: Path) -> None:
-    host, answers = machine(tmp_path), [[40], [40], [40], [41]]
-    host.write("/etc/kubernetes/manifests/kube-apiserver.yaml", "")
-    switch.stop_api_server(host, lambda _name: answers.pop(0), lambda _seconds: None)
-    assert (host.commands(), answers) == (["sh -c kill -TERM 40"], [])
+MOUNTS = "/proc/self/mountinfo"
+
+
+def control_plane(root: Path, **units: str) -> FakeHost:
+    host = machine(root, **units)
+    host.write(switch.API_MANIFEST, "kind: Pod")
+
+    def mount(argv: list[str]) -> Result:
+        host.write(MOUNTS, f"9 1 0:5 /null {argv[-1]} rw - devtmpfs udev rw\n" if argv[0] == "mount" else "")
+        return ok()
+
+    host.programs |= {"mount": mount, "umount": mount}
+    return host
+
+
+def stop_api_server(host: FakeHost, running: switch.Processes) -> list[str]:
+    """The commands that it runs, except for systemctl."""
+    host.calls.clear()
+    switch.stop_api_server(host, running, Clock(itertools.count().__next__, lambda _seconds: None))
+    return [command for command in host.commands() if not command.startswith("systemctl")]
+
+
+def test_the_api_server_stays_stopped_until_a_boot_or_a_timer_brings_it_back(tmp_path: Path) -> None:
+    host, answers = control_plane(tmp_path), [[40], [40], [], []]
+    timer, mount = stop_api_server(host, lambda _name: answers.pop(0))
+    assert re.fullmatch(rf"systemd-run .* --on-active=300 .* umount {switch.API_MANIFEST}", timer)
+    assert (mount, answers) == (f"mount --bind /dev/null {switch.API_MANIFEST}", [])
+    assert host.read_text(switch.API_MANIFEST) == "kind: Pod", "nothing changes on disk"
+    assert stop_api_server(host, lambda _name: []) == [timer], "one umount must be enough after a second attempt"
+
+
+def test_the_api_server_gets_a_signal_if_the_kubelet_does_not_stop_it(tmp_path: Path) -> None:
+    host = control_plane(tmp_path)
+    assert stop_api_server(host, lambda _name: [40])[-1] == "sh -c kill -TERM 40"
+
+
+def test_without_the_mount_the_api_server_is_awaited_but_not_its_replacement(tmp_path: Path) -> None:
+    host, answers = control_plane(tmp_path), [[40], [40], [40], [41]]
+    host.programs["mount"] = Result(32, "", "permission denied")
+    assert (stop_api_server(host, lambda _name: answers.pop(0))[-1], answers) == ("sh -c kill -TERM 40", [])
+
+
+def test_the_api_server_keeps_running_if_nothing_would_bring_it_back(tmp_path: Path) -> None:
+    host = control_plane(tmp_path)
+    host.programs["systemd-run"] = Result(1, "", "Failed to connect to bus")
+    with pytest.raises(CommandError, match="Cannot schedule umount"):
+        stop_api_server(host, lambda _name: [40])
+    assert {argv[0] for argv in host.calls} == {"systemctl", "systemd-run"}
+
+
+def test_a_refused_shutdown_brings_the_api_server_back_at_once(tmp_path: Path) -> None:
+    host = control_plane(tmp_path, **{switch.UNIT: "failed"})
+    stop_api_server(host, lambda _name: [])
+    with pytest.raises(CommandError, match="refused to shut down"):
+        switch.check_accepted(host)
+    assert not host.read_text(MOUNTS)
 
 
 @pytest.mark.parametrize(
