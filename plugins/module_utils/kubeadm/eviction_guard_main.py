@@ -26,7 +26,7 @@ PAUSE_SECONDS, PROBE_SECONDS = 5.0, 3.0
 RESPONDS = "The API endpoint responds."
 
 
-class ControlPlane(Protocol):
+class GuardHost(Protocol):
     def endpoint_problem(self) -> str:
         """Why the endpoint does not respond, or ""."""
 
@@ -34,7 +34,7 @@ class ControlPlane(Protocol):
         """A client for the API server that the controller manager uses."""
 
 
-class LocalControlPlane:
+class LocalGuardHost:
     """The kubeconfigs are read on every call, so that new certificates and addresses need no restart."""
 
     def endpoint_problem(self) -> str:
@@ -51,18 +51,18 @@ class LocalControlPlane:
 
 
 class EvictionGuard:
-    def __init__(self, control_plane: ControlPlane) -> None:
-        self._control_plane = control_plane
+    def __init__(self, host: GuardHost) -> None:
+        self._host = host
         self._outage = EndpointOutage()
 
     def check(self, now: float) -> str:
         """Probe the endpoint, and protect the nodes if it is down. Returns the state for the journal."""
         try:
-            problem = self._control_plane.endpoint_problem()
+            problem = self._host.endpoint_problem()
             if not problem:
                 self._outage = EndpointOutage()
                 return RESPONDS
-            with self._control_plane.local_api() as api:
+            with self._host.local_api() as api:
                 self._outage.protect(api, now)
         except KubeadmError as exc:
             return f"Evictions cannot be prevented from this control plane. {exc}"
@@ -71,7 +71,7 @@ class EvictionGuard:
 
 
 def main() -> int:
-    guard, logged = EvictionGuard(LocalControlPlane()), ""
+    guard, logged = EvictionGuard(LocalGuardHost()), ""
     while True:
         state = guard.check(time.monotonic())
         if state != logged:

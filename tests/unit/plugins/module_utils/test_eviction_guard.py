@@ -31,7 +31,7 @@ PLANES = ("cp1", "cp2", "cp3")
 
 
 class Cluster:
-    """Is both the guard's control plane and the transport of its API client. Time passes in whole seconds."""
+    """Is both the guard's host and the transport of its API client. Time passes in whole seconds."""
 
     def __init__(self, workers: int = 2, local_kubelets: tuple[str, ...] = PLANES) -> None:
         self.nodes = [*PLANES, *(f"w{number}" for number in range(1, workers + 1))]
