@@ -2,20 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
     CONTROL_PLANE,
-    SERVERS,
+    ETCD,
     WORKER,
+    ApiStatus,
+    Backend,
+    ClusterSnapshot,
+    LoadBalancer,
+    Machine,
+    Node,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import UpgradeScope, check
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade, NodeOperation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import (
+    SERVERS,
     NodeToUpgrade,
     UpgradeOrder,
     UpgradeTarget,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeInputs
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, plan_upgrade
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 
 OLD, NEW = "1.35.4", "1.36.3"
 OLD_ETCD, NEW_ETCD = "3.6.14", "3.6.16"
@@ -92,20 +108,65 @@ def balancer_result() -> dict[str, Any]:
     return {"changed": False, "answered": True, "servers": {name: dict(server) for name in PLANES}, "backends_up": 3}
 
 
-def upgrade_inputs(version: str = OLD, **more: Any) -> UpgradeInputs:
+def inspection(version: str = OLD, **more: Any) -> Inspection:
     """The modules' results for a healthy cluster of this version."""
-    cluster = cluster_result(version)
-    made = UpgradeInputs(
-        version=NEW,
-        control_planes=PLANES,
-        workers=("w1",),
-        hosts=host_results(version),
-        unreachable={},
-        cluster={**cluster, "api_versions_by_node": dict.fromkeys(PLANES, version)},
+    made = Inspection(
+        roles={**dict.fromkeys(PLANES, (CONTROL_PLANE, ETCD)), "w1": (WORKER,)},
+        hosts={name: {"node": node} for name, node in host_results(version).items()},
+        api={"cluster": cluster_result(version)},
+        api_urls={name: f"https://{name}:6443" for name in PLANES},
         etcd=etcd_result(version),
+        etcd_hosts=PLANES,
         balancers={name: balancer_result() for name in ("lb1", "lb2")},
     )
     return replace(made, **more)
+
+
+def planned(given: Inspection, operation: NodeOperation | None = None, **options: Any) -> OperationPlan:
+    """The plan of an operation, by default the upgrade to NEW. options: those of RollOptions."""
+    return plan_upgrade(given.snapshot(), UpgradeRequest(operation or KubernetesUpgrade(NEW), RollOptions(**options)))
+
+
+def balancer(name: str, servers: Mapping[str, bool] | None = None, problem: str = "") -> LoadBalancer:
+    """servers: whether each API server is up."""
+    return LoadBalancer(name, {server: Backend(up) for server, up in (servers or {}).items()}, problem)
+
+
+@dataclass(frozen=True)
+class UpgradeCase:
+    """A cluster that is described by its nodes."""
+
+    nodes: Sequence[NodeToUpgrade]
+    target: UpgradeTarget
+    etcd: Cluster
+    etcd_problem: str = ""
+    balancers: tuple[LoadBalancer, ...] = ()
+    # Why each of these hosts does not respond.
+    unreachable: Mapping[str, str] = field(default_factory=dict)
+    # Workers of the inventory that have not joined.
+    missing: tuple[str, ...] = ()
+    inventory: tuple[str, ...] = ()
+    allow_downtime: bool = False
+
+    def machine(self, node: NodeToUpgrade) -> Machine:
+        roles = (node.role, ETCD) if node.is_control_plane and self.target.etcd else (node.role,)
+        return Machine(node.name, roles, self.unreachable.get(node.name, ""), node=Node(node.name, node.ready))
+
+
+def findings_of(case: UpgradeCase) -> list[Finding]:
+    machines = {node.name: case.machine(node) for node in case.nodes}
+    for name in (*case.unreachable, *case.missing):
+        machines.setdefault(name, Machine(name, (WORKER,), case.unreachable.get(name, "")))
+    snapshot = ClusterSnapshot(
+        tuple(machines.values()),
+        datetime.now(UTC),
+        ApiStatus(versions={node.name: node.api for node in case.nodes if node.is_control_plane}),
+        case.etcd,
+        case.etcd_problem,
+        balancers=case.balancers,
+        inventory=case.inventory,
+    )
+    return check(UpgradeScope(snapshot, tuple(case.nodes), case.target), allow_downtime=case.allow_downtime)
 
 
 @dataclass

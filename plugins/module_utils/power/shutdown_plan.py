@@ -15,9 +15,11 @@ from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..errors import KubeadmError, RefusedError
+from ..operation.checks import AGAIN, check_identities
+from ..operation.plan import OperationPlan
+from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD
 from ..upgrade.facts import parse_upgrade_facts
-from .health import BALANCER, CONTROL_PLANE, ETCD
-from .machines import AGAIN, PoweredCluster, PoweredMachine, PowerPlan, boot_problems, check_names, foreign_cordon
+from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon
 from .reboot_order import is_out_of_service
 from .record import SHUTDOWN
 
@@ -48,7 +50,7 @@ def first_expiry(cluster: PoweredCluster) -> datetime | None:
     """When the first certificate of the cluster expires."""
     ends = []
     for machine in cluster.responding:
-        facts = parse_upgrade_facts(machine.name, machine.facts)
+        facts = parse_upgrade_facts(machine.name, machine.report)
         for pem in facts.certificates.values() if facts else ():
             try:
                 ends += [x509.validity(der)[1] for der in x509.certificates(pem)[:1]]
@@ -58,7 +60,7 @@ def first_expiry(cluster: PoweredCluster) -> datetime | None:
 
 
 def _unreachable(cluster: PoweredCluster, *, accepted: bool) -> Iterator[Finding]:
-    for machine in (machine for machine in cluster.machines if machine.problem):
+    for machine in cluster.unreachable:
         found = f"cannot read its state: {machine.problem}"
         if accepted and cluster.responding:
             yield warning(machine.name, "unreachable", found, "Check that it is off. This run skips it")
@@ -69,7 +71,7 @@ def _unreachable(cluster: PoweredCluster, *, accepted: bool) -> Iterator[Finding
 
 
 def _machine(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
-    if machine.runs(cluster.controller_boot):
+    if machine.is_controller:
         found = "Ansible runs on this machine, so powering it off would kill the run"
         yield fatal(machine.name, "controller", found, "Run the playbook from a machine outside the cluster")
     if is_out_of_service(machine):
@@ -95,7 +97,7 @@ def _backup(cluster: PoweredCluster, request: ShutdownRequest, *, resuming: bool
     return False, [fatal("", "backup", found, f"Fix etcd, {AGAIN}. To shut down anyway: -e shutdown_backup=false")]
 
 
-def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> PowerPlan:
+def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> OperationPlan:
     if request.confirm != request.cluster_name:
         raise RefusedError(
             "A shutdown must be confirmed with the cluster's name; nothing was changed",
@@ -106,10 +108,12 @@ def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> PowerPla
     machines = cluster.responding
     resuming = any(machine.record.stage == SHUTDOWN and machine.record.boot == machine.boot for machine in machines)
     backup, findings = _backup(cluster, request, resuming=resuming)
-    findings += [*_unreachable(cluster, accepted=resuming or request.skip_unreachable), *check_names(cluster)]
+    findings += [*_unreachable(cluster, accepted=resuming or request.skip_unreachable), *check_identities(cluster)]
     findings += [finding for machine in machines for finding in _machine(machine, cluster)]
-    if cluster.api_problem and machines and not resuming:
-        findings.append(warning("", "api", cluster.api_problem, "Nothing: the nodes are not cordoned"))
+    if cluster.api.problem and machines and not resuming:
+        findings.append(
+            warning("", "api", f"cannot read the cluster: {cluster.api.problem}", "Nothing: the nodes are not cordoned")
+        )
     cordon = [machine.name for machine in machines if machine.node]
     waves = {wave: [machine.name for machine in machines if wave_of(machine) == wave] for wave in WAVES}
     steps = ["Take a backup and verify it"] if backup else []
@@ -124,4 +128,9 @@ def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> PowerPla
         "kube_shutdown_cordon": cordon,
         **{f"kube_shutdown_{wave}": names for wave, names in waves.items()},
     }
-    return PowerPlan(sorted(findings), lines, groups, values={"backup": backup})
+    return OperationPlan(
+        [*sorted(findings), *cluster.workloads.gates, *cluster.workloads.webhooks],
+        lines,
+        groups,
+        values={"backup": backup},
+    )

@@ -11,9 +11,11 @@ from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.text_tables import host_list
 from ..etcd.quorum import quorum
+from ..operation.checks import AGAIN, check_identities
+from ..operation.plan import OperationPlan
+from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, ROLE_TITLES
 from ..upgrade.host_checks import RENEW
-from .health import BALANCER, CONTROL_PLANE, ETCD
-from .machines import AGAIN, TITLES, PoweredCluster, PoweredMachine, PowerPlan, check_names, invalid_certificates
+from .machines import PoweredCluster, PoweredMachine, invalid_certificates
 from .record import SHUTDOWN
 
 # A machine without a working hardware clock can boot with any date, and then rejects every certificate.
@@ -21,7 +23,7 @@ CLOCK_SECONDS = 3600.0
 
 
 def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
-    for machine in (machine for machine in cluster.machines if machine.problem):
+    for machine in cluster.unreachable:
         step = f"Power it on, {AGAIN}. This run continues without it"
         yield warning(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
     for role in (ETCD, CONTROL_PLANE, BALANCER):
@@ -29,13 +31,13 @@ def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
         needed = quorum(len(machines)) if role == ETCD else 1
         up = sum(not machine.problem for machine in machines)
         if machines and up < needed:
-            found = f"{up} of {len(machines)} {TITLES[role]} machines respond, and the API needs {needed}"
+            found = f"{up} of {len(machines)} {ROLE_TITLES[role]} machines respond, and the API needs {needed}"
             step = f"Power on the others, {AGAIN}. Use a recovery playbook only if their disks are lost"
             yield fatal("", "quorum", found, step)
 
 
 def _clock(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
-    epoch = (machine.facts.get("time") or {}).get("epoch")
+    epoch = machine.facts.epoch
     if epoch is not None and abs(epoch - cluster.now.timestamp()) > CLOCK_SECONDS:
         found = f"its clock differs from the controller's by {abs(epoch - cluster.now.timestamp()) / 3600:.0f} hours"
         yield fatal(machine.name, "clock", found, f"Set the clock, {AGAIN}")
@@ -51,15 +53,15 @@ def _certificates(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[
         yield fatal(machine.name, first.check, first.found + (f", and {len(others)} more" if others else ""), step)
 
 
-def plan_startup(cluster: PoweredCluster) -> PowerPlan:
+def plan_startup(cluster: PoweredCluster) -> OperationPlan:
     machines = cluster.responding
-    findings = [*_missing(cluster), *check_names(cluster)]
+    findings = [*_missing(cluster), *check_identities(cluster)]
     for machine in machines:
         findings += [*_clock(machine, cluster), *_certificates(machine, cluster)]
     inputs = {
         machine.name: {
             "roles": list(machine.roles),
-            "version": (machine.facts.get("kubernetes") or {}).get("kubelet_version") or "",
+            "version": machine.facts.kubernetes.kubelet_version,
             "was_shut_down": machine.record.stage == SHUTDOWN,
             "uncordon": machine.record.stage == SHUTDOWN and machine.is_node,
         }
@@ -71,4 +73,4 @@ def plan_startup(cluster: PoweredCluster) -> PowerPlan:
         lines.append(f"Once they are healthy, remove the shutdown's cordon from {host_list(uncordon)}.")
     else:
         lines.append("There is no shutdown to undo. This run only waits for the machines and verifies the cluster.")
-    return PowerPlan(sorted(findings), lines, {"kube_startup": list(inputs)}, inputs)
+    return OperationPlan(sorted(findings), lines, {"kube_startup": list(inputs)}, inputs)

@@ -155,7 +155,7 @@ def _renewal(path: str, authority: bool) -> str:
     return "Renew it"
 
 
-def _certificate(host: str, path: str, pem: str, now: datetime) -> Iterator[Finding]:
+def _certificate(host: str, path: str, pem: str, now: datetime, *, renews: bool) -> Iterator[Finding]:
     """Check the first certificate of a chain or, in a CA bundle after a rotation, the CA that expires last."""
     try:
         found = pki.certificates(pem)
@@ -176,15 +176,18 @@ def _certificate(host: str, path: str, pem: str, now: datetime) -> Iterator[Find
         yield fatal(host, "certificate", text, "Correct the clocks of the host and of the controller")
     elif end - now < soon:
         text = f"{path}: the {kind} expires on {end:%Y-%m-%d %H:%M} UTC, in {(end - now).days} days"
-        own = not authority and path != KUBELET_CLIENT
-        step = "Nothing: kubeadm upgrade renews it" if own else _renewal(path, authority)
+        is_renewed = renews and not authority and path != KUBELET_CLIENT
+        step = "Nothing: kubeadm upgrade renews it" if is_renewed else _renewal(path, authority)
         yield warning(host, "certificate", text, step)
 
 
-def certificates(node: HostUpgradeFacts, now: datetime) -> list[Finding]:
-    """Report certificates that have expired, expire soon, or are not yet valid. `now` must have a time zone."""
+def certificates(node: HostUpgradeFacts, now: datetime, *, renews: bool = True) -> list[Finding]:
+    """Report certificates that have expired, expire soon, or are not yet valid.
+
+    now: must have a time zone. renews: whether this run renews the certificates that kubeadm manages.
+    """
     files = sorted(node.certificates.items())
-    return [one for path, pem in files for one in _certificate(node.host, path, pem, now)]
+    return [finding for path, pem in files for finding in _certificate(node.host, path, pem, now, renews=renews)]
 
 
 def manual_rotation(node: HostUpgradeFacts) -> list[Finding]:
@@ -195,5 +198,7 @@ def manual_rotation(node: HostUpgradeFacts) -> list[Finding]:
     return [fatal(node.host, "certificate", text, "Finish the CA rotation first, so that only one CA is left")]
 
 
-def check_host(node: HostUpgradeFacts, now: datetime, needed_bytes: int | None = None) -> list[Finding]:
-    return [*certificates(node, now), *manual_rotation(node), *disks(node, needed_bytes)]
+def check_host(
+    node: HostUpgradeFacts, now: datetime, needed_bytes: int | None = None, *, renews: bool = True
+) -> list[Finding]:
+    return [*certificates(node, now, renews=renews), *manual_rotation(node), *disks(node, needed_bytes)]

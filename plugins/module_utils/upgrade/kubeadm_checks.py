@@ -15,10 +15,11 @@ from typing import Any
 from ..common.findings import Finding, fatal, warning
 from ..common.unchecked import mapping
 from ..common.version import Version, image_version, known_version, parse_version
+from ..operation.snapshot import CONTROL_PLANE
 from ..releases import version_skew as skew
 from ..releases.versions import component
 from .cluster import ADDONS
-from .order import CONTROL_PLANE, is_at
+from .order import is_at
 
 COREDNS, KUBE_PROXY = "coredns", "kube-proxy"
 # The section of the ClusterConfiguration that disables each add-on.

@@ -16,9 +16,10 @@ from ..common.pools import Pools
 from ..common.text_tables import natural
 from ..common.version import image_version, known_version
 from ..etcd.quorum import Cluster, Member, quorum
+from ..operation.order import after, in_turn
+from ..operation.snapshot import CONTROL_PLANE, Machine
 from ..releases.versions import component
 
-CONTROL_PLANE, WORKER = "control_plane", "worker"
 # FINISH means that the node is upgraded but not yet back in service.
 DONE, FINISH, TODO = "done", "finish", "todo"
 RESTART = "apply the inventory's settings, restart what uses them"
@@ -139,13 +140,10 @@ def make_order(
     pools = pools or Pools()
     states = {node.name: state_of(node, target) for node in nodes}
     states |= {name: FINISH for name in pools.pending if states.get(name) == DONE}
-    leader = next((member.name for member in etcd.voters if member.leader), "")
-
-    def rank(node: NodeToUpgrade) -> tuple[bool, bool, list[tuple[int, int, str]]]:
-        return not node.is_unfinished, node.name == leader, natural(node.name)
-
-    todo = sorted((node for node in nodes if states[node.name] == TODO), key=rank)
-    unfinished = {node.name for node in todo if node.is_unfinished}
+    by_name = {node.name: node for node in nodes}
+    unfinished = {node.name for node in nodes if node.is_unfinished}
+    machines = [Machine(node.name, (node.role,)) for node in nodes if states[node.name] == TODO]
+    todo = [by_name[name] for name in in_turn(machines, etcd, first=[unfinished])]
     planes, later_planes = pools.select([node.name for node in todo if node.is_control_plane], unfinished)
     workers, later_workers = pools.arrange([node.name for node in todo if not node.is_control_plane], unfinished)
     finishing = sorted((name for name, state in states.items() if state == FINISH), key=natural)
@@ -157,23 +155,19 @@ def make_order(
         (*later_planes, *later_workers),
     )
     order = _up_to(order, until)
-    by_name = {node.name: node for node in nodes}
     return replace(order, steps=_steps(order, by_name, target, etcd))
 
 
 def _up_to(order: UpgradeOrder, until: str) -> UpgradeOrder:
     """Defer the nodes after `until`, or all nodes if it is done. Upgraded nodes always return to service."""
-    if until in order.done:
-        kept = set(order.finishing)
-    elif until in order.todo:
-        kept = {*order.finishing, *order.todo[: order.todo.index(until) + 1]}
-    else:
+    if until not in (*order.done, *order.todo):
         return order
+    later = [name for name in after(order.todo, until) if name not in order.finishing]
     return replace(
         order,
-        control_planes=tuple(name for name in order.control_planes if name in kept),
-        workers=tuple(name for name in order.workers if name in kept),
-        later=(*(name for name in order.todo if name not in kept), *order.later),
+        control_planes=tuple(name for name in order.control_planes if name not in later),
+        workers=tuple(name for name in order.workers if name not in later),
+        later=(*later, *order.later),
     )
 
 
@@ -182,7 +176,7 @@ def _steps(
 ) -> tuple[UpgradeStep, ...]:
     steps: list[UpgradeStep] = []
     for name in order.finishing:
-        steps.append(UpgradeStep(name, "return to service (already upgraded)"))
+        steps.append(UpgradeStep(name, "return to service (nothing else is left to do)"))
     total = sum(node.is_control_plane for node in nodes.values())
     for name in (*order.control_planes, *order.workers):
         if is_at_target(replace(nodes[name], restart=False), target):

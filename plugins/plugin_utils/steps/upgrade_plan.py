@@ -49,45 +49,38 @@ Results:
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
-from datetime import datetime, timezone
 from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
+    BALANCER,
+    CONTROL_PLANE,
+    ETCD,
+    WORKER,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.identity import check_identity
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import (
-    check_address,
-    lost_addresses,
-    settings_before_move,
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
+    ContainerdUpgrade,
+    KubernetesUpgrade,
+    NodeOperation,
+    RollingRestart,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host_checks, removed_features
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.addons import addon_findings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.facts import parse_upgrade_facts
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import (
-    UpgradeInputs,
-    UpgradePlan,
-    plan_text,
-    plan_upgrade,
-)
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.schedule import schedule
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, plan_upgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import BALANCER_STATE, PREFLIGHT_FACTS
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import (
+    Inspection,
+    host_results,
+    inventory_of,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 LIST = {"type": "list", "elements": "str", "default": []}
 MAPPING = {"type": "dict", "default": {}}
@@ -120,133 +113,77 @@ SPEC: dict[str, Any] = {
 }
 
 
-def read_hosts(
-    names: list[str], hostvars: Mapping[str, Any], register: str = PREFLIGHT_FACTS
-) -> tuple[dict[str, Any], dict[str, str]]:
-    """Return the facts of the hosts that responded, and the error of each host that did not."""
-    hosts, unreachable = {}, {}
-    for name in names:
-        facts = plain(hostvars[name].get(register) or {})
-        if "node" in facts:
-            hosts[name] = facts["node"]
-        else:
-            unreachable[name] = problem_of(facts)[1]
-    return hosts, unreachable
+NODE_GROUPS = ("kube_upgrade_finish", "kube_upgrade_stage", "kube_upgrade_control_plane", "kube_upgrade_worker")
+HELPER_GROUPS = ("kube_upgrade_snapshot", "kube_upgrade_addons")
 
 
-def inputs_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> UpgradeInputs:
-    hostvars = task_vars["hostvars"]
-    names = [*options["control_planes"], *options["workers"], *options["balancers"]]
-    hosts, unreachable = read_hosts(list(dict.fromkeys(names)), hostvars, options["node_register"])
-    cluster = plain(options["cluster"].get("cluster") or {})
-    versions = {
-        name: (cluster.get("api_versions") or {}).get(url, {}).get("version", "")
-        for name, url in options["addresses"].items()
-    }
-    return UpgradeInputs(
-        version=str(parse_version(options["version"], "kube_version")),
-        control_planes=tuple(options["control_planes"]),
-        workers=tuple(options["workers"]),
-        hosts=hosts,
-        unreachable=unreachable,
-        cluster={**cluster, "api_versions_by_node": versions},
-        etcd=plain(options["etcd"]),
-        balancers={
-            name: plain(hostvars[name].get(options["balancer_register"]) or {}) for name in options["balancers"]
-        },
-        drains=plain(options["drains"]),
-        external_etcd=options["external_etcd"],
-        etcd_tag=options["etcd_tag"],
-        policy=options["policy"],
-        until=options["last"],
-        inventory=tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or []),
-        allow_downtime=options["allow_downtime"],
-        settings_only=options["settings_only"],
-        restart=tuple(options["restart"]),
-        etcd_hosts=tuple(options["etcd_hosts"]),
-        image_repository=options["image_repository"],
-        pools=read_pools([*options["control_planes"], *options["workers"]], task_vars),
-        runtime_only=options["runtime_only"],
-        containerd=options["containerd"],
-        restricts_oom_score=tuple(
-            name for name in hosts if boolean(hostvars[name].get("containerd_restrict_oom_score_adj"), strict=False)
-        ),
+def inspection_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Inspection:
+    control_plane = [CONTROL_PLANE] if options["external_etcd"] else [CONTROL_PLANE, ETCD]
+    roles = {name: list(control_plane) for name in options["control_planes"]}
+    roles |= {name: [WORKER] for name in options["workers"] if name not in roles}
+    for name in options["balancers"]:
+        roles.setdefault(name, []).append(BALANCER)
+    return Inspection(
+        roles,
+        hosts=host_results(task_vars, list(roles), options["node_register"]),
+        api=options["cluster"],
+        api_urls=options["addresses"],
+        etcd=options["etcd"],
+        etcd_hosts=options["etcd_hosts"],
+        balancers=host_results(task_vars, options["balancers"], options["balancer_register"]),
+        blocked_pods=options["drains"],
+        addons=options["addons"],
+        inventory=inventory_of(task_vars),
     )
 
 
-def check_hosts(
-    inputs: UpgradeInputs,
-    deprecated: list[Mapping[str, Any]],
-    *,
-    allow_deprecated: bool,
-    ignored_checks: Collection[str] = (),
-) -> list[Finding]:
-    """Check certificates, disk space, and settings that the target version has removed."""
-    target = parse_version(inputs.version)
-    findings = upgrade_cluster.deprecated_findings(deprecated, target, allow_deprecated=allow_deprecated)
-    findings += removed_features.find_in_configuration(inputs.cluster.get("cluster_configuration"), target)
-    for name, node in inputs.hosts.items():
-        facts = parse_upgrade_facts(name, node)
-        if facts is not None and name in (*inputs.control_planes, *inputs.workers):
-            findings += removed_features.find(facts, target, ignored_checks)
-            findings += host_checks.check_host(facts, now=datetime.now(timezone.utc))
-    return findings
+def operation_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> NodeOperation:
+    version = str(parse_version(options["version"], "kube_version"))
+    if options["runtime_only"]:
+        restricted = [
+            name
+            for name in (*options["control_planes"], *options["workers"])
+            if boolean(hostvars[name].get("containerd_restrict_oom_score_adj"), strict=False)
+        ]
+        return ContainerdUpgrade(version, options["containerd"], options["restart"], restricted)
+    if options["settings_only"]:
+        return RollingRestart(version, options["restart"])
+    return KubernetesUpgrade(version, options["allow_unsupported_addons"])
 
 
-def check_inventory(inputs: UpgradeInputs) -> Iterator[Finding]:
-    """Check that each host is the node that the inventory names, and find settings that this run would not apply."""
-    playbook = live_inputs.ROLLING_RESTART if inputs.settings_only else live_inputs.UPGRADE
-    for name, raw in inputs.hosts.items():
-        node = parse_node_info(name, raw)
-        yield from check_identity(name, "", node, inputs.inventory)
-        yield from check_address(name, (), node, inputs.inventory)
-        if node.settings and name in inputs.control_planes:
-            settings = settings_before_move(node.settings, node) if lost_addresses(node) else node.settings
-            yield from live_inputs.find_differences(name, settings, playbook, inputs.inventory)
+def request_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> UpgradeRequest:
+    nodes, hostvars = [*options["control_planes"], *options["workers"]], task_vars["hostvars"]
+    roll = RollOptions(
+        until=options["last"],
+        allow_downtime=options["allow_downtime"],
+        pools=read_pools(nodes, task_vars),
+        drain_policy=options["policy"],
+        drain_warnings=[finding for name in nodes for finding in drain_warnings([name], hostvars)],
+    )
+    return UpgradeRequest(
+        operation_of(options, hostvars),
+        roll,
+        etcd_tag=options["etcd_tag"],
+        image_repository=options["image_repository"],
+        allow_deprecated=options["allow_deprecated"],
+        ignored_checks=options["ignored_checks"],
+    )
 
 
-def check_addons(inputs: UpgradeInputs, addons: Mapping[str, Any], *, allowed: bool) -> Iterator[Finding]:
-    """Report closed gates, and add-ons that do not support the target version."""
-    yield from (Finding(**finding) for finding in addons.get("findings") or [])
-    if not inputs.settings_only:
-        running = inputs.cluster["api_versions_by_node"].values()
-        yield from addon_findings(
-            addons.get("installed") or [], parse_version(inputs.version), running, allowed=allowed
-        )
+def _entries(plan: OperationPlan, groups: tuple[str, ...]) -> list[dict[str, Any]]:
+    members = members_of({group: plan.groups.get(group, ()) for group in groups})
+    return [{"name": member["name"], "groups": member["groups"]} for member in members]
 
 
-class Step(StepAction):
-    """Prints the findings and the plan; fails when any finding is fatal."""
+class Step(OperationStep):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         if options["cluster"].get("failed"):
-            return result | {"failed": True, "msg": f"Cannot read the cluster: {options['cluster'].get('msg')}"}
-        try:
-            inputs = inputs_of(options, task_vars or {})
-            deprecated = inputs.cluster.get("deprecated_apis") or []
-            findings = check_hosts(
-                inputs,
-                deprecated,
-                allow_deprecated=options["allow_deprecated"],
-                ignored_checks=options["ignored_checks"],
-            )
-            findings += check_addons(inputs, plain(options["addons"]), allowed=options["allow_unsupported_addons"])
-            plan = plan_upgrade(inputs, [*findings, *check_inventory(inputs)])
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
-        drained = (*plan.order.control_planes, *plan.order.workers)
-        plan = replace(plan, findings=(*plan.findings, *drain_warnings(drained, (task_vars or {})["hostvars"])))
-        self._show(plan, len(inputs.hosts) + len(inputs.unreachable))
-        result.update(changed=False, findings=[finding.as_dict() for finding in plan.findings], plan=plan.as_dict())
-        if plan.is_fatal:
-            result.update(failed=True, msg=report.failure_text(plan.findings))
-        members = schedule(result["plan"], inputs.control_planes, inputs.workers, options["balancers"])
-        result["members"] = [] if self._task.check_mode else members
-        return add_old_results("upgrade_plan", result)
+            return {"failed": True, "msg": f"Cannot read the cluster: {options['cluster'].get('msg')}"}
+        return super().plan(options, task_vars)
 
-    def _show(self, plan: UpgradePlan, hosts: int) -> None:
-        width = table_width(self._display)
-        show_findings(self._display, plan.findings, hosts)
-        self._display.display(plan_text(plan, width))
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+        plan = plan_upgrade(inspection_of(options, task_vars).snapshot(), request_of(options, task_vars))
+        helpers = [entry for group in HELPER_GROUPS for entry in _entries(plan, (group,))]
+        return replace(plan, values={**plan.values, "members": _entries(plan, NODE_GROUPS), "helpers": helpers})

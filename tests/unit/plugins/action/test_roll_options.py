@@ -15,12 +15,11 @@ from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools, batch_sizes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_text, plan_upgrade
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import ContainerdUpgrade, RollingRestart
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ROLL_OPTIONS, ROLL_PENDING
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools, task_files
-from tests.unit.plugins.module_utils.test_upgrade_plan import inputs
-from tests.unit.upgrade_world import NEW
+from tests.unit.upgrade_world import NEW, inspection, planned
 
 WORKERS = [f"w{number}" for number in range(1, 7)]
 GROUPS = {
@@ -118,17 +117,17 @@ def test_an_unusable_task_file_is_refused(tmp_path: Path, text: str | None, word
 
 
 def test_workers_are_not_upgraded_before_the_control_planes() -> None:
-    (finding,) = plan_upgrade(inputs(pools=pools_of(only=["general"]))).findings
+    (finding,) = planned(inspection(), pools=pools_of(only=["general"])).findings
     assert (finding.level, finding.next_step) == ("fatal", "Add kube_control_plane to roll_only")
-    plan = plan_upgrade(inputs(pools=pools_of(only=["kube_control_plane"])))
-    assert (plan.is_fatal, plan.order.workers, plan.order.later, plan.addons) == (False, (), ("w1",), ())
-    assert plan_upgrade(inputs(pools=pools_of(only=["kube_control_plane"]), until="w1")).is_fatal
+    plan = planned(inspection(), pools=pools_of(only=["kube_control_plane"]))
+    assert not plan.is_refused
+    assert [plan.values[key] for key in ("workers", "later", "addons")] == [[], ["w1"], []]
+    assert planned(inspection(), pools=pools_of(only=["kube_control_plane"]), until="w1").is_refused
 
 
 def test_the_plan_names_the_operation() -> None:
-    restart = {"settings_only": True, "restart": ("w1",)}
-    text = plan_text(plan_upgrade(inputs(NEW, **restart)))
+    text = planned(inspection(NEW), RollingRestart(NEW, ["w1"])).text()
     assert text.startswith(f"Rolling restart of Kubernetes {NEW}: 0 control planes and 1 worker to restart")
-    text = plan_text(plan_upgrade(inputs(NEW, runtime_only=True, **restart)), 200)
+    text = planned(inspection(NEW), ContainerdUpgrade(NEW, nodes=["w1"])).text(200)
     assert text.startswith("Upgrade containerd to 2.")
     assert "upgrade containerd and runc" in text

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""roll_scope and the schedule: which hosts a rolling change touches, and their inputs."""
+"""roll_scope: which hosts a rolling change touches."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.kubeadm_checks import pending_addons
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.schedule import schedule
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.roll_scope import roll_scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_record import final_facts
 from tests.unit.upgrade_world import NEW, OLD
@@ -55,21 +54,6 @@ def test_a_restart_covers_the_named_nodes(named: str | None, expected: list[str]
 def test_a_containerd_upgrade_covers_only_outdated_nodes() -> None:
     found = scope("containerd")
     assert (found["restart"], found["settings_only"], found["runs_kubeadm"]) == (["w1"], True, False)
-
-
-def test_the_schedule_keeps_the_upgrade_order_and_lists_each_host_once() -> None:
-    plan = {
-        "has_work": True,
-        "members": [{"name": name, "groups": ["todo"]} for name in ("cp2", "cp1")],
-        "helpers": [{"name": "etcd1", "groups": ["snapshot"]}, {"name": "cp1", "groups": ["addons"]}],
-    }
-    members = {member["name"]: member for member in schedule(plan, ["cp1", "cp2"], ["w1"], ["lb1"])}
-    assert list(members) == ["cp2", "cp1", "etcd1", "w1"]
-    assert members["cp1"]["groups"] == ["todo", "addons", "kube_upgrade_nodes"]
-    assert members["etcd1"]["groups"] == ["snapshot"]
-    assert members["cp1"]["inputs"] == {"role": "control_plane", "balancers": ["lb1"], "drain_on": ["lb1"]}
-    assert members["w1"]["inputs"] == {"role": "worker", "balancers": [], "drain_on": []}
-    assert schedule({**plan, "has_work": False}, ["cp1", "cp2"], ["w1"], ["lb1"]) == []
 
 
 @pytest.mark.parametrize(

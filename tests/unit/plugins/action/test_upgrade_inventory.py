@@ -8,18 +8,24 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.filter.cluster import fixed_differences
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_plan import check_inventory
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import check_inventory
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
+    KubernetesUpgrade,
+    NodeOperation,
+    RollingRestart,
+)
 from tests.unit.running_cluster import desired, running
-from tests.unit.upgrade_world import OLD, PLANES, host_results, upgrade_inputs
+from tests.unit.upgrade_world import OLD, PLANES, inspection
 
 
-@pytest.mark.parametrize("settings_only", [False, True], ids=["upgrade", "rolling_restart"])
-def test_what_the_run_must_not_write_stops_it_and_what_it_applies_does_not(settings_only: bool) -> None:
-    hosts = host_results(OLD)
+@pytest.mark.parametrize("operation", [KubernetesUpgrade(OLD), RollingRestart(OLD)], ids=["upgrade", "rolling_restart"])
+def test_what_the_run_must_not_write_stops_it_and_what_it_applies_does_not(operation: NodeOperation) -> None:
+    given = inspection()
+    hosts = {name: result["node"] for name, result in given.hosts.items()}
     for name in PLANES:
         wanted = desired(pod_cidr="10.32.0.0/16", api_server_args={"event-ttl": "24h"})
         hosts[name] |= {"running": running(), "desired": wanted}
-    found = list(check_inventory(upgrade_inputs(hosts=hosts, settings_only=settings_only)))
+    found = list(check_inventory(given.snapshot(), operation))
     told = "kube_pod_cidr is 10.32.0.0/16, but the running cluster has 10.244.0.0/16"
     assert [(one.host, one.level, one.found) for one in found] == [(name, "fatal", told) for name in PLANES]
     assert fixed_differences(hosts["cp1"])[0].startswith(f"{told}. Next: Set it back")
@@ -27,7 +33,8 @@ def test_what_the_run_must_not_write_stops_it_and_what_it_applies_does_not(setti
 
 
 def test_a_renamed_node_is_named() -> None:
-    hosts = host_results(OLD)
+    given = inspection()
+    hosts = {name: result["node"] for name, result in given.hosts.items()}
     hosts["w1"]["kubernetes"] = {**hosts["w1"]["kubernetes"], "node_name": "w7"}
-    (finding,) = check_inventory(upgrade_inputs(hosts=hosts))
+    (finding,) = check_inventory(given.snapshot(), KubernetesUpgrade(OLD))
     assert (finding.host, finding.check, finding.level) == ("w1", "identity", "fatal")

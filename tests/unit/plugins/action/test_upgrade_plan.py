@@ -15,6 +15,10 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host_checks
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import check_hosts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import upgrade_plan as subject
 from tests.unit.upgrade_world import NEW, OLD, PLANES, balancer_result, cluster_result, etcd_result, host_results
 
@@ -75,6 +79,11 @@ def test_the_plan_of_a_cluster_that_is_well(tmp_path: Path, words: list[str]) ->
     assert (result["changed"], result["findings"]) == (False, [])
     assert result["plan"]["todo"] == ["cp2", "cp3", "cp1", "w1"]
     assert result["plan"]["running"] == [OLD]
+    assert result["plan"]["members"][0] == {
+        "name": "cp2",
+        "groups": ["kube_upgrade_stage", "kube_upgrade_control_plane"],
+    }
+    assert result["plan"]["helpers"] == [{"name": "cp1", "groups": ["kube_upgrade_addons"]}]
     assert "Preflight of 6 hosts: 0 fatal, 0 warnings" in printed
     assert f"Upgrade {OLD} -> {NEW}" in printed
     assert "2 of 3 API servers" in printed
@@ -124,29 +133,28 @@ def test_a_cluster_that_cannot_be_read(tmp_path: Path) -> None:
     assert result["msg"] == "Cannot read the cluster: no endpoint answered"
 
 
-def test_who_gave_facts_and_who_is_away() -> None:
-    hostvars = {
-        "a": {"__kube_preflight_node": {"node": {"x": 1}}},
-        "b": {"__kube_preflight_node": {"msg": "boom"}},
-        "c": {},
-    }
-    assert subject.read_hosts(["a", "b", "c"], hostvars) == (
-        {"a": {"x": 1}},
-        {"b": "boom", "c": "the task did not run there"},
-    )
+def test_a_host_without_facts_has_a_reason() -> None:
+    hosts = {"a": {"node": {"x": 1}}, "b": {"msg": "boom"}}
+    snapshot = Inspection(dict.fromkeys("abc", ("worker",)), hosts).snapshot()
+    assert [(machine.report, machine.problem) for machine in snapshot.machines] == [
+        ({"x": 1}, ""),
+        ({}, "boom"),
+        ({}, "the task did not run there"),
+    ]
 
 
 def test_deprecated_requests_and_hosts_are_judged(monkeypatch: pytest.MonkeyPatch) -> None:
-    world = World()
+    world, upgrade = World(), KubernetesUpgrade(NEW)
     variables = {"hostvars": {name: {"__kube_preflight_node": facts} for name, facts in world.facts.items()}}
     given = {key: option.get("default") for key, option in subject.SPEC.items()} | world.arguments
-    made = subject.inputs_of(given, variables)
     row = {"group": "flowcontrol.apiserver.k8s.io", "version": "v1beta3", "resource": "x", "removed_release": "1.36"}
-    assert [item.level for item in subject.check_hosts(made, [row], allow_deprecated=False)] == ["fatal"]
-    assert [item.level for item in subject.check_hosts(made, [row], allow_deprecated=True)] == ["warning"]
+    given["cluster"]["cluster"]["deprecated_apis"] = [row]
+    made = subject.inspection_of(given, variables).snapshot()
+    assert [item.level for item in check_hosts(made, upgrade, allow_deprecated=False)] == ["fatal"]
+    assert [item.level for item in check_hosts(made, upgrade, allow_deprecated=True)] == ["warning"]
     checked: list[str] = []
-    monkeypatch.setattr(subject.host_checks, "check_host", lambda facts, now: checked.append(facts.host) or [])
+    monkeypatch.setattr(host_checks, "check_host", lambda facts, **_options: checked.append(facts.host) or [])
     for facts in world.facts.values():
         facts["node"]["upgrade"] = {}
-    subject.check_hosts(subject.inputs_of(given, variables), [], allow_deprecated=False)
+    list(check_hosts(subject.inspection_of(given, variables).snapshot(), upgrade))
     assert sorted(checked) == [*PLANES, "w1"], "load balancers have nothing of Kubernetes"

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from typing import Any
 
 import pytest
@@ -19,9 +19,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import f
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import DrainError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_upgrade
 from tests.unit.plugins.module_utils.test_kube_drain import PDB, DrainedCluster
-from tests.unit.upgrade_world import NEW, upgrade_inputs
+from tests.unit.upgrade_world import NEW, inspection, planned
 
 POLICIES = ("fail", "wait", "force")
 SHORT, LONG, RELEASED = 4, 20, 12
@@ -184,7 +183,7 @@ def test_a_playbook_without_drain_options_names_none() -> None:
 
 
 def test_a_node_that_is_only_uncordoned_needs_no_drain() -> None:
-    given = upgrade_inputs(NEW, drains=[{"node": "w1", "pod": "shop/web", "found": "blocked", "next": "wait"}])
-    nodes = [{**node, "cordoned": node["name"] == "w1"} for node in given.cluster["nodes"]]
-    upgrade = plan_upgrade(replace(given, cluster={**given.cluster, "nodes": nodes}))
-    assert (upgrade.order.todo, upgrade.is_fatal) == (("w1",), False)
+    given = inspection(NEW, blocked_pods=[{"node": "w1", "pod": "shop/web", "found": "blocked", "next": "wait"}])
+    given.api["cluster"]["nodes"][-1]["cordoned"] = True
+    upgrade = planned(given)
+    assert (upgrade.values["todo"], upgrade.is_refused) == (["w1"], False)

@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 from pathlib import Path
 from typing import Any
-from unittest.mock import MagicMock
 
 import pytest
 
@@ -21,11 +20,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files 
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.receipts import receipt_path
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import ALIVE, SERVING
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_plan import check_inventory
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import check_inventory
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import check_addresses
 from tests.unit import running_cluster
 from tests.unit.preflight_world import ADDRESSES, PLANES, WORKERS, World, existing
 from tests.unit.removal_world import Removal
+from tests.unit.upgrade_world import NEW, inspection
 
 DEFAULTS, UNIT = "/etc/default/kubelet", "/etc/systemd/system/kubelet.service"
 WRITTEN = {DEFAULTS: "KUBELET_EXTRA_ARGS=--v=2\n", UNIT: "[Service]\nRestartSec=5\nLimitNOFILE=20000\n"}
@@ -111,8 +112,9 @@ def test_verify_fails_only_if_the_old_address_is_gone(machine: bool, status: str
 
 
 def test_an_upgrade_refuses_a_node_that_has_lost_its_address() -> None:
-    inputs = MagicMock(hosts=moved("w1").nodes, control_planes=PLANES, inventory=())
-    assert [(one.host, one.check) for one in check_inventory(inputs)] == [("w1", "address-changed")]
+    snapshot = inspection(hosts={name: {"node": node} for name, node in moved("w1").nodes.items()}).snapshot()
+    findings = check_inventory(snapshot, KubernetesUpgrade(NEW))
+    assert [(one.host, one.check) for one in findings] == [("w1", "address-changed")]
 
 
 def service_of(root: Path, **edited: str) -> dict[str, Any]:

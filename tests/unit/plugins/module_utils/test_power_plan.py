@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -15,15 +15,17 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import HostRollOptions, Pool, Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import Workloads
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.machines import (
     PoweredCluster,
     PoweredMachine,
-    PowerPlan,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_order import DAY, RebootRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan import plan_reboot
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.shutdown_plan import ShutdownRequest, plan_shutdown
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.startup_plan import plan_startup
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 from tests.unit.plugins.module_utils.certificates import self_signed
 from tests.unit.power_world import machine_state
 
@@ -37,25 +39,27 @@ CONFIRMED = ShutdownRequest("prod", "prod")
 
 def cluster_of(names: str = STACKED, **changed: dict[str, Any]) -> PoweredCluster:
     """The first etcd member leads, and the first load balancer holds the VIP."""
-    machines, members = [], []
+    roles, hosts, states, nodes, members = {}, {}, {}, [], []
     for name in names.split():
-        roles, own = ROLES[name.rstrip("0123456789")], dict(changed.get(name, {}))
-        node = {"ready": True, "kubelet_version": "1.37.3", **own.pop("node", {})}
+        roles[name], own = ROLES[name.rstrip("0123456789")], dict(changed.get(name, {}))
+        node = {"name": name, "ready": True, "kubelet_version": "1.37.3", **own.pop("node", {})}
         addresses = [{"interface": "eth0", "address": VIP, "prefix": 32, "family": 4}]
         facts = {"addresses": addresses if name in ("lb1", "all1") else [], **own.pop("facts", {})}
         healthy, problem = own.pop("member", True), own.pop("problem", "")
-        members += [Member(name, name, healthy=healthy, leader=name.endswith("1"))] if "etcd" in roles else []
-        machine = PoweredMachine(name, roles, machine_state(name, **own), facts)
-        machine = PoweredMachine(name, roles, problem=problem) if problem else machine
-        machines.append(replace(machine, node=node if machine.is_node else {}))
-    return PoweredCluster(tuple(machines), datetime.now(UTC), Cluster(tuple(members)), vip=VIP, controller_boot="c/1")
+        members += [Member(name, name, healthy=healthy, leader=name.endswith("1"))] if "etcd" in roles[name] else []
+        nodes += [node] if {"control_plane", "worker"} & set(roles[name]) else []
+        hosts[name] = {"msg": problem} if problem else {"node": facts}
+        states[name] = {} if problem else machine_state(name, **own)
+    snapshot = Inspection(roles, hosts, {"cluster": {"nodes": nodes}}, vip=VIP).snapshot()
+    cluster = snapshot.extended(lambda machine: PoweredMachine.of(machine, states[machine.name], "c/1"))
+    return replace(cluster, etcd=Cluster(tuple(members)), etcd_problem="")
 
 
-def found(plan: PowerPlan, level: str = "fatal") -> set[tuple[str, str]]:
+def found(plan: OperationPlan, level: str = "fatal") -> set[tuple[str, str]]:
     return {(finding.host, finding.check) for finding in plan.findings if finding.level == level}
 
 
-def rebooted(plan: PowerPlan) -> str:
+def rebooted(plan: OperationPlan) -> str:
     assert not found(plan)
     return " ".join(name for name in plan.groups["kube_reboot"] if plan.inputs[name]["reboots"])
 
@@ -96,7 +100,7 @@ def test_hosts_are_selected_and_excluded(hosts: tuple[str, ...], order: str) -> 
 
 @pytest.mark.parametrize("hosts", [(), ("w",), ("!w9",), ("w1", "!w1")])
 def test_a_mistaken_selection_never_means_all(hosts: tuple[str, ...]) -> None:
-    with pytest.raises(InputError, match="reboot_hosts"):
+    with pytest.raises(InputError, match="Where: nodes"):
         plan_reboot(cluster_of(), RebootRequest(hosts))
 
 
@@ -215,7 +219,7 @@ def test_a_dead_worker_does_not_block_the_others_but_a_dead_load_balancer_does()
 
 def test_a_blocked_eviction_stops_the_plan() -> None:
     row = {"node": "w1", "pod": "a/b", "pdb": "a/b", "found": "no", "next": "Wait", "reason": "budget", "storage": ""}
-    assert found(plan_reboot(cluster_of(), EVERYTHING, [row])) == {("w1", "drain")}
+    assert found(plan_reboot(replace(cluster_of(), workloads=Workloads([row])), EVERYTHING)) == {("w1", "drain")}
 
 
 def test_a_shutdown_goes_from_the_workers_to_the_load_balancers() -> None:

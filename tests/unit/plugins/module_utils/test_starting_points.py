@@ -18,10 +18,15 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, versions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import version_skew as skew
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import containerd, order, removed_features
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import ClusterUpgradeFacts, check
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
+    ContainerdUpgrade,
+    KubernetesUpgrade,
+    NodeOperation,
+    RollingRestart,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import UpgradeTarget
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeInputs, plan_upgrade
-from tests.unit.upgrade_world import PLANES, etcd, plane
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
+from tests.unit.upgrade_world import PLANES, UpgradeCase, etcd, findings_of, plane, planned
 
 UPGRADE_CONTAINERD = "ansible-playbook quorum.kubeadm.upgrade_containerd -i hosts.yml"
 
@@ -47,7 +52,7 @@ def test_each_release_can_be_upgraded_to_the_next_with_its_own_components() -> N
 def test_kubeadms_etcd_needs_a_patch_before_the_next_minor_version(kube: str, step: str) -> None:
     nodes = tuple(plane(name, kube, "3.5.21") for name in PLANES)
     members = etcd(PLANES, leader="cp1", version="3.5.21")
-    found = check(ClusterUpgradeFacts(nodes, UpgradeTarget.of("1.34.4", False), members, inventory=("hosts.yml",)))
+    found = findings_of(UpgradeCase(nodes, UpgradeTarget.of("1.34.4", False), members, inventory=("hosts.yml",)))
     assert {(one.check, one.next_step) for one in found} == {("etcd-version", step)}
 
 
@@ -113,30 +118,30 @@ def test_a_node_whose_new_containerd_has_not_started_is_not_done(runtime: str, e
     assert containerd.needs_upgrade(parse_version("2.3.7"), parse_version("2.3.7"), runtime) is expected
 
 
-def findings(running: str, target: str, installed: str | None, *lost: str, **options: Any) -> list[Finding]:
+def findings(running: str, operation: NodeOperation, installed: str | None, *lost: str) -> list[Finding]:
     """The containerd findings of the plan for one worker."""
     node = {"kubernetes": {"containerd_version": installed}, "upgrade": {"containerd_lost_settings": list(lost)}}
     cluster = {"nodes": [{"name": "w1", "kubelet_version": running, "ready": True}]}
-    inputs = UpgradeInputs(target, (), ("w1",), {"w1": node}, {}, cluster, {}, {}, inventory=("hosts.yml",), **options)
-    return [one for one in plan_upgrade(inputs).findings if one.check == containerd.CHECK]
+    given = Inspection({"w1": ["worker"]}, {"w1": {"node": node}}, {"cluster": cluster}, inventory=("hosts.yml",))
+    return [finding for finding in planned(given, operation).findings if finding.check == containerd.CHECK]
 
 
 def runtime_findings(kube: str, installed: str | None, *lost: str, **options: Any) -> list[Finding]:
-    return findings(kube, kube, installed, *lost, settings_only=True, runtime_only=True, restart=("w1",), **options)
+    return findings(kube, ContainerdUpgrade(kube, nodes=("w1",), **options), installed, *lost)
 
 
 def test_an_upgrade_needs_the_containerd_of_the_target() -> None:
-    (found,) = findings("1.33.4", "1.34.4", "1.7.24")
+    (found,) = findings("1.33.4", KubernetesUpgrade("1.34.4"), "1.7.24")
     assert found.found == "containerd 1.7.24 is too old for Kubernetes 1.34.4, which needs 1.7.28 or newer"
     assert (found.level, found.next_step) == (FATAL, f"Upgrade containerd first: {UPGRADE_CONTAINERD}")
-    (found,) = findings("1.35.4", "1.36.3", "1.7.28")
+    (found,) = findings("1.35.4", KubernetesUpgrade("1.36.3"), "1.7.28")
     assert found.next_step.endswith(f"-e kube_bundle_containerd_version=2.3.7, then {UPGRADE_CONTAINERD}")
 
 
 def test_a_patch_release_and_a_restart_accept_any_containerd() -> None:
-    assert findings("1.34.1", "1.34.4", "1.7.24", "root") == []
-    assert findings("1.34.4", "1.34.4", "1.7.24", settings_only=True, restart=("w1",)) == []
-    assert findings("1.33.4", "1.34.4", "1.7.28") == []
+    assert findings("1.34.1", KubernetesUpgrade("1.34.4"), "1.7.24", "root") == []
+    assert findings("1.34.4", RollingRestart("1.34.4", ("w1",)), "1.7.24") == []
+    assert findings("1.33.4", KubernetesUpgrade("1.34.4"), "1.7.28") == []
 
 
 @pytest.mark.parametrize("outdated", [True, False])

@@ -15,18 +15,29 @@ from hypothesis import strategies as st
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import LoadBalancer
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import (
-    BalancerStatus,
-    ClusterUpgradeFacts,
-    check,
-)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import (
     NodeToUpgrade,
     UpgradeTarget,
     make_order,
 )
-from tests.unit.upgrade_world import NEW, NEW_ETCD, OLD, PLANES, TARGET, Run, etcd, images, member, plane, worker
+from tests.unit.upgrade_world import (
+    NEW,
+    NEW_ETCD,
+    OLD,
+    PLANES,
+    TARGET,
+    Run,
+    UpgradeCase,
+    balancer,
+    etcd,
+    findings_of,
+    images,
+    member,
+    plane,
+    worker,
+)
 
 # The upgrade path goes through the latest patch release of each minor version.
 NEWEST_1_35 = RELEASES["1.35"].newest_patch
@@ -34,15 +45,15 @@ NEWEST_1_35 = RELEASES["1.35"].newest_patch
 UP = dict.fromkeys(PLANES, True)
 
 
-def case(*nodes: NodeToUpgrade, target: UpgradeTarget = TARGET, **more: Any) -> ClusterUpgradeFacts:
+def case(*nodes: NodeToUpgrade, target: UpgradeTarget = TARGET, **more: Any) -> UpgradeCase:
     """Return a cluster that is ready to upgrade, apart from the given overrides."""
     given_nodes = {node.name: node for node in nodes}
     default = {name: plane(name) for name in PLANES} | {"w1": worker("w1")}
-    made = ClusterUpgradeFacts(
+    made = UpgradeCase(
         nodes=tuple({**default, **given_nodes}.values()),
         target=target,
         etcd=etcd(PLANES, leader="cp1"),
-        balancers=(BalancerStatus("lb1", UP), BalancerStatus("lb2", UP)),
+        balancers=(balancer("lb1", UP), balancer("lb2", UP)),
         inventory=("hosts.yml",),
     )
     return replace(made, **more)
@@ -62,20 +73,20 @@ def only(found: list[Finding]) -> Finding:
 
 
 def test_nothing_speaks_against_it() -> None:
-    assert check(case()) == []
-    assert check(case(*every(version="1.36.0"))) == []
+    assert findings_of(case()) == []
+    assert findings_of(case(*every(version="1.36.0"))) == []
 
 
 def test_at_the_target_only_hosts_and_versions_are_looked_at() -> None:
-    silent = (BalancerStatus("lb1", problem="no socket"),)
-    assert check(case(*every(version=NEW), etcd=Cluster(()), balancers=silent)) == []
+    silent = (balancer("lb1", problem="no socket"),)
+    assert findings_of(case(*every(version=NEW), etcd=Cluster(()), balancers=silent)) == []
 
 
 # Versions
 
 
 def test_fault_30_a_minor_version_that_is_skipped_is_refused_with_the_path() -> None:
-    found = only(check(case(*every(version="1.34.4", etcd="3.6.5"))))
+    found = only(findings_of(case(*every(version="1.34.4", etcd="3.6.5"))))
     assert (found.level, found.host, found.check) == (FATAL, "cp1, cp2, cp3", "version")
     assert found.found == "the API server: 1.34.4 to 1.36.3 skips 1 minor version(s)"
     assert found.next_step == (
@@ -86,7 +97,7 @@ def test_fault_30_a_minor_version_that_is_skipped_is_refused_with_the_path() -> 
 
 
 def test_fault_30_a_downgrade_is_refused() -> None:
-    found = fatals(check(case(*every(version=NEW), target=UpgradeTarget(OLD, NEW_ETCD))))
+    found = fatals(findings_of(case(*every(version=NEW), target=UpgradeTarget(OLD, NEW_ETCD))))
     api = only([item for item in found if item.check == "version"])
     assert (
         api.found == "the API server: 1.35.4 is older than the running version 1.36.3: Kubernetes cannot be downgraded"
@@ -96,7 +107,7 @@ def test_fault_30_a_downgrade_is_refused() -> None:
 
 
 def test_fault_30_one_api_server_that_is_newer_is_enough() -> None:
-    found = fatals(check(case(plane("cp2", "1.36.3"), target=UpgradeTarget("1.36.1", NEW_ETCD))))
+    found = fatals(findings_of(case(plane("cp2", "1.36.3"), target=UpgradeTarget("1.36.1", NEW_ETCD))))
     assert {(item.host, item.check) for item in found} == {("cp2", "version"), ("cp2", "skew")}
 
 
@@ -126,21 +137,22 @@ def test_fault_30_one_api_server_that_is_newer_is_enough() -> None:
     ],
 )
 def test_fault_30_kubelets(node: NodeToUpgrade, words: str, step: str) -> None:
-    found = only(fatals(check(case(node))))
+    found = only(fatals(findings_of(case(node))))
     assert (found.host, found.check) == (node.name, "skew")
     assert words in found.found
     assert step in found.next_step
 
 
 def test_a_kubelet_three_minors_behind_may_be_upgraded() -> None:
-    assert check(case(worker("w1", "1.33.9"))) == []
+    assert findings_of(case(worker("w1", "1.33.9"))) == []
 
 
 def test_a_control_plane_that_is_done_is_no_newer_kubelet() -> None:
     """During an upgrade, the kubelet on a control plane node uses the local API server."""
-    assert check(case(plane("cp1", NEW))) == []
+    assert findings_of(case(plane("cp1", NEW))) == []
     assert (
-        check(case(plane("cp1", NEW), plane("cp2", NEW, kubelet=OLD, cordoned=True, ready=False)))[0].level == WARNING
+        findings_of(case(plane("cp1", NEW), plane("cp2", NEW, kubelet=OLD, cordoned=True, ready=False)))[0].level
+        == WARNING
     )
 
 
@@ -168,14 +180,14 @@ def test_a_control_plane_that_is_done_is_no_newer_kubelet() -> None:
     ],
 )
 def test_fault_30_an_etcd_that_cannot_become_the_targets(running: str, target: str, words: str, step: str) -> None:
-    found = fatals(check(case(target=UpgradeTarget(NEW, target), etcd=etcd(PLANES, version=running))))
+    found = fatals(findings_of(case(target=UpgradeTarget(NEW, target), etcd=etcd(PLANES, version=running))))
     assert [item.host for item in found] == list(PLANES)
     assert {(item.check, item.found, item.next_step) for item in found} == {("etcd-version", words, step)}
 
 
 def test_fault_30_the_running_member_counts_and_not_the_manifest() -> None:
     members = Cluster((member("cp1", version="3.5.31"), member("cp2"), member("cp3", version="")))
-    assert only(fatals(check(case(etcd=members)))).host == "cp1"
+    assert only(fatals(findings_of(case(etcd=members)))).host == "cp1"
 
 
 def external(version: str, *, healthy: int = 3) -> dict[str, Any]:
@@ -185,16 +197,16 @@ def external(version: str, *, healthy: int = 3) -> dict[str, Any]:
 
 
 def test_fault_30_an_external_etcd_that_is_too_old() -> None:
-    found = fatals(check(ClusterUpgradeFacts(**external("3.5.23"))))
+    found = fatals(findings_of(UpgradeCase(**external("3.5.23"))))
     assert [item.host for item in found] == ["e1", "e2", "e3"]
     assert found[0].found == "etcd 3.5.23 is too old for Kubernetes 1.36.3, which needs 3.5.24 or newer"
     assert "Upgrade etcd first" in found[0].next_step
-    assert check(ClusterUpgradeFacts(**external("3.5.24"))) == []
+    assert findings_of(UpgradeCase(**external("3.5.24"))) == []
 
 
 def test_an_external_etcd_needs_a_quorum_and_loses_no_member() -> None:
-    assert check(ClusterUpgradeFacts(**external("3.6.16", healthy=2))) == []
-    found = only(check(ClusterUpgradeFacts(**external("3.6.16", healthy=1))))
+    assert findings_of(UpgradeCase(**external("3.6.16", healthy=2))) == []
+    found = only(findings_of(UpgradeCase(**external("3.6.16", healthy=1))))
     assert found.found == "the quorum is lost (1 of 3 voters healthy, quorum 2, tolerance 1)"
 
 
@@ -202,7 +214,7 @@ def test_an_external_etcd_needs_a_quorum_and_loses_no_member() -> None:
 
 
 def test_hosts_that_are_away_and_hosts_that_are_no_nodes() -> None:
-    found = check(case(unreachable={"w2": "no route to host"}, missing=("w3",)))
+    found = findings_of(case(unreachable={"w2": "no route to host"}, missing=("w3",)))
     away, missing = found
     assert (away.level, away.host, away.check) == (FATAL, "w2", "unreachable")
     assert "no route to host" in away.found
@@ -212,22 +224,22 @@ def test_hosts_that_are_away_and_hosts_that_are_no_nodes() -> None:
 
 def test_a_node_that_is_not_ready_is_refused_at_whatever_version() -> None:
     for version in (OLD, NEW):
-        found = only(fatals(check(case(*every(version=version)[:3], worker("w1", version, ready=False)))))
+        found = only(fatals(findings_of(case(*every(version=version)[:3], worker("w1", version, ready=False)))))
         assert (found.host, found.check) == ("w1", "ready")
         assert "kubectl describe node w1" in found.next_step
 
 
 def test_an_api_server_that_does_not_answer() -> None:
-    found = only(check(case(plane("cp2", api=""))))
+    found = only(findings_of(case(plane("cp2", api=""))))
     assert (found.host, found.check) == ("cp2", "api")
 
 
 def test_one_control_plane_down_is_refused_with_the_arithmetic() -> None:
-    found = check(
+    found = findings_of(
         case(
             plane("cp3", api="", ready=False),
             etcd=etcd(PLANES, leader="cp1", down=["cp3"]),
-            balancers=(BalancerStatus("lb1", {**UP, "cp3": False}),),
+            balancers=(balancer("lb1", {**UP, "cp3": False}),),
             unreachable={"cp3": "no route to host"},
         )
     )
@@ -245,9 +257,9 @@ def test_one_control_plane_down_is_refused_with_the_arithmetic() -> None:
 def test_of_five_one_may_be_down_for_etcd() -> None:
     names = [f"cp{n}" for n in range(1, 6)]
     nodes = [plane(name) for name in names]
-    found = check(ClusterUpgradeFacts(nodes=tuple(nodes), target=TARGET, etcd=etcd(names, down=["cp5"])))
+    found = findings_of(UpgradeCase(nodes=tuple(nodes), target=TARGET, etcd=etcd(names, down=["cp5"])))
     assert found == []
-    found = check(ClusterUpgradeFacts(nodes=tuple(nodes), target=TARGET, etcd=etcd(names, down=["cp4", "cp5"])))
+    found = findings_of(UpgradeCase(nodes=tuple(nodes), target=TARGET, etcd=etcd(names, down=["cp4", "cp5"])))
     assert "2 of 5 voters are healthy, 3 are needed" in only(found).found
 
 
@@ -264,7 +276,7 @@ def test_of_five_one_may_be_down_for_etcd() -> None:
 )
 def test_a_node_that_was_begun_is_only_told(unfinished: dict[str, Any], words: str) -> None:
     node = plane("cp2", ready=False, api="", **unfinished)
-    found = only(check(case(node, balancers=(BalancerStatus("lb1", {**UP, "cp2": False}),))))
+    found = only(findings_of(case(node, balancers=(balancer("lb1", {**UP, "cp2": False}),))))
     assert (found.level, found.host, found.check) == (WARNING, "cp2", "resume")
     assert words in found.found
 
@@ -273,13 +285,13 @@ def test_a_member_that_an_unfinished_run_has_stopped_does_not_refuse_the_next_ru
     """A run was interrupted while etcd was stopped. That node is finished before any other is changed."""
     node = plane("cp1", ready=False, api="", interrupted=True, cordoned=True, out_of_service=("lb1",))
     down = etcd(PLANES, leader="cp2", down=["cp1"])
-    assert fatals(check(case(node, etcd=down))) == []
+    assert fatals(findings_of(case(node, etcd=down))) == []
     assert make_order(case(node).nodes, TARGET, down).first == "cp1"
 
 
 def test_another_member_that_is_down_besides_it_refuses() -> None:
     node = plane("cp1", interrupted=True)
-    found = only(fatals(check(case(node, etcd=etcd(PLANES, down=["cp1", "cp3"])))))
+    found = only(fatals(findings_of(case(node, etcd=etcd(PLANES, down=["cp1", "cp3"])))))
     assert found.host == "cp1, cp2"
     assert "1 of 3 voters healthy, quorum 2, tolerance 1" in found.found
 
@@ -288,13 +300,13 @@ def test_another_member_that_is_down_besides_it_refuses() -> None:
 
 
 def test_an_etcd_that_is_not_seen() -> None:
-    found = only(check(case(etcd=Cluster(()), etcd_problem="connection refused")))
+    found = only(findings_of(case(etcd=Cluster(()), etcd_problem="connection refused")))
     assert (found.level, found.found) == (FATAL, "cannot read the etcd members: connection refused")
 
 
 def test_the_leader_is_no_reason_it_is_moved_away() -> None:
     for leader in PLANES:
-        assert check(case(etcd=etcd(PLANES, leader=leader))) == []
+        assert findings_of(case(etcd=etcd(PLANES, leader=leader))) == []
 
 
 @pytest.mark.parametrize(
@@ -305,7 +317,7 @@ def test_the_leader_is_no_reason_it_is_moved_away() -> None:
     ],
 )
 def test_an_unfinished_change_of_members_comes_first(odd: Member, words: str) -> None:
-    found = fatals(check(case(etcd=Cluster((*etcd(PLANES).members, odd)))))
+    found = fatals(findings_of(case(etcd=Cluster((*etcd(PLANES).members, odd)))))
     assert any(words in item.found for item in found)
     assert {item.host for item in found} == {"cp1, cp2, cp3"}
 
@@ -314,51 +326,49 @@ def test_an_unfinished_change_of_members_comes_first(odd: Member, words: str) ->
 
 
 @pytest.mark.parametrize(
-    ("balancer", "words"),
+    ("load_balancer", "words"),
     [
-        (BalancerStatus("lb1", problem="no such file"), "HAProxy does not respond: no such file"),
-        (BalancerStatus("lb1", {"cp1": True, "cp2": True}), "its HAProxy is not configured for cp3"),
-        (BalancerStatus("lb1", {**UP, "cp2": False}), "its HAProxy has cp2 out of service"),
-        (BalancerStatus("lb1", {**UP, "cp9": False}), "its HAProxy has cp9 out of service"),
+        (balancer("lb1", problem="no such file"), "HAProxy does not respond: no such file"),
+        (balancer("lb1", {"cp1": True, "cp2": True}), "its HAProxy is not configured for cp3"),
+        (balancer("lb1", {**UP, "cp2": False}), "its HAProxy has cp2 out of service"),
+        (balancer("lb1", {**UP, "cp9": False}), "its HAProxy has cp9 out of service"),
     ],
 )
-def test_load_balancers(balancer: BalancerStatus, words: str) -> None:
-    found = only(check(case(balancers=(balancer, BalancerStatus("lb2", UP)))))
+def test_load_balancers(load_balancer: LoadBalancer, words: str) -> None:
+    found = only(findings_of(case(balancers=(load_balancer, balancer("lb2", UP)))))
     assert (found.level, found.host, found.check, found.found) == (FATAL, "lb1", "haproxy", words)
 
 
 def test_without_load_balancers_none_is_asked() -> None:
-    assert check(case(balancers=())) == []
+    assert findings_of(case(balancers=())) == []
 
 
-@pytest.mark.parametrize("count", [1, 2])
-def test_fewer_than_three_control_planes_have_a_gap(count: int) -> None:
+@pytest.mark.parametrize(("count", "lacking"), [(1, "one control plane"), (2, "2 etcd members")])
+def test_fewer_than_three_control_planes_have_a_gap(count: int, lacking: str) -> None:
     names = PLANES[:count]
-    alone = ClusterUpgradeFacts(nodes=tuple(plane(name) for name in names), target=TARGET, etcd=etcd(names))
-    found = fatals(check(alone))
+    alone = UpgradeCase(nodes=tuple(plane(name) for name in names), target=TARGET, etcd=etcd(names))
+    found = fatals(findings_of(alone))
     assert {item.check for item in found} == {"gap", "etcd"}
     gap = only([item for item in found if item.check == "gap"])
-    assert gap.found == f"with {count} control plane(s), the API is unavailable while one of them restarts"
-    assert "upgrade_allow_downtime=true" in gap.next_step
-    accepted = check(replace(alone, allow_downtime=True))
+    assert gap.found == f"with only {lacking}, the API is unavailable during the upgrade"
+    assert "-e allow_downtime=true" in gap.next_step
+    accepted = findings_of(replace(alone, allow_downtime=True))
     assert [(item.level, item.check) for item in accepted] == [(WARNING, "gap")]
 
 
 @pytest.mark.parametrize(("count", "refused"), [(1, ["gap"]), (2, [])])
 def test_two_control_planes_are_enough_with_an_external_etcd(count: int, refused: list[str]) -> None:
-    cluster = ClusterUpgradeFacts(
+    cluster = UpgradeCase(
         nodes=tuple(plane(name) for name in PLANES[:count]),
         target=replace(TARGET, etcd=""),
         etcd=etcd(["etcd1", "etcd2", "etcd3"], version=NEW_ETCD),
     )
-    assert [item.check for item in check(cluster)] == refused
+    assert [item.check for item in findings_of(cluster)] == refused
 
 
 def test_a_worker_alone_has_no_gap() -> None:
-    one = ClusterUpgradeFacts(
-        nodes=(plane("cp1", NEW), worker("w1")), target=TARGET, etcd=etcd(["cp1"], version=NEW_ETCD)
-    )
-    assert check(one) == []
+    one = UpgradeCase(nodes=(plane("cp1", NEW), worker("w1")), target=TARGET, etcd=etcd(["cp1"], version=NEW_ETCD))
+    assert findings_of(one) == []
 
 
 # Pods that cannot be evicted
@@ -388,14 +398,14 @@ def test_a_healthy_cluster_is_never_refused_in_the_middle(kill: int, stopped: bo
     down = [name for name, node in run.nodes.items() if node.is_unfinished and stopped]
     for name in down:
         run.nodes[name] = replace(run.nodes[name], ready=False, api="", interrupted=True)
-    balancer = BalancerStatus("lb1", {name: name not in down for name in PLANES})
-    left = ClusterUpgradeFacts(
-        nodes=tuple(run.nodes.values()), target=TARGET, etcd=etcd(PLANES, "cp2", down), balancers=(balancer,)
+    load_balancer = balancer("lb1", {name: name not in down for name in PLANES})
+    left = UpgradeCase(
+        nodes=tuple(run.nodes.values()), target=TARGET, etcd=etcd(PLANES, "cp2", down), balancers=(load_balancer,)
     )
-    assert fatals(check(left)) == []
+    assert fatals(findings_of(left)) == []
 
 
 @given(st.sets(st.sampled_from(PLANES), min_size=1), st.sampled_from(PLANES))
 def test_a_member_that_is_down_by_itself_always_refuses(down: set[str], leader: str) -> None:
-    found = fatals(check(case(etcd=etcd(PLANES, leader=leader, down=down))))
+    found = fatals(findings_of(case(etcd=etcd(PLANES, leader=leader, down=down))))
     assert [item for item in found if item.check == "etcd" and "voters healthy, quorum 2" in item.found]

@@ -12,9 +12,8 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import Backend, assess
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.webhooks import check_webhooks
-from tests.unit.plugins.module_utils.test_upgrade_plan import inputs
+from tests.unit.upgrade_world import inspection, planned
 
 NAME = "kubernetes.io/metadata.name"
 NAMESPACES = {name: {NAME: name} for name in ("kube-system", "kube-node-lease", "policy", "shop")}
@@ -82,9 +81,10 @@ def test_verify_only_warns_if_it_cannot_read_them() -> None:
 
 
 def test_an_upgrade_warns_and_continues() -> None:
-    given = inputs()
+    given = inspection()
     row = {"name": "guard.example.org", "found": "fails closed", "next": "Exclude"}
-    plan = plan_upgrade(replace(given, cluster={**given.cluster, "blocking_webhooks": [row]}))
+    given.api["cluster"]["blocking_webhooks"] = [row]
+    plan = planned(given)
     assert [(one.level, one.found) for one in plan.findings if one.check == "webhooks"] == [
         ("warning", "admission webhook guard.example.org fails closed")
     ]

@@ -21,9 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import coredns_deployment as stock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.cluster import addons
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import plan_text, plan_upgrade
 from ansible_collections.quorum.kubeadm.plugins.modules import core_addons
-from tests.unit.plugins.module_utils.test_upgrade_plan import inputs
+from tests.unit.upgrade_world import inspection, planned
 
 COREFILE = ".:53 {\n    health {\n       lameduck 5s\n    }\n    forward . /etc/resolv.conf\n    reload\n}\n"
 PROXY = (
@@ -255,17 +254,15 @@ def test_an_upgrade_keeps_resources_and_scheduling_and_names_what_it_discards() 
     assert (stock.kept_fields(cluster.objects[DNS]), stock.discarded_fields(cluster.objects[DNS])) == ([], [])
     cluster.resources["limits"]["memory"] = "512Mi"
     cluster.objects[DNS]["spec"]["template"]["spec"] |= {"tolerations": [], "volumes": [{"name": "zones"}]}
-    given = inputs()
+    given = inspection()
     found = addons(cluster.find)["coredns"] or {}
-    given.cluster["addons"]["coredns"] |= {key: found[key] for key in ("kept", "discarded")}
-    plan = plan_upgrade(given)
-    assert [change["value"] for change in plan.as_dict()["coredns_patch"]] == [cluster.resources, []]
-    assert "CoreDNS keeps its resources, tolerations." in plan_text(plan)
+    given.api["cluster"]["addons"]["coredns"] |= {key: found[key] for key in ("kept", "discarded")}
+    plan = planned(given)
+    assert [change["value"] for change in plan.values["coredns_patch"]] == [cluster.resources, []]
+    assert "CoreDNS keeps its resources, tolerations." in plan.text()
     assert [finding.found.rpartition(": ")[2] for finding in plan.findings] == ["volume zones"]
 
     for host in given.hosts.values():
-        cast(dict[str, Any], host)["desired"] = {
-            "documents": [{"kind": "ClusterConfiguration", "dns": {"disabled": True}}]
-        }
-    plan = plan_upgrade(given)
-    assert (plan.addons, plan.coredns_patch, plan.findings) == (("kube-proxy",), (), ())
+        host["node"]["desired"] = {"documents": [{"kind": "ClusterConfiguration", "dns": {"disabled": True}}]}
+    plan = planned(given)
+    assert (plan.values["addons"], plan.values["coredns_patch"], plan.findings) == (["kube-proxy"], [], [])

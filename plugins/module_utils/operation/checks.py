@@ -1,0 +1,200 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The checks that rolling operations share. Pure.
+
+`unfinished` names the machines that an interrupted run has left out of service. The run continues with them, so they
+may be unhealthy.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+
+from ..common.findings import Finding, fatal, warning
+from ..common.text_tables import host_list
+from ..etcd.membership_plan import quorum_summary
+from ..etcd.quorum import Cluster, check_restart
+from ..kube.drain_findings import blocked
+from ..site.identity import check_identity
+from .order import RollOptions
+from .snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER, ClusterSnapshot, Machine
+
+AGAIN = "then run the same playbook again"
+# How many machines of each role keep the API available while one of them is down.
+REDUNDANT = {CONTROL_PLANE: (2, "control plane"), ETCD: (3, "etcd member"), BALANCER: (2, "load balancer")}
+
+Snapshot = ClusterSnapshot[Machine]
+
+
+def is_essential(machine: Machine) -> bool:
+    """Whether the API depends on machines of its kind."""
+    return not REDUNDANT.keys().isdisjoint(machine.roles)
+
+
+def unreachable(machine: Machine) -> Finding:
+    found = f"it does not respond: {machine.problem}"
+    return fatal(machine.name, "unreachable", found, f"Make it reachable, or use remove_node; {AGAIN}")
+
+
+def check_joined(snapshot: Snapshot, machine: Machine) -> Iterator[Finding]:
+    if machine.is_node and not (machine.node or machine.problem or snapshot.api.problem):
+        found = "it is in the inventory but not a node of the cluster"
+        yield fatal(machine.name, "node", found, f"Run site first, {AGAIN}")
+
+
+def check_identities(snapshot: Snapshot) -> Iterator[Finding]:
+    """With two addresses swapped in the inventory, one node would be drained and another one changed."""
+    for machine in snapshot.responding:
+        yield from check_identity(machine.name, "", machine.facts, snapshot.inventory)
+
+
+def check_api(snapshot: Snapshot) -> Iterator[Finding]:
+    if snapshot.api.problem:
+        found = f"cannot read the cluster: {snapshot.api.problem}"
+        yield fatal("", "api", found, f"Wait until the API is back, or fix it, {AGAIN}")
+
+
+def check_until(until: str, names: Sequence[str]) -> Iterator[Finding]:
+    if until and until not in names:
+        yield fatal("", "until", f'roll_until is "{until}", which is not a node', f"Use one of {', '.join(names)}")
+
+
+def resumed(name: str, state: str = "it is out of service") -> Finding:
+    return warning(
+        name, "resume", f"an earlier run was interrupted here: {state}", "Nothing: this run continues with it"
+    )
+
+
+def check_nodes(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Finding]:
+    """Every node must be Ready, and every API server must respond."""
+    for machine in snapshot.nodes:
+        name = machine.name
+        if machine.node is None or name in unfinished:
+            continue
+        if not machine.node.ready:
+            step = f"Find the cause with kubectl describe node {name} and fix it, {AGAIN}"
+            yield fatal(name, "ready", "the node is not Ready", step)
+        elif CONTROL_PLANE in machine.roles and not snapshot.api.versions.get(name):
+            step = f"Find the cause with journalctl -u kubelet and fix it, {AGAIN}"
+            yield fatal(name, "api", "its API server does not respond", step)
+
+
+def check_balancers(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Finding]:
+    """Every HAProxy must have every API server in service."""
+    control_planes = [machine.name for machine in snapshot.having(CONTROL_PLANE) if machine.node]
+    for balancer in snapshot.balancers:
+        if balancer.problem:
+            step = f"Run systemctl status haproxy there and fix the cause, {AGAIN}"
+            yield fatal(balancer.name, "haproxy", f"HAProxy does not respond: {balancer.problem}", step)
+            continue
+        absent = sorted(name for name in control_planes if name not in balancer.backends)
+        down = sorted(name for name, backend in balancer.backends.items() if not backend.up and name not in unfinished)
+        if absent:
+            found = f"its HAProxy is not configured for {', '.join(absent)}"
+            yield fatal(balancer.name, "haproxy", found, f"Run site, {AGAIN}")
+        if down:
+            found = f"its HAProxy has {', '.join(down)} out of service"
+            yield fatal(balancer.name, "haproxy", found, f"Fix what its health check reports, {AGAIN}")
+
+
+def check_quorum(
+    snapshot: Snapshot,
+    restarting: Sequence[str],
+    *,
+    unfinished: Collection[str] = (),
+    repaired: Collection[str] = (),
+    allow_downtime: bool = False,
+) -> Iterator[Finding]:
+    """Check that etcd keeps its quorum while each of these machines restarts, in this order.
+
+    The members of `unfinished` count as healthy from the start, and those of `repaired` after their turn.
+    """
+    if not snapshot.etcd.members:
+        found = f"cannot read the etcd members: {snapshot.etcd_problem or 'no member responded'}"
+        yield fatal("", "etcd", found, f"Fix this problem, {AGAIN}")
+        return
+    healthy = set(unfinished)
+    reasons: dict[str, list[str]] = {}
+    for name in restarting:
+        etcd = _assuming_healthy(snapshot.etcd, healthy)
+        for member in (member for member in etcd.members if member.name == name):
+            for reason in check_restart(etcd, member.id, allow_downtime=allow_downtime).reasons:
+                reasons.setdefault(reason.replace(str(member), "the member that restarts"), []).append(name)
+        if name in repaired:
+            healthy.add(name)
+    for reason, names in reasons.items():
+        yield _etcd_finding(snapshot, host_list(names), reason)
+
+
+def _assuming_healthy(etcd: Cluster, names: Collection[str]) -> Cluster:
+    """Leadership moves away before a member stops, so no member is the leader."""
+    members = (replace(member, healthy=member.healthy or member.name in names) for member in etcd.members)
+    return Cluster(tuple(members), etcd.alarms).without_leader()
+
+
+def check_external_quorum(snapshot: Snapshot) -> Iterator[Finding]:
+    """For an etcd of which the run restarts no member."""
+    if snapshot.etcd.members and not snapshot.etcd.has_quorum:
+        yield _etcd_finding(snapshot, "", "the quorum is lost")
+
+
+def _etcd_finding(snapshot: Snapshot, hosts: str, reason: str) -> Finding:
+    return fatal(hosts, "etcd", f"{reason} ({quorum_summary(snapshot.etcd)})", f"Fix this problem, {AGAIN}")
+
+
+def check_downtime(
+    snapshot: Snapshot,
+    stopping: Collection[str],
+    noun: str,
+    *,
+    allowed: bool,
+    roles: Collection[str] = tuple(REDUNDANT),
+) -> Iterator[Finding]:
+    """Report machines that the API cannot do without. noun: the operation. roles: those that the operation stops."""
+    reported = {""}
+    for role in roles:
+        needed, title = REDUNDANT[role]
+        names = snapshot.names(role)
+        affected = host_list(name for name in names if name in stopping)
+        if affected in reported or len(names) >= needed:
+            continue
+        reported.add(affected)
+        count = f"one {title}" if len(names) == 1 else f"{len(names)} {title}s"
+        found = f"with only {count}, the API is unavailable during the {noun}"
+        if allowed:
+            yield warning(affected, "gap", found, "Nothing: allow_downtime accepts it")
+        else:
+            step = f"Add {title}s until there are {needed}, or accept the downtime: -e allow_downtime=true"
+            yield fatal(affected, "gap", found, step)
+
+
+def check_capacity(
+    snapshot: Snapshot, batches: Sequence[Sequence[str]], unfinished: Collection[str], noun: str
+) -> Iterator[Finding]:
+    """Warn if one batch contains every node that can run applications."""
+    available = {machine.name for machine in snapshot.machines if _takes_pods(machine, unfinished)}
+    for batch in batches:
+        if available and available <= set(batch):
+            found = f"no other node can take the evicted pods, so applications are down during the {noun}"
+            step = "Use a smaller batch" if len(available) > 1 else f"Add a {WORKER}, or announce the downtime"
+            yield warning(host_list(available), "capacity", found, step)
+
+
+def _takes_pods(machine: Machine, unfinished: Collection[str]) -> bool:
+    node = machine.node
+    if node is None or not node.ready or (node.unschedulable and machine.name not in unfinished):
+        return False
+    return all(taint.effect == "PreferNoSchedule" or taint.key.endswith("/unschedulable") for taint in node.taints)
+
+
+def check_drains(snapshot: Snapshot, drained: Collection[str], options: RollOptions) -> list[Finding]:
+    """Report pods that cannot be evicted, closed add-on gates, webhooks in the way, and risky drain options."""
+    workloads, names = snapshot.workloads, set(drained)
+    return [
+        *blocked(workloads.blocked_pods, names, options.drain_policy),
+        *workloads.gates,
+        *workloads.webhooks,
+        *(finding for finding in options.drain_warnings if finding.host in names),
+    ]

@@ -1,0 +1,143 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan an operation that takes machines out of service in turn and runs one task file on each. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+
+from ..common.findings import Finding, fatal, warning
+from ..common.report_rows import counted
+from ..common.text_tables import host_list
+from . import checks
+from .checks import AGAIN, Snapshot
+from .order import RollOptions, RollOrder, after, roll_order, select
+from .plan import OperationPlan, Table
+from .snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
+
+GROUP = "kube_roll"
+NOUN = "change"
+
+
+def plan_roll(
+    snapshot: Snapshot,
+    options: RollOptions,
+    machines: Iterable[Machine],
+    *,
+    title: str,
+    step: str,
+    findings: Iterable[Finding] = (),
+) -> OperationPlan:
+    """Check the cluster, put the machines in order, and describe the run.
+
+        plan_roll(snapshot, options, snapshot.nodes, title="Trim the disks", step="run fstrim")
+
+    machines: those that need the change. The options `nodes`, `roll_only` and `roll_until` narrow them.
+    title, step: the operation, and what it does on one machine, for the printed plan.
+    findings: the results of the operation's own checks.
+
+    Machines that an interrupted run has left out of service go first, even if they are not selected. Control planes,
+    etcd machines, load balancers and monitors follow one at a time, with the etcd leader and the VIP's holder last.
+    Then come the workers, in batches and by pool.
+
+    The plan has the machines in the group `kube_roll`, and the batch sizes in the value `serial`. Each machine has
+    the input `selected`, which is false if it only has to return to service.
+    """
+    chosen = set(select(list(snapshot.by_name), options.nodes, options.pools))
+    selected = {machine.name for machine in machines if machine.name in chosen}
+    unfinished = {machine.name for machine in snapshot.machines if snapshot.is_out_of_service(machine)}
+    resuming = unfinished | options.pools.pending
+    order, later = _order(snapshot, options, selected, resuming)
+    changing = [name for name in order.hosts if name in selected]
+    common = [
+        *_check_hosts(snapshot, options, order.hosts),
+        *_check_cluster(snapshot, options, order, changing, unfinished),
+    ]
+    rows = [
+        [name, snapshot.by_name[name].title, _steps(snapshot, name, step) if name in selected else "return to service"]
+        for name in order.hosts
+    ]
+    lines: list[str | Table] = [
+        f"{title}: {counted(len(changing), 'machine')}, {len(order.hosts) - len(changing)} to return to service.",
+        Table(["HOST", "ROLES", "STEPS"], rows),
+        *options.pools.describe(order.workers, changing),
+    ]
+    if later:
+        lines.append(f"Not in this run (roll_until): {host_list(later)}")
+    return OperationPlan(
+        findings=sorted([*common, *findings]),
+        lines=lines,
+        groups={GROUP: order.hosts},
+        inputs={name: {"selected": name in selected} for name in order.hosts},
+        values={"serial": order.serial, "later": later},
+    )
+
+
+def _order(
+    snapshot: Snapshot, options: RollOptions, selected: Collection[str], resuming: Collection[str]
+) -> tuple[RollOrder, list[str]]:
+    """The order of this run, and the machines after the canary."""
+
+    def order_of(names: Collection[str]) -> RollOrder:
+        machines = [machine for machine in snapshot.machines if machine.name in names]
+        return roll_order(machines, snapshot.etcd, snapshot.vip, options.pools, first=[resuming])
+
+    names = {*selected, *resuming}
+    later = [name for name in after(order_of(names).hosts, options.until) if name not in resuming]
+    return order_of(names.difference(later)), later
+
+
+def _check_hosts(snapshot: Snapshot, options: RollOptions, hosts: Collection[str]) -> Iterator[Finding]:
+    yield from checks.check_until(options.until, list(snapshot.by_name))
+    yield from checks.check_identities(snapshot)
+    for machine in snapshot.unreachable:
+        if machine.name in hosts or checks.is_essential(machine):
+            yield checks.unreachable(machine)
+        else:
+            found = f"it does not respond: {machine.problem}"
+            yield warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
+    for machine in (snapshot.by_name[name] for name in hosts):
+        yield from checks.check_joined(snapshot, machine)
+        if marker := machine.facts.kubernetes.marker:
+            found = f"an earlier run was interrupted here, during: {marker}"
+            yield fatal(machine.name, "interrupted", found, f"Complete that run first, {AGAIN}")
+
+
+def _check_cluster(
+    snapshot: Snapshot, options: RollOptions, order: RollOrder, changing: Sequence[str], unfinished: Collection[str]
+) -> Iterator[Finding]:
+    yield from (checks.resumed(name) for name in unfinished)
+    # Without the API, a cordon that an interrupted run has left would go unnoticed.
+    yield from checks.check_api(snapshot)
+    if not changing or snapshot.api.problem:
+        return
+    # Unreachable machines are reported already.
+    yield from checks.check_nodes(snapshot, {*unfinished, *(machine.name for machine in snapshot.unreachable)})
+    yield from checks.check_balancers(snapshot, unfinished)
+    # The downtime of a small cluster is reported separately.
+    yield from checks.check_quorum(snapshot, changing, unfinished=unfinished, allow_downtime=True)
+    if not snapshot.having(ETCD):
+        yield from checks.check_external_quorum(snapshot)
+    yield from checks.check_downtime(snapshot, changing, NOUN, allowed=options.allow_downtime)
+    batches = [[name for name in batch if name in changing] for batch in order.batches]
+    yield from checks.check_capacity(snapshot, batches, unfinished, NOUN)
+    if drained := [name for name in changing if snapshot.by_name[name].is_node]:
+        yield from checks.check_drains(snapshot, drained, options)
+
+
+def _steps(snapshot: Snapshot, name: str, step: str) -> str:
+    machine = snapshot.by_name[name]
+
+    def has_peers(role: str) -> bool:
+        return role in machine.roles and len(snapshot.having(role)) > 1
+
+    steps = {
+        "drain": machine.is_node,
+        "leave HAProxy": has_peers(CONTROL_PLANE) and bool(snapshot.balancers),
+        "move etcd leadership": has_peers(ETCD),
+        "move the VIP": has_peers(BALANCER),
+        step: True,
+        "return to service": True,
+    }
+    return ", ".join(text for text, applies in steps.items() if applies)

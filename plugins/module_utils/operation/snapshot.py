@@ -1,0 +1,204 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cluster as a run found it before its first change. Every plan starts from this value. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
+from datetime import datetime
+from functools import cached_property
+from typing import Any, Generic, TypeVar, cast
+
+from ..common.findings import Finding
+from ..etcd.quorum import Cluster
+from ..site.facts import NodeInfo, parse_node_info
+
+CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
+ROLE_TITLES = {
+    CONTROL_PLANE: "control plane",
+    WORKER: "worker",
+    ETCD: "etcd",
+    BALANCER: "load balancer",
+    MONITOR: "monitor",
+}
+
+
+@dataclass(frozen=True)
+class Taint:
+    key: str
+    effect: str
+
+
+@dataclass(frozen=True)
+class Node:
+    """A Node object of the Kubernetes API."""
+
+    name: str
+    ready: bool = False
+    kubelet_version: str = ""
+    # Such as containerd://2.1.4.
+    runtime: str = ""
+    unschedulable: bool = False
+    # Whether a playbook has cordoned it. An operator's cordon sets only `unschedulable`.
+    cordoned: bool = False
+    taints: tuple[Taint, ...] = ()
+
+
+@dataclass(frozen=True)
+class Machine:
+    """An inventory host. An operation that reads more from its hosts adds fields in a subclass."""
+
+    name: str
+    roles: tuple[str, ...]
+    # Why the host could not be read, or "" if it responded.
+    problem: str = ""
+    # The `node` result of node_info. Plans use `facts`, and parse only their own sections from this.
+    report: Mapping[str, Any] = field(default_factory=dict)
+    # None if it has not joined, or if the API is down.
+    node: Node | None = None
+
+    @cached_property
+    def facts(self) -> NodeInfo:
+        return parse_node_info(self.name, self.report)
+
+    @property
+    def is_node(self) -> bool:
+        """Whether the inventory makes it a Kubernetes node."""
+        return CONTROL_PLANE in self.roles or WORKER in self.roles
+
+    @property
+    def is_ready(self) -> bool:
+        return self.node is not None and self.node.ready
+
+    @property
+    def title(self) -> str:
+        return ", ".join(ROLE_TITLES[role] for role in self.roles)
+
+    def shared_fields(self) -> dict[str, Any]:
+        """The arguments with which a subclass extends this machine."""
+        return {shared.name: getattr(self, shared.name) for shared in fields(Machine)}
+
+
+@dataclass(frozen=True)
+class ApiStatus:
+    # Why the API could not be read, or "" if it responded.
+    problem: str = ""
+    # The version that the API server of each control plane reports, or "" if it does not respond.
+    versions: Mapping[str, str] = field(default_factory=dict)
+    # The `cluster` result of cluster_info, for the sections that only one operation requests.
+    report: Mapping[str, Any] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Backend:
+    """An API server as one HAProxy sees it."""
+
+    up: bool
+    # Whether it was taken out of service on purpose, and not by a failed health check.
+    drained: bool = False
+
+
+@dataclass(frozen=True)
+class LoadBalancer:
+    name: str
+    backends: Mapping[str, Backend] = field(default_factory=dict)
+    # Why HAProxy could not be queried, or "" if it responded.
+    problem: str = ""
+
+
+@dataclass(frozen=True)
+class Workloads:
+    """What stands in the way of a drain."""
+
+    # The rows of kube_drain's dry run: the pods that cannot be evicted now.
+    blocked_pods: Sequence[Mapping[str, str]] = ()
+    # The `installed` result of addon_gate.
+    addons: Sequence[Mapping[str, Any]] = ()
+    # Add-on gates that are closed or skipped.
+    gates: Sequence[Finding] = ()
+    # Admission webhooks that can block pods while nodes are down.
+    webhooks: Sequence[Finding] = ()
+
+
+MachineT_co = TypeVar("MachineT_co", bound=Machine, covariant=True)
+ExtendedT = TypeVar("ExtendedT", bound=Machine)
+
+
+@dataclass(frozen=True)
+class ClusterSnapshot(Generic[MachineT_co]):
+    """A part that could not be read has a `problem`. Whether that stops the run is for the plan to decide."""
+
+    # The hosts that the playbook inspected, in the inventory's order.
+    machines: tuple[MachineT_co, ...]
+    now: datetime
+    api: ApiStatus = field(default_factory=ApiStatus)
+    etcd: Cluster = field(default_factory=lambda: Cluster(()))
+    # Why `etcd` has no members.
+    etcd_problem: str = ""
+    # The hosts that run an etcd member, whether or not the playbook inspected them.
+    etcd_hosts: tuple[str, ...] = ()
+    balancers: tuple[LoadBalancer, ...] = ()
+    workloads: Workloads = field(default_factory=Workloads)
+    vip: str = ""
+    # The -i arguments of the run, for the commands in messages.
+    inventory: tuple[str, ...] = ()
+
+    def extended(self, extend: Callable[[Machine], ExtendedT]) -> ClusterSnapshot[ExtendedT]:
+        """The same cluster, with an operation's own facts added to each machine."""
+        snapshot = cast("ClusterSnapshot[ExtendedT]", self)
+        return replace(snapshot, machines=tuple(extend(machine) for machine in self.machines))
+
+    @cached_property
+    def by_name(self) -> Mapping[str, MachineT_co]:
+        return {machine.name: machine for machine in self.machines}
+
+    @property
+    def responding(self) -> list[MachineT_co]:
+        return [machine for machine in self.machines if not machine.problem]
+
+    @property
+    def unreachable(self) -> list[MachineT_co]:
+        return [machine for machine in self.machines if machine.problem]
+
+    @property
+    def nodes(self) -> list[MachineT_co]:
+        """The control planes and workers of the inventory."""
+        return [machine for machine in self.machines if machine.is_node]
+
+    def having(self, role: str) -> list[MachineT_co]:
+        return [machine for machine in self.machines if role in machine.roles]
+
+    def names(self, role: str) -> list[str]:
+        return [machine.name for machine in self.having(role)]
+
+    def drained_on(self, name: str) -> tuple[str, ...]:
+        """The load balancers on which this control plane was taken out of service."""
+        backends = {balancer.name: balancer.backends.get(name) for balancer in self.balancers}
+        return tuple(sorted(balancer for balancer, backend in backends.items() if backend and backend.drained))
+
+    def is_out_of_service(self, machine: Machine) -> bool:
+        """Whether an interrupted run has left the machine cordoned, or drained in HAProxy."""
+        return bool((machine.node and machine.node.cordoned) or self.drained_on(machine.name))
+
+    def healthy_control_plane(self) -> str:
+        """The best control plane for a cluster-wide step, or "" if there is none."""
+        machines = self.having(CONTROL_PLANE)
+        machines.sort(key=lambda machine: (bool(machine.problem), not self.api.versions.get(machine.name)))
+        return machines[0].name if machines else ""
+
+    def healthy_etcd_host(self) -> str:
+        """The best etcd host for a query or a snapshot, or "" if there is none.
+
+        A follower is preferred, because every write goes through the leader.
+        """
+        healthy = {member.name: member for member in self.etcd.voters if member.healthy}
+        responding = {machine.name for machine in self.responding}
+        unreachable = {machine.name for machine in self.unreachable}
+
+        def rank(name: str) -> tuple[bool, bool, bool, bool]:
+            is_leader = name in healthy and healthy[name].leader
+            return name in unreachable, name not in healthy, is_leader, name not in responding
+
+        return min(self.etcd_hosts, key=rank, default="")

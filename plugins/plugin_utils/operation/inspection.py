@@ -1,0 +1,129 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Build the ClusterSnapshot from the results that playbooks/tasks/inspect.yml has registered."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime, timezone
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import webhook_findings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
+    ETCD,
+    ApiStatus,
+    Backend,
+    ClusterSnapshot,
+    LoadBalancer,
+    Machine,
+    Node,
+    Taint,
+    Workloads,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
+
+Result = Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class Inspection:
+    """The modules' results. One that is empty belongs to a task that did not run."""
+
+    # The roles of each inspected host, and its result of node_info.
+    roles: Mapping[str, Sequence[str]]
+    hosts: Mapping[str, Result] = field(default_factory=dict)
+    # The result of cluster_info, and the URL under which it lists the API server of each control plane.
+    api: Result = field(default_factory=dict)
+    api_urls: Mapping[str, str] = field(default_factory=dict)
+    # The result of etcd_info.
+    etcd: Result = field(default_factory=dict)
+    etcd_hosts: Sequence[str] = ()
+    # Each load balancer's result of lb_backend.
+    balancers: Mapping[str, Result] = field(default_factory=dict)
+    # The rows of kube_drain's dry run, and the result of addon_gate.
+    blocked_pods: Sequence[Mapping[str, str]] = ()
+    addons: Result = field(default_factory=dict)
+    vip: str = ""
+    inventory: tuple[str, ...] = ()
+
+    def snapshot(self) -> ClusterSnapshot[Machine]:
+        cluster = self.api.get("cluster") or {}
+        nodes = {node["name"]: _node(node) for node in cluster.get("nodes") or []}
+        machines = tuple(self._machine(name, nodes.get(name)) for name in self.roles)
+        etcd, etcd_problem = self._etcd(machines)
+        return ClusterSnapshot(
+            machines,
+            now=datetime.now(timezone.utc),
+            api=self._api(cluster),
+            etcd=etcd,
+            etcd_problem=etcd_problem,
+            etcd_hosts=tuple(self.etcd_hosts),
+            balancers=tuple(_balancer(name, result) for name, result in sorted(self.balancers.items())),
+            workloads=Workloads(
+                blocked_pods=self.blocked_pods,
+                addons=self.addons.get("installed") or (),
+                gates=[Finding(**finding) for finding in self.addons.get("findings") or ()],
+                webhooks=webhook_findings(cluster.get("blocking_webhooks") or ()),
+            ),
+            vip=first(self.vip) if self.vip else "",
+            inventory=self.inventory,
+        )
+
+    def _machine(self, name: str, node: Node | None) -> Machine:
+        result = self.hosts.get(name) or {}
+        problem = "" if "node" in result else problem_of(result)[1]
+        return Machine(name, tuple(self.roles[name]), problem, result.get("node") or {}, node)
+
+    def _api(self, cluster: Result) -> ApiStatus:
+        if "cluster" not in self.api:
+            return ApiStatus(problem=problem_of(self.api)[1])
+        answers = cluster.get("api_versions") or {}
+        versions = {name: str(answers.get(url, {}).get("version") or "") for name, url in self.api_urls.items()}
+        return ApiStatus(versions=versions, report=cluster)
+
+    def _etcd(self, machines: Sequence[Machine]) -> tuple[Cluster, str]:
+        """The best view that any query had, because a healthy member can miss one. Or why there is none."""
+        answers = [self.etcd, *(machine.report.get("etcd") or {} for machine in machines if ETCD in machine.roles)]
+        views = [Cluster(status.members) for status in map(parse_etcd_status, answers) if status]
+        if views:
+            return max(views, key=Cluster.healthy), ""
+        return Cluster(()), next((str(answer["msg"]) for answer in answers if answer.get("msg")), "no member responded")
+
+
+def _node(node: Result) -> Node:
+    return Node(
+        name=node["name"],
+        ready=bool(node.get("ready")),
+        kubelet_version=str(node.get("kubelet_version") or ""),
+        runtime=str(node.get("runtime") or ""),
+        unschedulable=bool(node.get("unschedulable")),
+        cordoned=bool(node.get("cordoned")),
+        taints=tuple(Taint(taint["key"], taint["effect"]) for taint in node.get("taints") or ()),
+    )
+
+
+def _balancer(name: str, result: Result) -> LoadBalancer:
+    backends = {
+        str(server): Backend(up=bool(state.get("up")), drained=state.get("admin", "ready") not in ("ready", ""))
+        for server, state in (result.get("servers") or {}).items()
+    }
+    problem = "" if backends else str(result.get("found") or result.get("msg") or "it was not queried")
+    return LoadBalancer(name, backends, problem)
+
+
+def inventory_of(task_vars: Mapping[str, Any]) -> tuple[str, ...]:
+    """The -i arguments of the run."""
+    return tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or [])
+
+
+def host_results(task_vars: Mapping[str, Any], names: Sequence[str], register: str) -> dict[str, Result]:
+    """What each of these hosts has registered under this name."""
+    return {name: plain(result_of(untemplated(task_vars["hostvars"], name), [register])) for name in names}
