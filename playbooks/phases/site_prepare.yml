@@ -94,24 +94,6 @@
         later_stages: "{{ __schedule.stages }}"
         later_stages_replaced: "{{ site_removed_first | default('') }}"
 
-    - name: Plan | Find manual changes to API servers that get other etcd endpoints
-      ansible.builtin.include_tasks: ../tasks/diff/manual_changes.yml
-      vars:
-        manual_operation: etcd_servers
-        manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
-      when: __kube_preflight_plan.plan.etcd_outdated is truthy
-
-    - name: Plan | Check the settings of CoreDNS
-      ansible.builtin.include_tasks: ../tasks/cluster/core_addons.yml
-      vars:
-        core_addons_state: checked
-        kube_api_via: localhost
-      when:
-        - inventory_hostname in __cluster.control_planes
-        - >-
-          kube_control_plane_coredns_replicas != '' or kube_control_plane_coredns_resources | quorum.kubeadm.as_dict is truthy
-          or kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict is truthy
-
     - name: Plan | Check that the API accepts the pod network and the add-ons
       ansible.builtin.include_tasks: ../tasks/site/dry_run.yml
       when: __schedule.dry_run
@@ -136,6 +118,32 @@
         label: "{{ __member.name }}"
       changed_when: false # changes only the in-memory inventory
       run_once: true
+
+    # Ansible forks a worker for every host, even to skip a task.
+    - name: Plan | Stop here unless the control planes need more checks
+      ansible.builtin.meta: end_play
+      when: not __schedule.checks_control_planes
+
+    - name: Plan | Check the control planes
+      any_errors_fatal: true
+      block:
+        - name: Plan | Find manual changes to API servers that get other etcd endpoints
+          ansible.builtin.include_tasks: ../tasks/diff/manual_changes.yml
+          vars:
+            manual_operation: etcd_servers
+            manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
+          when: __kube_preflight_plan.plan.etcd_outdated is truthy
+
+        - name: Plan | Check the settings of CoreDNS
+          ansible.builtin.include_tasks: ../tasks/cluster/core_addons.yml
+          vars:
+            core_addons_state: checked
+            kube_api_via: localhost
+          when:
+            - inventory_hostname in __cluster.control_planes
+            - >-
+              kube_control_plane_coredns_replicas != '' or kube_control_plane_coredns_resources | quorum.kubeadm.as_dict is truthy
+              or kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict is truthy
 
 # Runs before the machines talk to each other, and also on finished machines, which must admit the new ones.
 - name: Firewall | Open the cluster's ports

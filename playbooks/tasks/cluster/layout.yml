@@ -11,6 +11,7 @@
       etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
       version: "{{ kube_version | default(omit) }}"
       version_is_explicit: "{{ version_required_by is defined }}"
+      kubeconfig: "{{ omit if version_required_by is defined or version_snapshot is defined else kube_kubeconfig | default(omit) }}"
   register: __cluster
   run_once: true
 
@@ -31,7 +32,19 @@
   changed_when: false # changes only the in-memory inventory
   run_once: true
 
-- name: cluster | layout | Keep the cluster's version if kube_version is not set
+- name: cluster | layout | Read the cluster's version from the hosts
   ansible.builtin.include_tasks: version.yml
-  when: __cluster.hosts_without_version | length > 0
+  when: __cluster.hosts_without_version is truthy and __cluster.version is falsy
+  run_once: true
+
+# An existing cluster keeps its version. A new one gets the role's default here too, so that the receipts of its first run
+# are valid in the second.
+- name: cluster | layout | Set kube_version for this run
+  ansible.builtin.add_host:
+    name: "{{ __member }}"
+    kube_version: "{{ __cluster.version or __cluster_version.version or kube_version }}"
+  loop: "{{ __cluster.hosts_without_version }}"
+  loop_control:
+    loop_var: __member
+  changed_when: false # changes only the in-memory inventory
   run_once: true

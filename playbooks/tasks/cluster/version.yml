@@ -1,9 +1,8 @@
 ---
-# Set kube_version for the hosts that lack it, so that an existing cluster keeps its version. A new one gets the role's default.
+# Registers the version of an existing cluster as __cluster_version. It reads files, so the API may be down.
 #   version_snapshot      use the version of this snapshot on the controller instead
 #   version_required_by   fail instead, because this playbook needs an explicit version
 - name: cluster | version | Find the version of the existing cluster
-  when: __cluster.version | length == 0
   run_once: true
   block:
     # Delegated, because the play may be limited to a new worker.
@@ -28,16 +27,3 @@
           snapshot: "{{ version_snapshot | default(omit) }}"
           required_by: "{{ version_required_by | default(omit) }}"
       register: __cluster_version
-
-- name: cluster | version | Set kube_version for this run
-  ansible.builtin.add_host:
-    name: "{{ __member }}"
-    kube_version: "{{ __version }}"
-  loop: "{{ __cluster.hosts_without_version }}"
-  loop_control:
-    loop_var: __member
-  vars:
-    # A new cluster gets the role's default here too, so that the receipts of its first run are valid in the second.
-    __version: "{{ __cluster.version or __cluster_version.version or kube_version }}"
-  changed_when: false # changes only the in-memory inventory
-  run_once: true

@@ -26,6 +26,9 @@ class ClusterVersion:
     # Where it was read, for messages.
     source: str
 
+    def announcement(self) -> str:
+        return f"kube_version is not set: using {self.version}, the version of {self.source}."
+
 
 def _newest(versions: Mapping[str, Version | None], component: str) -> ClusterVersion | None:
     """Versions differ only during an upgrade. Kubernetes cannot be downgraded, so the newest one is its target."""

@@ -21,19 +21,12 @@ Results:
 
 from __future__ import annotations
 
-import errno
-import ipaddress
 import os
-import selectors
-import socket
-import time
-from collections.abc import Collection, Iterable
-from contextlib import ExitStack
 from typing import Any
-from urllib.parse import urlsplit
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.reachability import LISTENING, reaches_any
 
 SPEC: dict[str, Any] = {
     "endpoints": {"type": "list", "elements": "str", "required": True},
@@ -41,52 +34,6 @@ SPEC: dict[str, Any] = {
     "only_if_listening": {"type": "list", "elements": "str", "default": []},
     "timeout": {"type": "float", "default": 2.0},
 }
-
-PENDING = (errno.EINPROGRESS, errno.EWOULDBLOCK)
-# The machine has answered, even if nothing listens there yet.
-ANSWERED = (0, errno.ECONNREFUSED, errno.ECONNRESET)
-LISTENING = (0,)
-
-
-def reaches_any(endpoints: Iterable[str], timeout: float, answers: Collection[int] = ANSWERED) -> bool:
-    """Whether one of the machines answers. DNS names are tried last, because a dead DNS server costs many seconds."""
-    named: dict[bool, list[str]] = {False: [], True: []}
-    for url in endpoints:
-        named[_has_name(url)].append(url)
-    return any(_one_answers(urls, timeout, answers) for urls in named.values())
-
-
-def _has_name(url: str) -> bool:
-    try:
-        ipaddress.ip_address(urlsplit(url).hostname or "")
-    except ValueError:
-        return True
-    return False
-
-
-def _one_answers(endpoints: Iterable[str], timeout: float, answers: Collection[int]) -> bool:
-    """Connect to all at once, until the first machine answers. Names that cannot be resolved do not answer."""
-    with ExitStack() as stack, selectors.DefaultSelector() as waiting:
-        for url in endpoints:
-            parts = urlsplit(url)
-            try:
-                address = socket.getaddrinfo(parts.hostname, parts.port or 443, type=socket.SOCK_STREAM)[0]
-            except OSError:
-                continue
-            connection = stack.enter_context(socket.socket(*address[:3]))
-            connection.setblocking(False)
-            code = connection.connect_ex(address[4])
-            if code in answers:
-                return True
-            if code in PENDING:
-                waiting.register(connection, selectors.EVENT_WRITE, connection)
-        until = time.monotonic() + timeout
-        while waiting.get_map() and (left := until - time.monotonic()) > 0:
-            for key, _events in waiting.select(left):
-                if key.data.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) in answers:
-                    return True
-                waiting.unregister(key.data)
-    return False
 
 
 class Step(StepAction):

@@ -4,7 +4,7 @@
 """Derive the cluster's layout from the inventory, once for all hosts.
 
 Returns the role of each host, and the URLs of the API servers and of etcd. Runs on the controller and connects to
-nothing. Use it with `run_once`.
+nothing, unless `kubeconfig` is set. Use it with `run_once`.
 
 Options:
     vip: The VIP of the Kubernetes API.
@@ -15,6 +15,7 @@ Options:
     etcd_leaving: Comma-separated machines that are leaving an external etcd.
     version: The value of `kube_version` in the play, which may be the default of a role.
     version_is_explicit: Whether the user has set `version`, even if it equals the default.
+    kubeconfig: A kubeconfig on the controller, to ask the API servers for their version if the user has set none.
 
 Results:
     layout: The layout, with hosts in inventory order. Each field is also returned at the top level.
@@ -47,7 +48,8 @@ Results:
         value. For a delegated task, Ansible renders this template with the `inventory_hostname` of the original host,
         and so connects to the wrong machine. Set the rendered value on the host first.
     host_variables: For `add_host`, the name of a host and the variables to set on it.
-    version: The `kube_version` that the user has set, for the play or for some hosts. Empty if it is not set.
+    version: The `kube_version` that the user has set, for the play or for some hosts. Otherwise the version that all
+        API servers report. Empty if neither is known.
     hosts_without_version: Hosts of the cluster that have no `kube_version` in the inventory or in extra variables.
 """
 
@@ -58,11 +60,13 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import load_balancer_defaults
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import ClusterVersion
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.served_version import served_version
 
 SPEC: dict[str, Any] = {
     "vip": {"type": "str", "required": True},
@@ -73,6 +77,7 @@ SPEC: dict[str, Any] = {
     "etcd_leaving": {"type": "str", "default": ""},
     "version": {"type": "str", "default": ""},
     "version_is_explicit": {"type": "bool", "default": False},
+    "kubeconfig": {"type": "path", "default": ""},
 }
 
 Groups = Mapping[str, Sequence[str]]
@@ -109,6 +114,8 @@ class Step(StepAction, TimeoutsAction):
         groups, hostvars = variables["groups"], variables["hostvars"]
         layout = make_layout(groups, hostvars.__getitem__, options).as_dict()
         version, without_version = given_version(groups, hostvars.__getitem__, options)
+        if without_version and not version and options["kubeconfig"]:
+            version = self._served_version(options["kubeconfig"], layout["control_plane_urls"])
         addresses = templated_hosts(groups, hostvars)
         return result | {
             "changed": False,
@@ -119,3 +126,10 @@ class Step(StepAction, TimeoutsAction):
             "version": version,
             "hosts_without_version": without_version,
         }
+
+    def _served_version(self, kubeconfig: str, urls: Mapping[str, str]) -> str:
+        version = served_version(kubeconfig, urls)
+        if version is None:
+            return ""
+        self._display.display(ClusterVersion(version, f"the API server on {', '.join(urls)}").announcement())
+        return str(version)

@@ -93,5 +93,5 @@ class Step(StepAction):
             hosts = facts_of(options["control_planes"]).values()
             return result | {"failed": True, **missing_target(options["required_by"], found, hosts, inventory).result()}
         if found:
-            self._display.display(f"kube_version is not set: using {found.version}, the version of {found.source}.")
+            self._display.display(found.announcement())
         return result | {"changed": False, "version": str(found.version) if found else ""}

@@ -74,6 +74,18 @@ def ignored_variable_folders(playbooks: Sequence[str], playbook_dir: str, invent
         yield from (directory / name for name in ("group_vars", "host_vars") if (directory / name).is_dir())
 
 
+def refuse_variable_folders(playbooks: Path) -> None:
+    """Ansible would apply these to some plays only, because the others are in a subdirectory."""
+    folders = [str(playbooks / name) for name in ("group_vars", "host_vars") if any((playbooks / name).glob("*"))]
+    if folders:
+        raise InputError(
+            "Variables next to the collection's playbooks would apply to only a part of the run. Nothing was changed",
+            where=str(playbooks),
+            found=", ".join(folders),
+            next_step="Move them next to the inventory",
+        )
+
+
 def warn_if_skipped(playbook: str, import_tags: Collection[str]) -> None:
     if selection.is_skipped_by_tags(import_tags, context.CLIARGS):
         tags = f"the tags {', '.join(sorted(import_tags))}" if import_tags else "no tags"
@@ -108,6 +120,7 @@ class Step(StepAction):
                 next_step=f"Use one of {', '.join(specs.public_playbooks())}",
             )
         check_inventory_files(variables.get("ansible_inventory_sources", ()), variables.get("groups", ()), self._loader)
+        refuse_variable_folders(specs.PLAYBOOKS)
         for folder in ignored_variable_folders(
             context.CLIARGS.get("args") or (), variables["playbook_dir"], variables.get("ansible_inventory_sources", ())
         ):

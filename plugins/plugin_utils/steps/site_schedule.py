@@ -23,12 +23,13 @@ Results:
     previews_addons: Whether this is a check of a new cluster, whose add-ons can be listed but not compared with the
         API.
     dry_run: Whether the API should check the pod network and the add-ons in a dry run.
+    checks_control_planes: Whether API servers get other etcd endpoints, or CoreDNS may have settings to validate.
     api_reached_from: The host that calls the Kubernetes API from now on.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.filter.kubeadm_documents import control_plane_schedulable
@@ -53,6 +54,14 @@ SPEC: dict[str, Any] = {
     "api_reached_from": {"type": "str", "default": "localhost"},
     "other_nodes": {"type": "list", "elements": "dict", "default": []},
 }
+COREDNS_SETTINGS = tuple(f"kube_control_plane_coredns_{name}" for name in ("replicas", "resources", "forward_zones"))
+
+
+def configures_coredns(control_planes: Sequence[str], task_vars: Mapping[str, Any]) -> bool:
+    """Whether the play or the inventory may have changed a setting. Their defaults are empty."""
+    if any(task_vars.get(name, "") not in ("", {}) for name in COREDNS_SETTINGS):
+        return True
+    return any(name in task_vars["hostvars"][host] for host in control_planes for name in COREDNS_SETTINGS)
 
 
 def parse_request(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> SiteRequest:
@@ -96,6 +105,7 @@ class Step(PlanAction):
 
         # In a new cluster, only the first control plane is certain to have a kubeconfig when the API is first called.
         moves_to_seed = plan["state"] == NEW and options["api_reached_from"] != "localhost"
+        checks_control_planes = bool(plan["etcd_outdated"]) or configures_coredns(layout["control_planes"], task_vars)
         return {
             "members": [
                 {"name": name, "groups": groups, "inputs": inputs(name)} for name, groups in schedule.groups().items()
@@ -103,5 +113,6 @@ class Step(PlanAction):
             "stages": schedule.stages(),
             "dry_run": schedule.needs_dry_run(),
             "previews_addons": plan["state"] == NEW and task_vars["ansible_check_mode"] and not options["restores"],
+            "checks_control_planes": checks_control_planes,
             "api_reached_from": plan["seed"] if moves_to_seed else options["api_reached_from"],
         }

@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import BackupManifest, ManifestFile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import (
@@ -20,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_versio
     from_control_planes,
     missing_target,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import served_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import cluster_version
 
 STEM = "etcd-kubernetes-r7-20260131T060000Z"
@@ -92,7 +94,34 @@ def test_the_api_is_asked_only_if_a_control_plane_has_not_responded(monkeypatch:
     assert version_of(host(), host(), kubeconfig="config") == ""
 
 
+@pytest.mark.parametrize(
+    ("responses", "expected"),
+    [
+        pytest.param(["v1.36.3", "v1.36.3"], "1.36.3", id="all agree"),
+        pytest.param(["v1.36.3", "v1.37.3"], "", id="during an upgrade"),
+        pytest.param(["v1.36.3", "refused"], "", id="one is down and may be newer"),
+        pytest.param(["v1.36.3", "untrusted"], "", id="one belongs to another cluster"),
+        pytest.param(["v1.36.3-custom.1"], "", id="a custom build"),
+        pytest.param([], "", id="no control plane"),
+    ],
+)
+def test_the_api_servers_settle_the_version_only_if_all_agree(
+    monkeypatch: pytest.MonkeyPatch, responses: list[str], expected: str
+) -> None:
+    def open_api(parameters: dict[str, Any], dry_run: bool) -> SimpleNamespace:
+        (response,) = parameters["endpoints"]
+        if response == "untrusted":
+            raise UnreachableError("No API server responds")
+        return SimpleNamespace(get=lambda _path: {"gitVersion": response}, dry_run=dry_run)
+
+    monkeypatch.setattr(served_version, "open_api", open_api)
+    monkeypatch.setattr(served_version, "reaches_any", lambda urls, *_: urls != ["refused"])
+    urls = {f"cp{number}": response for number, response in enumerate(responses)}
+    assert str(served_version.served_version("config", urls) or "") == expected
+
+
 def test_a_missing_kubeconfig_is_not_an_error(tmp_path: Path) -> None:
+    assert served_version.served_version(str(tmp_path / "missing"), {"cp1": "https://127.0.0.1:1"}) is None
     assert version_of(DOWN, kubeconfig=str(tmp_path / "missing")) == ""
 
 

@@ -88,6 +88,15 @@ def test_old_ansible_is_refused_with_the_upgrade_command() -> None:
         action.check_ansible_version({"major": 2, "minor": 18, "full": "2.18.9"})
 
 
+@pytest.mark.parametrize("name", ["group_vars", "host_vars"])
+def test_variables_next_to_our_playbooks_are_refused(tmp_path: Path, name: str) -> None:
+    (tmp_path / name).mkdir()
+    action.refuse_variable_folders(tmp_path)
+    (tmp_path / name / "all.yml").touch()
+    with pytest.raises(InputError, match=f"{name}.*Move them next to the inventory"):
+        action.refuse_variable_folders(tmp_path)
+
+
 def test_only_variable_folders_that_ansible_ignores_are_reported(tmp_path: Path) -> None:
     for name in ("group_vars", "inventory"):
         (tmp_path / name).mkdir()

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import api_route as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import reachability as subject
 
 
 def free_port() -> int:
