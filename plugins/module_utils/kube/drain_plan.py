@@ -23,6 +23,7 @@ UNSCHEDULABLE_TAINT = "node.kubernetes.io/unschedulable"
 MIRROR_ANNOTATION = "kubernetes.io/config.mirror"
 DEFAULT_GRACE = 30.0
 PODS_SHOWN = 10
+FINISHED_PHASES = ("Succeeded", "Failed")
 
 
 @dataclass(frozen=True)
@@ -54,7 +55,7 @@ class Pod:
     @property
     def finished(self) -> bool:
         """Whether its containers have exited and will not be restarted."""
-        return self.phase in ("Succeeded", "Failed")
+        return self.phase in FINISHED_PHASES
 
     @staticmethod
     def parse(raw: Mapping[str, Any]) -> Pod:

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..common import polling
 from .client import KubeApi, node_path
-from .drain_plan import Pod
+from .drain_plan import FINISHED_PHASES, Pod
 from .eviction import evict_pod
 from .node import Node, read_node
 from .pod_templates import label_selector
@@ -26,7 +26,7 @@ POLL_SECONDS = 1.0
 
 def single_node(pods: Sequence[Object]) -> str:
     """Return the node that runs all of these pods, or "" if there are several nodes or fewer than two pods."""
-    nodes = [str((pod.get("spec") or {}).get("nodeName") or "") for pod in pods if not _is_terminating(pod)]
+    nodes = [str((pod.get("spec") or {}).get("nodeName") or "") for pod in replicas(pods)]
     return nodes[0] if len(nodes) > 1 and len(set(nodes)) == 1 else ""
 
 
@@ -37,12 +37,14 @@ def has_other(nodes: Sequence[Node], than: str) -> bool:
 
 def half(pods: Sequence[Object]) -> list[Pod]:
     """Pick at most half of the pods, so that the rest keep serving."""
-    running = sorted((Pod.parse(pod) for pod in pods if not _is_terminating(pod)), key=lambda pod: pod.name)
+    running = sorted((Pod.parse(pod) for pod in replicas(pods)), key=lambda pod: pod.name)
     return running[: len(running) // 2]
 
 
-def _is_terminating(pod: Object) -> bool:
-    return bool(pod["metadata"].get("deletionTimestamp"))
+def replicas(pods: Sequence[Object]) -> list[Object]:
+    """Leave out terminating pods, and the finished ones that a graceful node shutdown leaves behind."""
+    remaining = (pod for pod in pods if not pod["metadata"].get("deletionTimestamp"))
+    return [pod for pod in remaining if (pod.get("status") or {}).get("phase") not in FINISHED_PHASES]
 
 
 def spread(

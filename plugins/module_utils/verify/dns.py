@@ -10,7 +10,7 @@ from typing import Any
 
 from ..common.report_rows import Row
 from ..kube.node import Node
-from ..kube.spread import has_other, single_node
+from ..kube.spread import has_other, replicas, single_node
 
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
 RESTART = "kubectl -n kube-system rollout restart deployment coredns"
@@ -21,5 +21,5 @@ def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[
     node = single_node(pods)
     if not node or not has_other(nodes, node):
         return []
-    found = f"all {len(pods)} pods run on {node}: if this node fails, DNS is down for minutes"
+    found = f"all {len(replicas(pods))} pods run on {node}: if this node fails, DNS is down for minutes"
     return [Row("dns", "CoreDNS", "warn", found, f"Spread them: {RESTART}")]

@@ -86,6 +86,16 @@ def test_others_stay(pods: list[Object]) -> None:
     assert (api.evicted, api.seconds) == ([], 0), "nothing to wait for, either"
 
 
+def test_pods_that_a_shutdown_has_ended_are_not_replicas() -> None:
+    ended = {**pod("dns-0", "cp2"), "status": {"phase": "Succeeded"}}
+    nodes = [node("cp1"), node("cp2")]
+    assert FakeApi([ended, pod("dns-1", "cp2")], nodes).spread()["changed"] is False
+    pods = [ended, pod("dns-1", "cp1"), pod("dns-2", "cp1")]
+    assert FakeApi(pods, nodes).spread()["evicted"] == ["kube-system/dns-1"]
+    (row,) = check_dns(pods, [read_node(raw) for raw in nodes])
+    assert "all 2 pods run on cp1" in row.found
+
+
 BOTH = [pod("dns-0", "cp1"), pod("dns-1", "cp1")]
 
 
