@@ -144,6 +144,7 @@
   - tests/unit/plugins/module_utils/test_verify.py::test_services
   - tests/unit/plugins/action/test_verify_report.py::test_a_vip_on_two_load_balancers_fails_the_play_and_names_both
 18:
+  - python3 -m tests.faults operations
   - tests/unit/plugins/module_utils/test_eviction_guard.py::test_no_node_is_lost
   - tests/unit/plays/test_site_plays.py::test_fault_18_a_dead_vip_stops_nothing_that_can_do_without_it
   - tests/unit/plugins/module_utils/test_site_plan.py::test_fault_18_vip_fault_api_fine

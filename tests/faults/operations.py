@@ -22,6 +22,7 @@ from tests.faults import (
     operations_drift,
     operations_inputs,
     operations_kubelet,
+    operations_outage,
     operations_reboot,
     operations_rolling,
     operations_teams,
@@ -93,6 +94,7 @@ def groups(site: Site) -> dict[int, Steps]:
     small.minutes = MINUTES
     return {
         1: [("`site` installs the cluster", partial(install, site))],
+        2: operations_outage.steps(site),
         10: operations_drift.steps(site),
         20: operations_teams.steps(site),
         30: operations_apiserver.steps(site),
