@@ -12,10 +12,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
+from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.text_tables import host_list
 from ..etcd.membership_plan import quorum_summary
 from ..etcd.quorum import Cluster, check_restart
+from ..kube import eviction_guard
 from ..kube.drain_findings import blocked
 from ..site.identity import check_identity
 from .order import RollOptions
@@ -168,6 +170,21 @@ def check_downtime(
         else:
             step = f"Add {title}s until there are {needed}, or accept the downtime: -e allow_downtime=true"
             yield fatal(affected, "gap", found, step)
+
+
+def check_evictions(
+    snapshot: Snapshot, stopping: Collection[str], unfinished: Collection[str], noun: str
+) -> Iterator[Finding]:
+    """While the only load balancer is down, the control planes that stay up would take every worker for dead."""
+    balancers = snapshot.names(BALANCER)
+    if len(balancers) != 1 or balancers[0] not in stopping:
+        return
+    staying = [machine for machine in snapshot.having(CONTROL_PLANE) if BALANCER not in machine.roles]
+    if staying and all(eviction_guard.is_missing(machine.report) for machine in staying):
+        level = warning if balancers[0] in unfinished else fatal
+        found = f"no control plane runs the eviction guard, so the workers' pods would be evicted during the {noun}"
+        step = f"Install it first: {playbook_command('site', inventory=snapshot.inventory)}"
+        yield level(balancers[0], "evictions", found, step)
 
 
 def check_capacity(

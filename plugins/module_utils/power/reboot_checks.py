@@ -95,6 +95,7 @@ def _availability(cluster: PoweredCluster, request: RebootRequest, order: Reboot
         cluster, rebooting, unfinished=order.finishing, repaired=rebooting, allow_downtime=True
     )
     yield from shared.check_downtime(cluster, rebooting, NOUN, allowed=request.allow_downtime)
+    yield from shared.check_evictions(cluster, rebooting, out_of_service, NOUN)
     yield from shared.check_capacity(cluster, order.turns.batches, out_of_service, NOUN)
     yield from _only_monitor(cluster, order)
 

@@ -170,6 +170,23 @@ def test_an_outage_has_to_be_accepted(names: str, affected: str) -> None:
     assert rebooted(plan_reboot(cluster_of(names), RebootRequest(("w1",)))) == "w1"
 
 
+def test_the_only_load_balancer_reboots_only_if_a_control_plane_prevents_evictions() -> None:
+    def guard(state: str) -> dict[str, Any]:
+        return {"facts": {"units": {"quorum-kubeadm-eviction-guard": {"active": state}}}}
+
+    request = RebootRequest(("lb1",), allow_downtime=True)
+    unguarded = {"cp1": guard("unknown"), "cp2": guard("failed")}
+    assert found(plan_reboot(cluster_of("cp1 cp2 w1 lb1", **unguarded), request)) == {("lb1", "evictions")}
+    assert rebooted(plan_reboot(cluster_of("cp1 cp2 cp3 w1 lb1", **unguarded, cp3=guard("active")), request)) == "lb1"
+    assert rebooted(plan_reboot(cluster_of("cp1 cp2 w1 lb1 lb2", **unguarded), request)) == "lb1"
+    resumed = plan_reboot(cluster_of("cp1 cp2 w1 lb1", **unguarded, lb1={"stage": "started"}), request)
+    assert rebooted(resumed) == "lb1"
+    assert ("lb1", "evictions") in found(resumed, "warning")
+    # The controller manager goes down with this load balancer, so it evicts nothing.
+    alone = cluster_of("all1 w1", all1=guard("unknown"))
+    assert rebooted(plan_reboot(alone, RebootRequest(("all1",), allow_downtime=True))) == "all1"
+
+
 def test_the_only_worker_and_the_only_monitor_get_a_warning() -> None:
     tainted = {"node": {"taints": [{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}]}}
     cluster = cluster_of("cp1 cp2 cp3 w1 mon1", cp1=tainted, cp2=tainted, cp3=tainted)
