@@ -14,7 +14,7 @@ from ..operation.checks import AGAIN, is_essential
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
 from .reboot_needed import INSTALL_PLUGIN
-from .reboot_order import RebootOrder, RebootRequest, is_out_of_service
+from .reboot_order import RebootOrder, RebootRequest, has_updates, is_out_of_service
 from .record import SHUTDOWN
 
 NOUN = "reboot"
@@ -71,7 +71,10 @@ def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Fi
     yield from invalid_certificates(machine, cluster.now)
 
 
-def _updates(machine: PoweredMachine, request: RebootRequest) -> Iterator[Finding]:
+def _updates(machine: PoweredMachine, request: RebootRequest, order: RebootOrder) -> Iterator[Finding]:
+    if machine.name in order.finishing and has_updates(machine, request):
+        found = "it has updates, but an interrupted run has just rebooted it, so it only returns to service"
+        yield warning(machine.name, "packages", found, "Run the same playbook again afterwards to install them")
     if request.only_if_needed and machine.reboot_check_problem:
         found = f"only its kernel is checked for a pending reboot, because {machine.reboot_check_problem}"
         yield warning(machine.name, "needed", found, INSTALL_PLUGIN)
@@ -105,7 +108,7 @@ def check_reboot(cluster: PoweredCluster, request: RebootRequest, order: RebootO
     findings += shared.check_identities(cluster)
     for machine in cluster.responding:
         findings += _condition(machine, cluster, request, order)
-        findings += _updates(machine, request) if machine.name in order.selected else ()
+        findings += _updates(machine, request, order) if machine.name in order.selected else ()
         findings += _rebootable(machine, cluster) if machine.name in order.rebooting else ()
     if order.rebooting:
         findings += _availability(cluster, request, order)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..common.text_tables import natural
 from ..operation.order import RollOptions, RollOrder, roll_order, select
@@ -29,7 +29,9 @@ class RebootRequest(RollOptions):
 
     @property
     def selection(self) -> str:
+        """Identifies the machines that the run reboots, so that only an equal run takes it for its own."""
         text = f"{sorted(self.nodes or ())} {sorted(self.pools.only or ())}"
+        text += " if needed" if self.only_if_needed else ""
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
@@ -51,22 +53,35 @@ def is_out_of_service(machine: PoweredMachine) -> bool:
     return machine.record.stage in (STARTED, REQUESTED)
 
 
+def has_updates(machine: PoweredMachine, request: RebootRequest) -> bool:
+    """Whether the machine has updates that this run would install."""
+    return request.upgrade_packages and bool(machine.updates)
+
+
 def is_due(machine: PoweredMachine, request: RebootRequest) -> bool:
-    """Whether the machine needs a reboot, or has updates that this run would install."""
-    return bool(machine.reboot_reasons or (request.upgrade_packages and machine.updates))
+    return bool(machine.reboot_reasons) or has_updates(machine, request)
 
 
 def already_done(selected: Sequence[PoweredMachine], request: RebootRequest, now: float) -> list[str]:
-    """The machines that an interrupted run has rebooted, and that this run therefore skips."""
+    """The machines that this run skips. An earlier reboot never stands in for updates that are still missing."""
+    return [machine.name for machine in _rebooted_earlier(selected, request, now) if not has_updates(machine, request)]
+
+
+def _rebooted_earlier(
+    selected: Sequence[PoweredMachine], request: RebootRequest, now: float
+) -> Sequence[PoweredMachine]:
+    """The machines that an interrupted run has rebooted."""
     done = [machine for machine in selected if machine.record.stage == DONE]
     age = now - max((machine.record.time for machine in selected), default=0.0)
     if not request.resume or not done:
         return []
     if any(machine.record.stage in (QUEUED, STARTED, REQUESTED) for machine in selected):
-        return [machine.name for machine in done] if age < RESUME_SECONDS else []
+        return done if age < RESUME_SECONDS else []
     # The run was killed while it verified the cluster or deleted its records, so some of them may be gone.
-    if age < COMPLETED_SECONDS and all(machine.record.selection == request.selection for machine in done):
-        return [machine.name for machine in (done if request.only_if_needed else selected)]
+    # A run that has rebooted all of them also covers those that needed it, but not the other way around.
+    covering = {request.selection, replace(request, only_if_needed=False).selection}
+    if age < COMPLETED_SECONDS and all(machine.record.selection in covering for machine in done):
+        return done if request.only_if_needed else selected
     return []
 
 

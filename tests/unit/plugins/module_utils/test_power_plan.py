@@ -150,6 +150,28 @@ def test_an_old_or_abandoned_run_is_not_resumed() -> None:
     assert "cp2" in rebooted(plan_reboot(interrupted(stage="started"), RebootRequest(resume=False)))
 
 
+@pytest.mark.parametrize("only_if_needed", [False, True])
+@pytest.mark.parametrize("last_stage", ["done", "queued"])
+def test_an_earlier_run_never_makes_a_patch_run_skip_updates(only_if_needed: bool, last_stage: str) -> None:
+    done = {"stage": "done", "age": 20 * 3600, "selection": EVERYTHING.selection}
+    records: dict[str, Any] = dict.fromkeys(STACKED.split(), done)
+    records |= {"w1": done | {"updates": ["openssl"]}, "w3": done | {"stage": last_stage, "updates": ["openssl"]}}
+    request = RebootRequest(upgrade_packages=True, only_if_needed=only_if_needed)
+    assert rebooted(plan_reboot(cluster_of(**records), request)) == "w1 w3"
+
+
+def test_updates_of_a_machine_that_only_returns_to_service_are_reported() -> None:
+    cluster = interrupted(stage="requested", rebooted=True, updates=["openssl"])
+    assert ("cp3", "packages") in found(plan_reboot(cluster, RebootRequest(upgrade_packages=True)), "warning")
+
+
+def test_a_run_that_rebooted_only_where_needed_does_not_stand_in_for_a_full_one() -> None:
+    if_needed = RebootRequest(only_if_needed=True)
+    cluster = cluster_of(w1={"stage": "done", "selection": if_needed.selection, "reboot_reasons": ["a bad kernel"]})
+    assert rebooted(plan_reboot(cluster, if_needed)) == ""
+    assert set(rebooted(plan_reboot(cluster, EVERYTHING)).split()) == set(STACKED.split())
+
+
 def test_a_run_killed_while_it_deleted_its_records_is_only_completed() -> None:
     done = {"stage": "done", "selection": EVERYTHING.selection}
     plan = plan_reboot(cluster_of(w1=done), EVERYTHING)
