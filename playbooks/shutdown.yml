@@ -35,6 +35,8 @@
 
     - name: Plan | Read the state of the cluster
       ansible.builtin.import_tasks: tasks/power/cluster.yml
+      vars:
+        power_unmanaged_pods: true
 
     - name: Plan | Plan the shutdown
       quorum.kubeadm.step:

@@ -38,6 +38,10 @@ options:
     description: Also read C(blocking_webhooks).
     type: bool
     default: false
+  unmanaged_pods:
+    description: Also read C(unmanaged_pods). This lists all pods of the cluster.
+    type: bool
+    default: false
   volumes_of:
     description: Nodes that will be removed together. Their C(local_volumes) are read as well.
     type: list
@@ -135,6 +139,9 @@ cluster:
       description: Fail-closed admission webhooks that could block a cold start, each with C(name), C(found), C(next)
         and C(bypass), a command that makes it fail open. Null if not requested.
       type: list
+    unmanaged_pods:
+      description: The pods without a controller, as V(NAMESPACE/NAME). Null if not requested.
+      type: list
     local_volumes:
       description: Bound PersistentVolumes whose data is only on the nodes in O(volumes_of), each with C(name),
         C(claim), C(capacity), C(source) and C(nodes). Null if not requested.
@@ -157,6 +164,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import local_volumes, node_heartbeat, webhooks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import unmanaged_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_reader import ask_all, read, version_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
@@ -178,7 +186,7 @@ def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]
 
 NOT_REQUESTED = dict.fromkeys(
     ("control_plane_pods", "addons", "deprecated_apis", "metrics_errors", "leases", "silent_nodes")
-) | {"blocking_webhooks": None, "local_volumes": None, "ceph_osds": None}
+) | {"blocking_webhooks": None, "local_volumes": None, "ceph_osds": None, "unmanaged_pods": None}
 SPEC: dict[str, Any] = {
     **ARGUMENTS,
     "addons": {"type": "bool", "default": False},
@@ -186,6 +194,7 @@ SPEC: dict[str, Any] = {
     "leases": {"type": "bool", "default": False},
     "settle_leases": {"type": "list", "elements": "str"},
     "webhooks": {"type": "bool", "default": False},
+    "unmanaged_pods": {"type": "bool", "default": False},
     "volumes_of": {"type": "list", "elements": "str"},
 }
 
@@ -207,6 +216,8 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
         cluster["addons"] = upgrade_cluster.addons(api.find)
     if params["upgrade"] or params["webhooks"]:
         cluster["blocking_webhooks"] = webhooks.read_blocking_webhooks(api.get)
+    if params["unmanaged_pods"]:
+        cluster["unmanaged_pods"] = unmanaged_pods(api.pages("/api/v1/pods"))
     if params["volumes_of"]:
         labels = {one["name"]: one["labels"] for one in cluster["nodes"]}
         cluster["local_volumes"] = local_volumes.read_local_volumes(api.list, labels, params["volumes_of"])

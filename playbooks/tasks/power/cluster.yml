@@ -1,10 +1,12 @@
 ---
 # Reads the nodes and the add-ons for the plan of reboot or shutdown. The plan reports an API that is down.
+#   power_unmanaged_pods   optional: the `unmanaged_pods` option of cluster_info
 - name: power | cluster | Read the state of the cluster
   quorum.kubeadm.cluster_info:
     kubeconfig: "{{ __kube_api_kubeconfig }}"
     endpoints: "{{ __cluster.api_urls }}"
     webhooks: true
+    unmanaged_pods: "{{ power_unmanaged_pods | default(omit) }}"
   register: __power_cluster
   delegate_to: "{{ kube_api_via }}"
   run_once: true

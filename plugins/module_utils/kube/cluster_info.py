@@ -11,7 +11,7 @@ from typing import Any
 
 from ..errors import InputError
 from . import bootstrap_tokens as tokens
-from .drain_plan import CORDON_ANNOTATION
+from .drain_plan import CORDON_ANNOTATION, Pod
 from .kubeconfig import load_yaml
 from .node import EXCLUSION_ANNOTATION, read_node
 
@@ -46,6 +46,12 @@ def node(obj: Object) -> dict[str, Any]:
 def _condition(entry: Object) -> dict[str, str]:
     keys = {"status": "status", "reason": "reason", "message": "message", "since": "lastTransitionTime"}
     return {key: str(entry.get(field) or "") for key, field in keys.items()}
+
+
+def unmanaged_pods(objects: Iterable[Object]) -> list[str]:
+    """The pods on nodes that nothing would recreate."""
+    pods = (Pod.parse(obj) for obj in objects if obj["spec"].get("nodeName"))
+    return sorted(pod.title for pod in pods if not (pod.controller or pod.mirror or pod.finished or pod.terminating))
 
 
 def bootstrap_tokens(secrets: Iterable[Object], now: datetime) -> list[dict[str, Any]]:

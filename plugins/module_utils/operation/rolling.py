@@ -120,6 +120,7 @@ def _check_cluster(
     if not snapshot.having(ETCD):
         yield from checks.check_external_quorum(snapshot)
     yield from checks.check_downtime(snapshot, changing, NOUN, allowed=options.allow_downtime)
+    yield from checks.check_evictions(snapshot, changing, unfinished, NOUN)
     batches = [[name for name in batch if name in changing] for batch in order.batches]
     yield from checks.check_capacity(snapshot, batches, unfinished, NOUN)
     if drained := [name for name in changing if snapshot.by_name[name].is_node]:

@@ -84,6 +84,12 @@ def _machine(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Findi
         yield warning(machine.name, found_problem.check, found_problem.found, "Fix this before or after the shutdown")
 
 
+def _unmanaged_pods(cluster: PoweredCluster) -> Iterator[Finding]:
+    if pods := cluster.api.report.get("unmanaged_pods"):
+        found = f"a graceful node shutdown permanently ends the pods without a controller: {host_list(pods)}"
+        yield warning("", "pods", found, "Save their manifests and data, and recreate them after startup")
+
+
 def _backup(cluster: PoweredCluster, request: ShutdownRequest, *, resuming: bool) -> tuple[bool, list[Finding]]:
     """Whether to take a backup. The records of an interrupted run prove that it took one."""
     if not request.backup:
@@ -110,6 +116,7 @@ def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> Operatio
     backup, findings = _backup(cluster, request, resuming=resuming)
     findings += [*_unreachable(cluster, accepted=resuming or request.skip_unreachable), *check_identities(cluster)]
     findings += [finding for machine in machines for finding in _machine(machine, cluster)]
+    findings += _unmanaged_pods(cluster)
     if cluster.api.problem and machines and not resuming:
         findings.append(
             warning("", "api", f"cannot read the cluster: {cluster.api.problem}", "Nothing: the nodes are not cordoned")

@@ -74,6 +74,7 @@ def test_a_shutdown_powers_off_in_order_after_the_backup(plays: Rehearsal) -> No
     # The hosts of one play run in parallel, so only the first call of each step has a fixed position.
     order = list(dict.fromkeys(entry if entry.startswith("power_off") else entry.split()[0] for entry in seen))
     assert order[-7:] == ["created", "shutdown", "cordoned", "power_off w", "released", "power_off cp", "power_off lb"]
+    assert plays.of("cluster_info")[0].arguments["unmanaged_pods"]
 
 
 @pytest.mark.slow

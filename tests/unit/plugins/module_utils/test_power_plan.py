@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import HostRollOptions, Pool, Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import unmanaged_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import Workloads
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.machines import (
@@ -272,6 +273,25 @@ def test_a_shutdown_goes_from_the_workers_to_the_load_balancers() -> None:
         "  5. Power off the etcd machines: etcd1",
         "  6. Power off the load balancers: lb1",
     ]
+
+
+def test_a_shutdown_names_the_pods_that_would_not_come_back() -> None:
+    def pod(name: str, phase: str = "Running", node: str = "w1", **metadata: Any) -> dict[str, Any]:
+        identity = {"namespace": "shop", "name": name, "uid": name}
+        return {"metadata": identity | metadata, "spec": {"nodeName": node}, "status": {"phase": phase}}
+
+    pods = [
+        pod("alone"),
+        pod("web", ownerReferences=[{"controller": True, "kind": "ReplicaSet", "name": "web"}]),
+        pod("static", annotations={"kubernetes.io/config.mirror": "1"}),
+        pod("finished", "Succeeded"),
+        pod("unscheduled", "Pending", node=""),
+    ]
+    cluster = cluster_of()
+    cluster = replace(cluster, api=replace(cluster.api, report={"unmanaged_pods": unmanaged_pods(pods)}))
+    (finding,) = plan_shutdown(cluster, CONFIRMED).findings
+    assert finding.level == "warning"
+    assert finding.found.endswith("without a controller: shop/alone")
 
 
 @pytest.mark.parametrize("confirm", ["", "true", "Prod"])
