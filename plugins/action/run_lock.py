@@ -19,6 +19,7 @@ from ansible import constants, context
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import rotation_error
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
@@ -57,7 +58,7 @@ def lock_job(given: dict[str, Any]) -> dict[str, Any]:
     return {
         "run": run_state.run_name(run),
         "playbook": playbook(),
-        "since": run_lock.format_time(datetime.now(timezone.utc)),
+        "since": format_time(datetime.now(timezone.utc)),
         "cluster": given["endpoints"][0],
         "kubeconfig": os.path.abspath(given["kubeconfig"]) if given["kubeconfig"] else "",
         "run_kubeconfig": run_kubeconfig.path() if given["kubeconfig"] else "",

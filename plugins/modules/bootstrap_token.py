@@ -102,6 +102,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import bootstrap_tokens as tokens
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import (
@@ -123,7 +124,7 @@ def present(api: KubeApi, params: dict[str, Any]) -> dict[str, Any]:
         groups=params["groups"],
     )
     api.create(secret_path(), tokens.to_secret(token))
-    expires = tokens.format_time(token.expires) if token.expires else ""
+    expires = format_time(token.expires) if token.expires else ""
     after = f"token {token.token_id} expires {expires}\n"
     return {
         "changed": True,

@@ -123,6 +123,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import bootstrap_tokens as tokens
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import uploaded_certs
@@ -191,10 +192,10 @@ def shorten_lifetime(api: KubeApi, params: dict[str, Any], verified_version: str
     sooner = tokens.earlier_expiry(token.expires, api.now(), timedelta(minutes=params["ttl_minutes"]))
     if sooner:
         version = owner["metadata"]["resourceVersion"]
-        data = {"expiration": tokens.encode(tokens.format_time(sooner))}
+        data = {"expiration": tokens.encode(format_time(sooner))}
         api.patch(secret_path(owner["metadata"]["name"]), {"metadata": {"resourceVersion": version}, "data": data})
-    before = tokens.format_time(token.expires) if token.expires else "never"
-    after = tokens.format_time(sooner) if sooner else before
+    before = format_time(token.expires) if token.expires else "never"
+    after = format_time(sooner) if sooner else before
     return {
         "changed": bool(sooner),
         "expires": after,

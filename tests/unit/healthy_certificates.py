@@ -10,7 +10,6 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import (
     FROM_MEMORY,
     SAME,
-    TIME_FORMAT,
     CertificateStatus,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
@@ -20,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     CertificateLocation,
     certificate_locations,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 
 NOW = datetime(2026, 11, 28, 12, 0, tzinfo=timezone.utc)
 YEAR, DECADE = timedelta(days=365), timedelta(days=3650)
@@ -28,7 +28,7 @@ STACKED = ("control_plane", "etcd")
 
 def at(days: float) -> str:
     """Return the time this many days from now."""
-    return (NOW + timedelta(days=days)).strftime(TIME_FORMAT)
+    return format_time(NOW + timedelta(days=days))
 
 
 def one(host: str, place: CertificateLocation) -> CertificateStatus:

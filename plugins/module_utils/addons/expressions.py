@@ -10,6 +10,7 @@ from functools import cache
 from typing import Any
 
 from ..common import validators as read
+from ..common.times import try_parse_time
 from ..errors import InputError
 
 
@@ -34,7 +35,9 @@ def _options() -> Any:
         def _func_hours_since(self, timestamp: str | None) -> float | None:
             if timestamp is None:
                 return None
-            then = datetime.fromisoformat(timestamp.replace("Z", "+00:00"))
+            then = try_parse_time(timestamp)
+            if then is None:
+                raise ValueError(f"{timestamp!r} is not an RFC 3339 time")
             return (datetime.now(timezone.utc) - then).total_seconds() / 3600
 
     return jmespath.Options(custom_functions=Functions())

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.commands import playbook_command
+from ..common.times import format_time
 from ..errors import CommandError, KubeadmError
 from ..etcd.client import EtcdApi, member_id
 from ..etcd.options import connector
@@ -129,7 +130,7 @@ def _manifest(
         revision=int(snapshot.get("revision") or 0),
         total_keys=int(snapshot.get("total_keys") or 0),
         hash=str(snapshot.get("etcdutl_hash") or ""),
-        taken_at=backup_set.iso(name.taken if name else 0.0),
+        taken_at=format_time(name.taken if name else 0.0),
         taken_by=config.host,
         etcd_version=str(status.get("version") or ""),
         kube_version=kube_version(host, config),

@@ -13,16 +13,15 @@ The files of a set share a stem, so a directory can also contain other sets and 
 
 from __future__ import annotations
 
-import calendar
 import json
 import re
-import time
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, field, fields
 from typing import Any
 
+from ..common.times import format_stamp, parse_time, try_parse_stamp, try_parse_time
 from ..errors import InputError
-from ..snapshot.file import CLUSTER, STAMP, check_cluster, file_name
+from ..snapshot.file import CLUSTER, check_cluster, file_name
 
 FORMAT = 1
 ETCD, PKI = "etcd", "pki"
@@ -33,7 +32,6 @@ _ETCD = re.compile(rf"etcd-(?P<cluster>{_NAME})-r(?P<revision>\d{{1,19}})-(?P<st
 _PKI = re.compile(rf"pki-(?P<cluster>{_NAME})-(?P<stamp>\d{{8}}T\d{{6}}Z)", re.ASCII)
 SHA256 = re.compile(r"[0-9a-f]{64}", re.ASCII)
 HEX = re.compile(r"[0-9a-f]{0,16}", re.ASCII)
-TIME = "%Y-%m-%dT%H:%M:%SZ"
 USE_NEWER_VERSION = "Use the version of the collection that made this backup, or a newer one"
 USE_OTHER_BACKUP = "Use another backup. To check only its snapshot, use etcd_snapshot with `state: verified`"
 
@@ -81,7 +79,7 @@ class BackupManifest:
     @property
     def seconds(self) -> float:
         """When the backup was made, in seconds since the epoch."""
-        return parse_time(self.taken_at)
+        return parse_time(self.taken_at).timestamp()
 
     def age(self, now: float) -> float:
         """The age in seconds. Never negative, even if the clock was set back."""
@@ -113,7 +111,7 @@ def etcd_stem(cluster: str, revision: int, now: float) -> str:
 
 def pki_stem(cluster: str, host: str, now: float) -> str:
     """The stem of a PKI backup. Each control plane has a separate set, because some of their keys differ."""
-    return f"pki-{check_cluster(f'{cluster}-{host}')}-{time.strftime(STAMP, time.gmtime(now))}"
+    return f"pki-{check_cluster(f'{cluster}-{host}')}-{format_stamp(now)}"
 
 
 def parse_name(name: str) -> BackupName | None:
@@ -121,9 +119,11 @@ def parse_name(name: str) -> BackupName | None:
     stem = next((name[: -len(suffix)] for suffix in SUFFIXES if name.endswith(suffix)), name)
     for kind, pattern in ((ETCD, _ETCD), (PKI, _PKI)):
         match = pattern.fullmatch(stem)
-        taken = _epoch(match["stamp"], STAMP) if match else None
+        taken = try_parse_stamp(match["stamp"]) if match else None
         if match and taken is not None:
-            return BackupName(stem, kind, match["cluster"], int(match["revision"]) if kind == ETCD else 0, taken)
+            return BackupName(
+                stem, kind, match["cluster"], int(match["revision"]) if kind == ETCD else 0, taken.timestamp()
+            )
     return None
 
 
@@ -144,28 +144,6 @@ def files_by_set(names: Iterable[str], cluster: str) -> dict[str, list[str]]:
 
 def is_complete(files: Iterable[str]) -> bool:
     return any(name.endswith(MANIFEST) for name in files)
-
-
-def parse_time(text: str) -> float:
-    seconds = _epoch(text, TIME)
-    if seconds is None:
-        raise InputError(
-            "This is not a UTC time",
-            found=repr(text[:40]),
-            next_step="Use the format 2026-01-31T06:00:00Z",
-        )
-    return seconds
-
-
-def _epoch(text: str, form: str) -> float | None:
-    try:
-        return float(calendar.timegm(time.strptime(text, form)))
-    except ValueError:
-        return None
-
-
-def iso(now: float) -> str:
-    return time.strftime(TIME, time.gmtime(now))
 
 
 def _invalid(where: str, found: str, next_step: str = USE_OTHER_BACKUP) -> InputError:
@@ -229,7 +207,7 @@ def _inconsistency(manifest: BackupManifest, where: str) -> str:
         return f"conflicting snapshot sizes: {manifest.size} and {manifest.files[manifest.snapshot].size}"
     if not (HEX.fullmatch(manifest.cluster_id) and HEX.fullmatch(manifest.hash)):
         return "an ID or a hash is not hexadecimal"
-    if _epoch(manifest.taken_at, TIME) is None:
+    if try_parse_time(manifest.taken_at) is None:
         return f"not a UTC time: {manifest.taken_at[:40]!r}"
     return "" if where.rpartition("/")[2] in ("", name.manifest) else f"files of {name.stem}"
 

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection, Iterator, Mapping
-from datetime import datetime, timezone
 from typing import Any
 
 from ..certificates.inventory import ROTATION_CONFIG_MAP
 from ..common import pem, x509
 from ..common.polling import wait
+from ..common.times import format_time
 from ..common.unchecked import base64_text, mapping, rows
 from ..core_addons.rollout import wait_for_rollout
 from ..errors import CommandError, KubeadmError
@@ -125,8 +125,7 @@ def publish_progress(api: KubeApi, record: HostRecord | None) -> bool:
     """While this ConfigMap exists, the playbooks that would disturb a rotation are refused."""
     if record is None:
         return api.delete(ROTATION_CONFIG_MAP)
-    started = datetime.fromtimestamp(record.rotation.started, timezone.utc)
-    data = {"started": f"{started:%Y-%m-%dT%H:%M:%SZ}", "stage": record.stage}
+    data = {"started": format_time(record.rotation.started), "stage": record.stage}
     if current := api.find(ROTATION_CONFIG_MAP):
         return _update(api, ROTATION_CONFIG_MAP, current, {} if current.get("data") == data else data)
     collection, _slash, name = ROTATION_CONFIG_MAP.rpartition("/")

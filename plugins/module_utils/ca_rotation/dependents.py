@@ -6,12 +6,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from datetime import datetime, timezone
 
 from ..certificates.inventory import CONTROL_PLANE
 from ..common import pem, x509
 from ..common.commands import playbook_command
 from ..common.findings import Finding, warning
+from ..common.times import format_time
 from .checks import CHECK
 from .facts import RotationFacts, RotationRequest
 from .record import CLUSTER_CA, SERVICE_ACCOUNT
@@ -24,10 +24,6 @@ Dependent = tuple[str, str]  # what was found, and the next step
 def _names(names: Sequence[str]) -> str:
     more = f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else ""
     return ", ".join(sorted(names)[:MAX_NAMES]) + more
-
-
-def _time(seconds: float) -> str:
-    return f"{datetime.fromtimestamp(seconds, timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
 
 
 def _authority(certificate: str) -> bytes:
@@ -50,8 +46,8 @@ def in_objects(facts: RotationFacts, outgoing: Mapping[str, str]) -> Iterator[De
 
 def issued_kubeconfigs(facts: RotationFacts, request: RotationRequest, start: float, end: float) -> Iterator[Dependent]:
     """The unexpired credentials that the kubeconfig playbook issued between two times."""
-    found = [one for one in facts.cluster.credentials if one["expires"] > _time(facts.now)]
-    if users := sorted({one["user"] for one in found if _time(start) <= one["created"] <= _time(end)}):
+    found = [one for one in facts.cluster.credentials if one["expires"] > format_time(facts.now)]
+    if users := sorted({one["user"] for one in found if format_time(start) <= one["created"] <= format_time(end)}):
         revoke = playbook_command(
             "kubeconfig", inventory=request.inventory, kubeconfig_action="revoke", kubeconfig_user="USER"
         )

@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from datetime import timedelta
 from typing import Any
 
+from ..common.times import format_time
 from ..common.unchecked import rows
 from ..kube.client import KubeApi, secret_path, token_secrets
 from .cluster import ADMISSION, REQUESTS, name_of
@@ -73,7 +74,7 @@ def recent_objects(api: KubeApi, days: int) -> list[str]:
 
     Pods that have a controller are left out. An administrator can forge both an owner and the time of a change.
     """
-    since, found = f"{api.now() - timedelta(days=days):%Y-%m-%dT%H:%M:%SZ}", []
+    since, found = format_time(api.now() - timedelta(days=days)), []
     for kind, path in SUSPECTS.items():
         for one in api.pages(path):
             time, manager = _last_write(one["metadata"])

@@ -11,9 +11,9 @@ import json
 import os
 from collections.abc import Iterator
 from contextlib import suppress
-from datetime import datetime, timezone
 from typing import Any
 
+from ..common.times import format_time
 from ..common.unchecked import mapping
 from ..host.host import Host
 from .probes import USER
@@ -53,7 +53,7 @@ def _events(path: str, since: float) -> Iterator[dict[str, Any]]:
 
 def audited_clients(host: Host, path: str, since: float) -> list[dict[str, str]]:
     """The last request of each client since a time. `certificate` is a fingerprint, or empty for a stale token."""
-    start, clients = f"{datetime.fromtimestamp(since, timezone.utc):%Y-%m-%dT%H:%M:%S}", {}
+    start, clients = format_time(since).removesuffix("Z"), {}
     for event in _events(host.real(path), since):
         user, time = mapping(event.get("user")), str(event.get("requestReceivedTimestamp") or "")
         credential = str(next(iter(mapping(user.get("extra")).get(CREDENTIAL) or ()), ""))

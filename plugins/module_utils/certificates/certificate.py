@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, fields
-from datetime import datetime, timezone
+from datetime import datetime
 from typing import Any
 
 from ..common.prometheus import Sample, gauge
+from ..common.times import parse_time
 from .inventory import CA, MEMORY
 
-TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"
 PRESENT, ABSENT, UNREADABLE, DAMAGED = "present", "absent", "unreadable", "damaged"
 SAME, OTHER, SILENT, NO_CERTIFICATE, FROM_MEMORY = "same", "other", "not listening", "no certificate", "memory"
 YES, NO, UNKNOWN = "yes", "no", "unknown"
@@ -96,10 +96,6 @@ def parse_certificate(result: Mapping[str, Any]) -> CertificateStatus:
     known = {field.name for field in fields(CertificateStatus)}
     values: dict[str, Any] = {key: tuple(v) if isinstance(v, list) else v for key, v in result.items() if key in known}
     return CertificateStatus(**values)
-
-
-def parse_time(text: str) -> datetime:
-    return datetime.strptime(text, TIME_FORMAT).replace(tzinfo=timezone.utc)
 
 
 def metrics(certificates: Iterable[CertificateStatus]) -> str:

@@ -16,7 +16,8 @@ from datetime import datetime, timedelta
 
 from ..common.commands import playbook_command
 from ..common.report_rows import Row, names
-from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus, parse_time
+from ..common.times import parse_time
+from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
 from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY, MONITORING, NOT_RENEWED, ON_ETCD
 from .unfinished_rotation import EXTEND
 

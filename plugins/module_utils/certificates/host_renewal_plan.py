@@ -16,6 +16,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ..common.commands import playbook_command
+from ..common.times import format_minute
 from ..common.x509 import comparable_name
 from ..errors import InputError
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD
@@ -180,9 +181,9 @@ def due_reason(certificate: InstalledCertificate, request: RenewalRequest) -> st
     if not certificate.key_matches:
         return "its key does not match"
     if left <= timedelta():
-        return f"expired on {certificate.expires:%Y-%m-%d %H:%M} UTC"
+        return f"expired on {format_minute(certificate.expires)}"
     if left <= min(request.within, request.validity / DUE_FRACTION):
-        return f"expires on {certificate.expires:%Y-%m-%d %H:%M} UTC, in {_format_duration(left)}"
+        return f"expires on {format_minute(certificate.expires)}, in {_format_duration(left)}"
     missing = missing_names(certificate, request)
     return f"not valid for {', '.join(missing)}" if missing else "requested" if request.renew_all else ""
 
@@ -262,7 +263,7 @@ def _refusals(
 
 def _expired_ca(name: str, ca: CaStatus) -> str:
     return (
-        f"the CA {name} expired on {ca.expires:%Y-%m-%d %H:%M} UTC, so the certificates that it signs are no longer "
+        f"the CA {name} expired on {format_minute(ca.expires)}, so the certificates that it signs are no longer "
         f"accepted, and renewing them does not help. Extend the CA: {EXTEND}"
     )
 
@@ -278,7 +279,7 @@ def _ca_problems(name: str, ca: CaStatus | None, request: RenewalRequest) -> Ite
         left = ca.expires - request.now
         command = playbook_command("renew_certificates", renew_valid_days=left.days)
         yield (
-            f"the CA {name} expires on {ca.expires:%Y-%m-%d %H:%M} UTC, in {_format_duration(left)}, before a new "
+            f"the CA {name} expires on {format_minute(ca.expires)}, in {_format_duration(left)}, before a new "
             f"certificate would ({_format_duration(request.validity)}). Extend the CA with {EXTEND}"
             f"{f', or renew for the remaining time: {command}' if left.days else ''}"
         )

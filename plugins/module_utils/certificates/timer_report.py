@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..common.prometheus import gauge
+from ..common.times import format_minute
 from .certificate import NOT_AFTER, SERVED_IS_FILE
 from .host_renewal_plan import InstalledCertificate
 from .timer_plan import MANUAL_COMMAND
@@ -36,7 +37,7 @@ class TimerReport:
 
 def journal_lines(report: TimerReport, certificates: Iterable[InstalledCertificate]) -> list[str]:
     first = min(certificates, key=lambda one: one.expires, default=None)
-    next_expiry = f"; {first.location.name} expires first, on {first.expires:%Y-%m-%d %H:%M} UTC" if first else ""
+    next_expiry = f"; {first.location.name} expires first, on {format_minute(first.expires)}" if first else ""
     steps = ", ".join(report.steps)
     text = {
         NOTHING: f"No certificate is due{next_expiry}",

@@ -43,6 +43,17 @@ def host_list(names: Iterable[str]) -> str:
     return shown if len(ordered) <= NAMES_SHOWN else f"{shown} and {len(ordered) - NAMES_SHOWN} more ({len(ordered)})"
 
 
+def aligned(rows: Sequence[Sequence[str]], *, numbers: bool = False) -> list[str]:
+    """Pad each column to its widest cell. With `numbers`, all columns but the first are aligned to the right."""
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    pad = str.rjust if numbers else str.ljust
+    lines = []
+    for first, *others in rows:
+        cells = [first.ljust(widths[0]), *map(pad, others, widths[1:])]
+        lines.append("  ".join(cells).rstrip())
+    return lines
+
+
 def table(header: Sequence[str], rows: Sequence[Sequence[str]], width: int) -> list[str]:
     """Format a table. The last two columns share the remaining width and are wrapped."""
     fixed = len(header) - 2
@@ -88,10 +99,7 @@ def plan_text(state: str, contact: str, hosts: Mapping[str, str], width: int = 1
     joins = sum(action in ("init", "join_control_plane", "join_worker") for action in hosts.values())
     lines = [f"{title}. {joins} of {len(hosts)} hosts join."]
     if len(hosts) <= HOSTS_SHOWN:
-        size = max((len(name) for name in hosts), default=0)
-        lines += [
-            f"  {name.ljust(size)}  {ACTIONS.get(hosts[name], hosts[name])}" for name in sorted(hosts, key=natural)
-        ]
+        lines += aligned([(f"  {name}", ACTIONS.get(hosts[name], hosts[name])) for name in sorted(hosts, key=natural)])
         return "\n".join(lines)
     for action, text in ACTIONS.items():
         names = [name for name, chosen in hosts.items() if chosen == action]

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timezone
 from typing import Any
 
 from ..common.commands import playbook_command
+from ..common.text_tables import aligned
+from ..common.times import format_minute
 from ..verify.last_drill import AS_EXPECTED
 from .recording import BASELINE, END, FAILURE, SLOW_SECONDS
 
@@ -151,10 +152,6 @@ def history_entry(result: DrillResult, verdict: str) -> dict[str, Any]:
     }
 
 
-def day(at: float) -> str:
-    return datetime.fromtimestamp(at, tz=timezone.utc).strftime("%Y-%m-%d %H:%M UTC")
-
-
 def measured_phases(drill: Mapping[str, Any]) -> dict[str, str]:
     """Return the measured phases with their names, or no phases if nothing was stopped."""
     found = drill["measurement"]["phases"]
@@ -197,11 +194,10 @@ def _requests_text(requests: Mapping[str, Any]) -> str:
 def report_text(drill: Mapping[str, Any], files: Sequence[str]) -> str:
     """Format the results for a terminal, with the verdict on the last line."""
     rows = [("WHAT", "MEASURED", "EXPECTED"), *figures(drill)]
-    widths = [max(len(row[column]) for row in rows) for column in range(2)]
-    lines = ["  ".join([row[0].ljust(widths[0]), row[1].ljust(widths[1]), row[2]]).rstrip() for row in rows]
+    lines = aligned(rows)
     lines += [f"report: {path}" for path in files]
     last = max((float(entry["at"]) for entry in drill["earlier"]), default=0.0)
-    lines += [f"previous run of this drill: {day(last)}"] if last else []
+    lines += [f"previous run of this drill: {format_minute(last)}"] if last else []
     return "\n".join([*lines, *drill["reasons"], summary(drill)])
 
 

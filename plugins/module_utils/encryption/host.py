@@ -15,6 +15,7 @@ import os
 import time
 
 from ..common.commands import playbook_command
+from ..common.times import format_stamp
 from ..errors import InputError
 from ..host.atomic_write import leftovers
 from ..kube.kubeconfig import load_yaml
@@ -82,7 +83,7 @@ def process_start_time(process: int, proc: str = "/proc") -> float:
 
 def archive_config(path: str, now: float) -> str:
     """Keep a copy of the file, because older etcd snapshots need the keys that are about to be dropped."""
-    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(now))
+    stamp = format_stamp(now)
     copy = f"{os.path.dirname(path)}/retired-{stamp}.yaml"
     os.link(path, copy)
     return copy

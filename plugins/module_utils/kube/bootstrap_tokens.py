@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
+from ..common.times import format_time, parse_time
 from ..errors import InputError
 
 SECRET_TYPE = "bootstrap.kubernetes.io/token"  # noqa: S105 - a type name, not a secret
@@ -29,7 +30,6 @@ _ALPHABET = string.ascii_lowercase + string.digits
 _TOKEN = re.compile(r"([a-z0-9]{6})\.([a-z0-9]{16})")
 _ID = re.compile(r"[a-z0-9]{6}")
 _GROUP = re.compile(r"system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]")
-_TIME = re.compile(r"(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.\d+)?(?:[Zz]|([+-]\d\d:\d\d))")
 
 
 @dataclass(frozen=True)
@@ -139,7 +139,7 @@ def public_part(secret: Mapping[str, Any]) -> tuple[str, str, datetime | None]:
     data, name = secret.get("data") or {}, str((secret.get("metadata") or {}).get("name", ""))
     expiration = decode(data, "expiration")
     token_id = decode(data, "token-id") or name.replace(SECRET_PREFIX, "", 1)
-    return token_id, decode(data, "description"), parse_time(expiration) if expiration else None
+    return token_id, decode(data, "description"), parse_time(expiration).replace(microsecond=0) if expiration else None
 
 
 def from_secret(secret: Mapping[str, Any]) -> BootstrapToken:
@@ -177,22 +177,6 @@ def decode(data: Mapping[str, Any], key: str) -> str:
         return base64.b64decode(data.get(key) or "", validate=True).decode()
     except (binascii.Error, ValueError):
         raise InputError("A token's Secret contains invalid base64", found=f"key {key}") from None
-
-
-def format_time(moment: datetime) -> str:
-    """RFC 3339 in UTC, whole seconds, as Kubernetes writes it."""
-    return moment.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def parse_time(text: str) -> datetime:
-    """RFC 3339, any offset; fractions of a second are dropped."""
-    match = _TIME.fullmatch(text)
-    try:
-        if match is not None:
-            return datetime.fromisoformat(f"{match[1]}T{match[2]}{match[3] or '+00:00'}").astimezone(timezone.utc)
-    except (ValueError, OverflowError):
-        pass
-    raise InputError("The time is not RFC 3339", found=repr(text), next_step="Write it like 2026-01-31T12:00:00Z")
 
 
 def expiry_problem(token: BootstrapToken | None, now: datetime, least: timedelta) -> str:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
+from ..common.times import format_time
 from ..errors import InputError
 from . import bootstrap_tokens as tokens
 from .drain_plan import CORDON_ANNOTATION, Pod
@@ -62,7 +63,7 @@ def bootstrap_tokens(secrets: Iterable[Object], now: datetime) -> list[dict[str,
             token = tokens.from_secret(secret)
         except InputError:
             continue
-        expires = tokens.format_time(token.expires) if token.expires else ""
+        expires = format_time(token.expires) if token.expires else ""
         public = {"token_id": token.token_id, "expires": expires, "description": token.description}
         found.append({**public, "expired": token.expired(now), "usages": list(token.usages)})
     return sorted(found, key=lambda entry: str(entry["token_id"]))

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ..common.times import format_time
 from ..common.x509 import ca_hash
 from ..errors import KubeadmError
-from . import bootstrap_tokens as tokens
 from . import cluster_info
 from .client import KubeApi, node_path, secret_path, token_secrets
 from .uploaded_certs import CERTS_SECRET
@@ -45,5 +45,5 @@ def read(api: KubeApi, ca_pem: str) -> dict[str, Any]:
         "tokens": cluster_info.bootstrap_tokens(token_secrets(api), api.now()),
         "certs_secret": api.find(secret_path(CERTS_SECRET)) is not None,
         "ca_sha256": ca_hash(ca_pem) if ca_pem else "",
-        "server_time": tokens.format_time(api.now()),
+        "server_time": format_time(api.now()),
     }

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from datetime import datetime, timezone
+from datetime import datetime
 from typing import Any
 
 from ..common import polling
+from ..common.times import try_parse_time
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 # A kubelet renews its Lease every 10 s, and can take up to 45 s to abandon a hung connection. The node controller
@@ -20,11 +21,8 @@ SILENT_SECONDS = 50.0
 def renewal_time(lease: Mapping[str, Any] | None) -> datetime | None:
     """When the kubelet renewed its Lease, on its own clock; None without a valid Lease."""
     text = str(((lease or {}).get("spec") or {}).get("renewTime") or "")
-    try:
-        renewed = datetime.fromisoformat(text.replace("Z", "+00:00"))
-    except ValueError:
-        return None
-    return renewed if renewed.tzinfo else renewed.replace(tzinfo=timezone.utc)
+    # A time without an offset is taken as UTC.
+    return try_parse_time(text) or try_parse_time(f"{text}Z")
 
 
 def lease_age(lease: Mapping[str, Any] | None, now: datetime) -> float | None:

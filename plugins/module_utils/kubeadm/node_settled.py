@@ -12,10 +12,10 @@ import itertools
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
 from typing import Any
 
 from ..common import polling
+from ..common.times import try_parse_time
 from ..errors import CommandError
 from ..kube.node import is_ready, read_node
 
@@ -74,10 +74,8 @@ def unready_pods(pods: Sequence[Mapping[str, Any]], images: Mapping[str, str]) -
 
 
 def _epoch(text: str) -> float:
-    try:
-        return datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
-    except ValueError:
-        return 0.0
+    moment = try_parse_time(text)
+    return moment.timestamp() if moment else 0.0
 
 
 def _restarted(previous: Mapping[str, tuple[int, ...]], now: Mapping[str, tuple[int, ...]]) -> tuple[str, ...]:

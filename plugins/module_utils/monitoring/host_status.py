@@ -20,7 +20,6 @@ from ..certificates.certificate import (
     PRESENT,
     SAME,
     SILENT,
-    TIME_FORMAT,
     UNKNOWN,
     YES,
     CertificateStatus,
@@ -28,6 +27,7 @@ from ..certificates.certificate import (
 from ..certificates.inventory import CA, KUBECONFIG, MEMORY, CertificateLocation
 from ..common import x509
 from ..common.prometheus import gauge
+from ..common.times import format_time
 from ..errors import InputError, KubeadmError
 
 CONFIG_PATH = "/etc/quorum-kubeadm/host-metrics.json"
@@ -104,8 +104,8 @@ def _status(
         base,
         signed=signed,
         served=state,
-        not_before=start.strftime(TIME_FORMAT),
-        not_after=end.strftime(TIME_FORMAT),
+        not_before=format_time(start),
+        not_after=format_time(end),
     )
 
 

@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
 from typing import Any
 
+from ..common.times import parse_time
 from ..kube.client import KubeApi
 from .cron import next_run
 
@@ -67,4 +67,4 @@ def _completions(schedule: Object, backups: Sequence[Object]) -> Iterable[float]
 
 
 def _seconds(text: str | None) -> float:
-    return datetime.strptime(text, "%Y-%m-%dT%H:%M:%S%z").timestamp() if text else 0.0
+    return parse_time(text).timestamp() if text else 0.0

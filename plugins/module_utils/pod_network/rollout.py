@@ -12,6 +12,7 @@ from datetime import datetime
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.times import parse_time
 from ..errors import RefusedError
 from ..kube.node import condition, is_ready
 from ..kube.pod_templates import label_selector
@@ -80,7 +81,7 @@ def progress(raw: Mapping[str, Any]) -> Progress:
 def late_pod(pods: Iterable[Mapping[str, Any]], now: datetime) -> str:
     """Describe the first pod that is overdue for becoming ready, or return "" if there is none."""
     for pod in pods:
-        since = datetime.strptime(pod["metadata"]["creationTimestamp"], "%Y-%m-%dT%H:%M:%S%z")
+        since = parse_time(pod["metadata"]["creationTimestamp"])
         if not is_ready(pod) and (now - since).total_seconds() > LATE_SECONDS:
             reason = condition(pod, "Ready").get("message") or "its containers have not started"
             return f"{pod['metadata']['name']} on {pod['spec'].get('nodeName') or 'no node'}: {reason}"

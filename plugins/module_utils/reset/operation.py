@@ -9,6 +9,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from ..common.times import format_stamp
 from ..host.host import Host
 from .checks import check_membership, check_name, check_node, check_owner, read_etcd_urls
 from .cluster import ResetDependencies
@@ -41,7 +42,7 @@ def reset(
 ) -> dict[str, Any]:
     dependencies = dependencies or ResetDependencies()
     facts = check_host(host, params, dependencies)
-    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    stamp = format_stamp(time.time())
     steps = plan(facts, stamp=stamp, delete_data=params["delete_data"])
     networks, grace, timeout = facts.network.networks, params["grace_seconds"], params["timeout"]
     runner = ResetRunner(host, networks, grace=grace, timeout=timeout, kill=dependencies.kill)

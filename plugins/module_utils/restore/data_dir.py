@@ -9,11 +9,11 @@ import fcntl
 import glob
 import os
 import shutil
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
 from ..common import polling
+from ..common.times import format_stamp
 from ..errors import CommandError, RefusedError
 from ..host.atomic_write import move, new_file, sync_path
 from ..host.host import Host
@@ -198,7 +198,7 @@ class DataDir:
                 os.unlink(self.snapshot_path)
 
     def archive_name(self, now: float) -> str:
-        return f"{KEPT_DATA}{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime(now))}"
+        return f"{KEPT_DATA}{format_stamp(now)}"
 
     def activate(self, archive: str) -> None:
         """Two renames. After an interruption between them there is no `member`, and the next run does the second."""

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import calendar
 import re
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -13,9 +12,10 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from ..common.times import try_parse_stamp
 from ..errors import KubeadmError, RefusedError
 from ..snapshot.etcdutl import SnapshotStatus
-from ..snapshot.file import LOG_SEGMENT, STAMP, required_space
+from ..snapshot.file import LOG_SEGMENT, required_space
 from ..snapshot.run import SnapshotIo, read_snapshot, require_space
 from .data_dir import DataDir
 from .data_dir_plan import (
@@ -74,7 +74,8 @@ def verify_snapshot(io: RestoreIo, path: str) -> VerifiedSnapshot:
     io.snapshots.tools.require("status")
     contents, status = read_snapshot(io.snapshots, path, path), io.snapshots.tools.status(path)
     stamp = TIME_IN_NAME.search(path)
-    taken = float(calendar.timegm(time.strptime(stamp.group(1), STAMP))) if stamp else io.data.modified_at(path)
+    stamped = try_parse_stamp(stamp.group(1)) if stamp else None
+    taken = stamped.timestamp() if stamped else io.data.modified_at(path)
     cas = tuple(io.snapshot_cas(path))
     return VerifiedSnapshot(
         path, contents.sha256, contents.size, status.revision, status.total_keys, taken, status.version, cas

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.times import in_utc
 from ..etcd.quorum import quorum
 from .data_dir_plan import ACTIVATED, NONE, PREPARED
 
@@ -77,8 +77,8 @@ class RecoverRequest:
     confirmation: str = ""
 
 
-def format_time(seconds: float) -> str:
-    return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(seconds)) if seconds else "at an unknown time"
+def describe_time(seconds: float) -> str:
+    return f"{in_utc(seconds):%Y-%m-%d %H:%M:%S} UTC" if seconds else "at an unknown time"
 
 
 def format_age(seconds: float) -> str:
@@ -98,7 +98,7 @@ def describe_host(host: EtcdHost, now: float) -> str:
         return f"{host.name}: no data"
     runs = "etcd is running" if host.etcd.get("runs") else "etcd is not running"
     term, index = host.last_entry
-    text = f"{host.name}: {runs}, last entry {index} of term {term}, written {format_time(host.last_write)}"
+    text = f"{host.name}: {runs}, last entry {index} of term {term}, written {describe_time(host.last_write)}"
     since = f", {format_age(now - host.last_write)} ago" if host.last_write else ""
     interrupted = f"; a recovery was interrupted here: {host.phase}" if host.phase != NONE else ""
     return text + since + "".join(f", alarm {alarm}" for alarm in host.alarms) + interrupted
@@ -112,13 +112,13 @@ def data_loss(
     if revision is not None:
         return [
             f"To be restored: the snapshot {request.snapshot} on {chosen.name}, revision {revision}, taken "
-            f"{format_time(taken)}, {format_age(now - taken)} ago.",
+            f"{describe_time(taken)}, {format_age(now - taken)} ago.",
             "Lost: everything that was written after it, on all members.",
         ]
     term, index = chosen.last_entry
     return [
         f"To be restored: the data of {chosen.name}, up to entry {index} of term {term}, written "
-        f"{format_time(chosen.last_write)}, {format_age(now - chosen.last_write)} ago.",
+        f"{describe_time(chosen.last_write)}, {format_age(now - chosen.last_write)} ago.",
         f"Lost: {', '.join(others) or 'no other member'}, and every write that {chosen.name} has not received: etcd "
         f"acknowledges a write as soon as {quorum(len(voters))} of {len(voters)} members have it.",
     ]

@@ -16,7 +16,7 @@ from ..errors import InputError
 from ..kubeadm.static_pods import API, ETCD
 from ..snapshot.file import required_space
 from .data_dir_plan import ACTIVATED, NONE, PREPARED, snapshot_identity
-from .recover_facts import EtcdHost, describe_host, format_age, format_time
+from .recover_facts import EtcdHost, describe_host, describe_time, format_age
 from .revisions import MAX_CLOCK_SKEW, low_revision_problems, token_time
 
 
@@ -151,7 +151,7 @@ def data_loss(hosts: Sequence[RestoreHost], source: RestoreHost, foreign: str, n
     taken = float(snapshot["taken"])
     lines = [
         f"To be restored: {snapshot['path']} on {source.name}, {snapshot['size']} bytes, revision "
-        f"{snapshot['revision']} with {snapshot['total_keys']} keys, taken {format_time(taken)}, "
+        f"{snapshot['revision']} with {snapshot['total_keys']} keys, taken {describe_time(taken)}, "
         f"{format_age(now - taken)} ago.",
         "Lost: everything that was written after it, on all members.",
     ]
@@ -171,7 +171,7 @@ def describe_restore_host(host: RestoreHost, now: float) -> str:
     if not host.reachable or host.etcd.get("damage") or not host.etcd.get("cluster_id"):
         return describe_host(host, now) + stopped
     runs = "etcd is running" if host.etcd.get("runs") else "etcd is not running"
-    cluster, written = str(host.etcd["cluster_id"])[:8], format_time(host.last_write)
+    cluster, written = str(host.etcd["cluster_id"])[:8], describe_time(host.last_write)
     interrupted = f"; a restore was interrupted here: {host.phase}" if host.phase != NONE else ""
     alarms = "".join(f", alarm {alarm}" for alarm in host.alarms)
     return f"{host.name}: {runs}, cluster {cluster}, last written {written}{alarms}{interrupted}{stopped}"

@@ -15,7 +15,7 @@ import re
 from collections.abc import Sequence
 
 from ..errors import InputError
-from .recover_facts import EtcdHost, format_age, format_time
+from .recover_facts import EtcdHost, describe_time, format_age
 
 LEAST_BUMP = 1_000_000_000
 # This is far above the write rate of any etcd, so no cluster overtakes the clock.
@@ -70,8 +70,8 @@ def clock_problems(hosts: Sequence[EtcdHost], now: float) -> list[str]:
         for host in far
     )
     return [
-        f"the controller's clock says {format_time(now)}, which is {found}. etcd's new revision is derived from it and "
-        "can never be lowered. Correct the clock that is wrong (timedatectl)"
+        f"the controller's clock says {describe_time(now)}, which is {found}. etcd's new revision is derived from it "
+        "and can never be lowered. Correct the clock that is wrong (timedatectl)"
     ]
 
 
@@ -83,7 +83,7 @@ def low_revision_problems(hosts: Sequence[EtcdHost], source: int, token: str) ->
     if result <= newest.revision + PER_SECOND:
         found = f"the restored data would continue at revision {result}, but {newest.name} is at {newest.revision}"
     elif seconds is not None and (seconds + MAX_CLOCK_SKEW - EPOCH) * PER_SECOND <= source:
-        found = f"the clock ({format_time(seconds)}) gives a revision that is not above the data's own, {source}"
+        found = f"the clock ({describe_time(seconds)}) gives a revision that is not above the data's own, {source}"
     else:
         return []
     return [

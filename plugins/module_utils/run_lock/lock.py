@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta
 from typing import Any
 
+from ..common.times import format_micro_time, format_time, try_parse_time
 from ..errors import RefusedError
 
 NAMESPACE, NAME = "kube-system", "quorum-kubeadm"
@@ -61,27 +62,8 @@ class LeaseDecision:
     holder: LockHolder | None = None
 
 
-def micro_time(when: datetime) -> str:
-    """A time in the API's MicroTime format."""
-    return when.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
-
-
-def format_time(when: datetime) -> str:
-    """Format a time for messages."""
-    return when.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def _parse_time(text: Any) -> datetime | None:
-    for form in ("%Y-%m-%dT%H:%M:%S.%fZ", "%Y-%m-%dT%H:%M:%SZ"):
-        try:
-            return datetime.strptime(str(text), form).replace(tzinfo=timezone.utc)
-        except ValueError:
-            continue
-    return None
-
-
 def _end_of_lease(spec: Mapping[str, Any]) -> datetime | None:
-    renewed = _parse_time(spec.get("renewTime"))
+    renewed = try_parse_time(spec.get("renewTime"))
     return renewed and renewed + timedelta(seconds=int(spec.get("leaseDurationSeconds") or 0))
 
 
@@ -91,7 +73,7 @@ def lease_holder(lease: Mapping[str, Any] | None, now: datetime) -> LockHolder |
     until = _end_of_lease(spec)
     if not spec.get("holderIdentity") or until is None or until <= now:
         return None
-    since = _parse_time(spec.get("acquireTime"))
+    since = try_parse_time(spec.get("acquireTime"))
     annotations = (lease or {}).get("metadata", {}).get("annotations") or {}
     return LockHolder(
         spec["holderIdentity"],
@@ -125,13 +107,13 @@ def _lease_object(lease: Mapping[str, Any] | None, run: RunIdentity, now: dateti
     spec: Object = {
         "holderIdentity": run.id,
         "leaseDurationSeconds": LEASE_SECONDS,
-        "renewTime": micro_time(now),
+        "renewTime": format_micro_time(now),
         "leaseTransitions": token,
     }
     if lease:
         metadata["resourceVersion"] = lease["metadata"]["resourceVersion"]
     if not lease or (lease.get("spec") or {}).get("holderIdentity") != run.id:
-        spec["acquireTime"] = micro_time(now)
+        spec["acquireTime"] = format_micro_time(now)
     return {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
 
 
@@ -154,7 +136,7 @@ def lock_file_holder(lock_file: Mapping[str, Any] | None, mine: Mapping[str, Any
         return None
     if (lock_file.get("place"), lock_file.get("cluster")) == (mine["place"], mine["cluster"]):
         return None
-    times = (datetime.fromtimestamp(float(lock_file.get(key) or 0), timezone.utc) for key in ("since", "until"))
+    times = (float(lock_file.get(key) or 0) for key in ("since", "until"))
     return LockHolder(str(lock_file.get("run")), str(lock_file.get("playbook") or ""), *map(format_time, times))
 
 

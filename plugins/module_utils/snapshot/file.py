@@ -10,10 +10,10 @@ from __future__ import annotations
 
 import re
 import struct
-import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ..common.times import format_stamp
 from ..errors import InputError
 
 CHECKSUM_SIZE = 32
@@ -26,7 +26,6 @@ MAGIC, VERSION = 0xED0CDAED, 2
 PAGE_SIZES = (4096, 8192, 16384, 32768, 65536)
 HEAD = PAGE_SIZES[-1] + PAGE_HEADER + META.size
 CLUSTER = re.compile(r"[A-Za-z0-9](?:[-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?", re.ASCII)
-STAMP = "%Y%m%dT%H%M%SZ"
 # In addition to the database, a restore needs one WAL segment, and running etcd on the result needs a second one.
 LOG_SEGMENT = 64 << 20
 LOG_SEGMENTS = {"restore": 1, "drill": 2}
@@ -109,7 +108,7 @@ def check_cluster(name: str) -> str:
 
 
 def file_name(cluster: str, revision: int, now: float) -> str:
-    return f"etcd-{cluster}-r{revision}-{time.strftime(STAMP, time.gmtime(now))}.db"
+    return f"etcd-{cluster}-r{revision}-{format_stamp(now)}.db"
 
 
 def snapshots_of(names: Sequence[str], cluster: str) -> list[str]:

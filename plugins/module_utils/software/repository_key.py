@@ -11,11 +11,11 @@ and rejects it once it has expired. sqv (Debian 13) requires a self-signature th
 from __future__ import annotations
 
 import os
-import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
+from ..common.times import in_utc
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..releases.download_sources import REPOSITORY, repository_of
 from ..releases.versions import newest_version
@@ -107,7 +107,7 @@ def find_key(source: KeySource, opener: Opener | None, now: float) -> KeyFile:
 def _checked(text: str, key: OpenPgpKey, source: KeySource, found: KeyDownloads, now: float) -> KeyFile:
     if _lasts([key], now):
         return KeyFile(text)
-    when = time.strftime("%Y-%m-%d at %H:%M UTC", time.gmtime(key.expires))
+    when = f"{in_utc(key.expires):%Y-%m-%d at %H:%M} UTC"
     step = _renewal_step(source)
     if key.expires > now:
         return KeyFile(text, warning=f"The package repository's key expires on {when}. {step}.")

@@ -15,6 +15,7 @@ from ..common import x509 as pki
 from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.kubelet_values import amount
+from ..common.times import format_minute
 from ..common.validators import NotAllowedError
 from ..errors import KubeadmError
 from .facts import KUBELET_CONFIG, DiskSpace, HostUpgradeFacts, KubeletFacts
@@ -169,13 +170,13 @@ def _certificate(host: str, path: str, pem: str, now: datetime, *, renews: bool)
     start, end = max(periods, key=lambda period: period[1])
     kind, soon = ("CA", AUTHORITY_WARNING) if authority else ("certificate", LEAF_WARNING)
     if end <= now:
-        text = f"{path}: the {kind} expired on {end:%Y-%m-%d %H:%M} UTC"
+        text = f"{path}: the {kind} expired on {format_minute(end)}"
         yield fatal(host, "certificate", text, _renewal(path, authority))
     elif start > now:
-        text = f"{path}: the {kind} is not valid before {start:%Y-%m-%d %H:%M} UTC, and it is {now:%Y-%m-%d %H:%M} UTC"
+        text = f"{path}: the {kind} is not valid before {format_minute(start)}, and it is {format_minute(now)}"
         yield fatal(host, "certificate", text, "Correct the clocks of the host and of the controller")
     elif end - now < soon:
-        text = f"{path}: the {kind} expires on {end:%Y-%m-%d %H:%M} UTC, in {(end - now).days} days"
+        text = f"{path}: the {kind} expires on {format_minute(end)}, in {(end - now).days} days"
         is_renewed = renews and not authority and path != KUBELET_CLIENT
         step = "Nothing: kubeadm upgrade renews it" if is_renewed else _renewal(path, authority)
         yield warning(host, "certificate", text, step)

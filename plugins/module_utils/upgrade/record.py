@@ -9,14 +9,11 @@ Each event is stored as one line, so the record of an interrupted run is complet
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timezone
 from typing import Any
 
+from ..common.times import format_time
+
 Event = Mapping[str, Any]
-
-
-def utc_time(epoch: float) -> str:
-    return datetime.fromtimestamp(epoch, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def record(events: Sequence[Event]) -> dict[str, Any]:
@@ -30,8 +27,8 @@ def record(events: Sequence[Event]) -> dict[str, Any]:
         "operation": plan.get("operation", "upgrade"),
         "from": plan.get("running", []),
         "to": plan.get("target", ""),
-        "began": utc_time(started),
-        "ended": utc_time(float(ended["at"])) if ended else None,
+        "began": format_time(started),
+        "ended": format_time(float(ended["at"])) if ended else None,
         "seconds": round(float(ended["at"]) - started, 1) if ended else None,
         "result": str(ended["event"]) if ended else "unfinished",
         "problem": ended.get("problem", "") if ended else "",
@@ -71,7 +68,7 @@ def _steps(events: Sequence[Event], started: float) -> list[dict[str, Any]]:
             # `told` is the old name of `summary`.
             steps.append(
                 {
-                    "at": utc_time(at),
+                    "at": format_time(at),
                     "node": node,
                     "step": event["step"],
                     "summary": summary,

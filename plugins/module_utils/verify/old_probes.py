@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import datetime, timezone
 from urllib.parse import urlencode
 
+from ..common.times import parse_time
 from ..kube.drain_plan import PROBE_LABEL as LABEL
 from .probe_manifests import Object
 from .probe_pods import NAMESPACES, ProbeApi
@@ -22,8 +22,8 @@ def old_namespaces(namespaces: Sequence[Object], now: float) -> list[str]:
     old = []
     for item in namespaces:
         meta = item.get("metadata") or {}
-        created = datetime.strptime(str(meta.get("creationTimestamp")), "%Y-%m-%dT%H:%M:%SZ")
-        age = now - created.replace(tzinfo=timezone.utc).timestamp()
+        created = parse_time(str(meta.get("creationTimestamp")))
+        age = now - created.timestamp()
         if age > LEFTOVER_SECONDS and (meta.get("labels") or {}).get(LABEL) == "probe":
             old.append(str(meta.get("name")))
     return old

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import datetime
 from typing import Any
 
 from ..common.report_rows import Row, counted, names
+from ..common.times import parse_time
 from ..errors import ApiError, UnreachableError
 from .probe_pods import NAMESPACES, ProbeApi
 
@@ -56,7 +56,7 @@ def check_api_latency(api: ProbeApi, endpoint: str, clock: Callable[[], float]) 
 
 
 def _seconds(timestamp: str) -> float:
-    return datetime.strptime(timestamp, "%Y-%m-%dT%H:%M:%S%z").timestamp()
+    return parse_time(timestamp).timestamp()
 
 
 def startup_seconds(pods: Iterable[Mapping[str, Any]]) -> dict[str, int]:

@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from ...module_utils.common.text_tables import aligned
+
 NO_ROLE = "(no role)"
 OUTCOMES = ("ok", "changed", "skipped", "failed", "ignored", "unreachable")
 
@@ -178,14 +180,7 @@ def table(report: Mapping[str, Any], hosts_shown: int) -> list[str]:
     lines += [["host", *heads]]
     lines += [_cells(host, hosts[host]) for host in busiest[:hosts_shown]]
     lines += [_cells("all", totals)]
-    widths = [max(len(line[column]) for line in lines) for column in range(len(lines[0]))]
-    return [
-        "  ".join(
-            cell.ljust(width) if not column else cell.rjust(width)
-            for column, (cell, width) in enumerate(zip(line, widths, strict=True))
-        )
-        for line in lines
-    ]
+    return aligned(lines, numbers=True)
 
 
 def _cells(name: str, row: Mapping[str, float]) -> list[str]:

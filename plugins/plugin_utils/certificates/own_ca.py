@@ -24,6 +24,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from ...module_utils.certificates.own_ca_variables import VARIABLES, CaVariables
 from ...module_utils.common import addresses
+from ...module_utils.common.times import format_minute
 from ...module_utils.common.user_text import pem
 from ...module_utils.common.x509 import same_ca
 from ...module_utils.errors import InputError
@@ -296,7 +297,7 @@ def _authority_problem(certificate: x509.Certificate, depth: int, *, needs_key_u
 def _validity_problem(certificate: x509.Certificate, now: datetime, lifetime: timedelta) -> tuple[str, str] | None:
     start, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
     if start > now:
-        return f"is not valid before {start:%Y-%m-%d %H:%M} UTC", "Check the controller's clock, or wait until then"
+        return f"is not valid before {format_minute(start)}", "Check the controller's clock, or wait until then"
     if end < now + lifetime:
         found = f"expired on {end:%Y-%m-%d}" if end < now else f"expires on {end:%Y-%m-%d}, in less than a year"
         return found, "Request a certificate that is valid for several years"

@@ -35,7 +35,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certif
     PRESENT,
     SAME,
     SILENT,
-    TIME_FORMAT,
     UNKNOWN,
     YES,
     CertificateStatus,
@@ -47,6 +46,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     MEMORY,
     CertificateLocation,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 
 NEEDS_HOST_NAMES = ("apiserver", "etcd-server", "etcd-peer", "kubelet-serving")
 
@@ -121,8 +121,8 @@ class CertificateParser:
             subject=first.subject.rfc4514_string(),
             issuer=first.issuer.rfc4514_string(),
             serial=serial_number(first),
-            not_before=first.not_valid_before_utc.strftime(TIME_FORMAT),
-            not_after=end.strftime(TIME_FORMAT),
+            not_before=format_time(first.not_valid_before_utc),
+            not_after=format_time(end),
             seconds_left=int((end - self.now).total_seconds()),
             sans=sans,
             lacks=tuple(name for name in self._required_names(location) if name not in sans),
@@ -149,7 +149,7 @@ class CertificateParser:
         signers = [one for one in cas if _is_signed_by(one, chain[0])]
         result: dict[str, Any] = {"signed": (YES if signers else NO) if cas else UNKNOWN}
         if signers and location.signer:
-            result["signer_not_after"] = max(one.not_valid_after_utc for one in signers).strftime(TIME_FORMAT)
+            result["signer_not_after"] = format_time(max(one.not_valid_after_utc for one in signers))
         if location.kind == KUBECONFIG:
             result["trusts"] = _trust(cas, ca_pem)
         return result

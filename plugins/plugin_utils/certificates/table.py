@@ -13,11 +13,11 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import (
     CertificateStatus,
-    parse_time,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA, MEMORY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import aligned, natural
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import parse_time
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 
 HEADER = ("STATUS", "CERTIFICATE", "HOST", "EXPIRES (UTC)", "LEFT", "SIGNED BY", "SERVED")
@@ -56,11 +56,10 @@ def table(certificates: Sequence[CertificateStatus], rows: Sequence[Row], now: d
         if group[0].served_port and group[0].sans and len(group) < FOLD_FROM:
             notes[len(cells)] = f"valid for {names(group[0].sans)}"
         cells.append(_line(group, status, now))
-    widths = [max(len(line[column]) for line in cells) for column in range(len(HEADER))]
+    indent = " " * (max(len(line[0]) for line in cells) + 4)
     lines: list[str] = []
-    for number, line in enumerate(cells):
-        lines.append("  ".join(cell.ljust(width) for cell, width in zip(line, widths)).rstrip())
-        indent = " " * (widths[0] + 4)
+    for number, line in enumerate(aligned(cells)):
+        lines.append(line)
         lines += textwrap.wrap(notes.get(number, ""), NAMES_WIDTH, initial_indent=indent, subsequent_indent=indent)
     return "\n".join(lines)
 

@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_minute
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.recording import END, FAILURE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.report import (
     EXPECTED,
-    day,
     figures,
     measured_phases,
     summary,
@@ -56,7 +56,7 @@ def report_page(drill: Drill) -> str:
         "drill_report.html.j2",
         title=summary(drill),
         passed=drill["verdict"] == AS_EXPECTED,
-        facts=[drill["cluster"], drill["version"], day(drill["at"]), f"by {drill['by']}", *plan["roles"]],
+        facts=[drill["cluster"], drill["version"], format_minute(drill["at"]), f"by {drill['by']}", *plan["roles"]],
         explanation=[*drill["reasons"], drill["next_step"]],
         plan=plan,
         waits=_waits(drill),
@@ -67,8 +67,8 @@ def report_page(drill: Drill) -> str:
         events=[(f"{at:g} s", host, event) for at, host, event in measurement["events"]],
         history=_history(drill),
         runs=len(drill["earlier"]) + 1,
-        first_day=day([*drill["earlier"], drill][0]["at"]),
-        last_day=day(drill["at"]),
+        first_day=format_minute([*drill["earlier"], drill][0]["at"]),
+        last_day=format_minute(drill["at"]),
         checks=[(row["status"], row["check"], row["subject"], row["found"]) for row in plan["checks"]],
     )
 

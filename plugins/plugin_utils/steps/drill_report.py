@@ -31,13 +31,13 @@ import getpass
 import json
 import os
 import socket
-import time
 from collections.abc import Mapping
 from typing import Any
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_stamp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.recording import FAILURE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import write_file
@@ -75,7 +75,7 @@ def result_of_drill(options: Mapping[str, Any]) -> report.DrillResult:
 def write_reports(directory: str, document: Mapping[str, Any]) -> list[str]:
     """Write the JSON and HTML reports. Their names include the start time, so earlier reports are kept."""
     drill = document["drill"]
-    started = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(float(drill["at"])))
+    started = format_stamp(float(drill["at"]))
     path = os.path.join(directory, f"{started}-{drill['plan']['drill']}")
     texts = {f"{path}.json": json.dumps(document, indent=1) + "\n", f"{path}.html": report_page(drill)}
     try:

@@ -11,6 +11,8 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Any
 
+from ...module_utils.common.text_tables import aligned
+
 Row = Mapping[str, str]
 
 STATUSES = ("ok", "warn", "fail")
@@ -29,9 +31,7 @@ def table(rows: Sequence[Row], notes: Sequence[str], last: str = "") -> str:
     cells = [("STATUS", "CHECK", "SUBJECT", "FOUND")]
     for row in ordered:
         cells += _lines(row)
-    widths = [max(len(line[column]) for line in cells) for column in range(3)]
-    lines = ["  ".join([*(line[i].ljust(widths[i]) for i in range(3)), line[3]]).rstrip() for line in cells]
-    return "\n".join([*lines, *(f"note: {note}" for note in notes), last or verdict(rows)])
+    return "\n".join([*aligned(cells), *(f"note: {note}" for note in notes), last or verdict(rows)])
 
 
 def verdict(rows: Sequence[Row]) -> str:

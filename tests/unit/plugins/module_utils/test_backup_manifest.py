@@ -15,6 +15,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import manifest as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import BackupManifest, ManifestFile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 
 NOW = 1_780_000_000.0
@@ -27,7 +28,7 @@ GOOD = BackupManifest(
     revision=42,
     total_keys=7,
     hash="1f",
-    taken_at=subject.iso(NOW),
+    taken_at=format_time(NOW),
     taken_by="cp1",
     etcd_version="3.6.16",
     kube_version="1.36.3",

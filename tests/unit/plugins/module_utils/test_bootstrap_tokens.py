@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import re
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
@@ -67,38 +66,6 @@ def test_tokens_are_random() -> None:
     assert len(made) == 200
     assert all(re.fullmatch(r"[a-z0-9]{6}\.[a-z0-9]{16}", token) for token in made)
     assert {letter for token in made for letter in token} == set("abcdefghijklmnopqrstuvwxyz0123456789.")
-
-
-@given(MOMENTS)
-def test_a_time_comes_back_to_the_second(moment: datetime) -> None:
-    assert tokens.parse_time(tokens.format_time(moment)) == moment.astimezone(timezone.utc).replace(microsecond=0)
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        "2026-01-31T12:00:00Z",
-        "2026-01-31T12:00:00.123456789Z",
-        "2026-01-31T14:00:00+02:00",
-        "2026-01-31T06:30:00-05:30",
-    ],
-)
-def test_every_form_of_rfc_3339_is_read(text: str) -> None:
-    assert tokens.parse_time(text) == NOW
-
-
-@given(st.text(max_size=30))
-def test_a_time_is_read_or_refused(text: str) -> None:
-    with contextlib.suppress(InputError):
-        assert tokens.parse_time(text).tzinfo is timezone.utc
-
-
-@pytest.mark.parametrize(
-    "text", ["2026-02-30T12:00:00Z", "2026-01-31 12:00:00Z", "2026-01-31T12:00:00", "0001-01-01T00:00:00+23:59", ""]
-)
-def test_a_time_that_is_none_is_refused(text: str) -> None:
-    with pytest.raises(InputError, match="RFC 3339"):
-        tokens.parse_time(text)
 
 
 @pytest.mark.parametrize(

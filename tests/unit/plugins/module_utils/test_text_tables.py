@@ -6,6 +6,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import aligned
 
 MANY = [f"w{number}" for number in range(1, 1001)]
 
@@ -80,3 +81,10 @@ def test_failure_text_has_every_fatal_finding_and_no_other() -> None:
 
 def test_natural_order() -> None:
     assert sorted(["node10", "node2", "cp-2", "cp", "1"], key=report.natural) == ["1", "cp", "cp-2", "node2", "node10"]
+
+
+def test_columns_are_as_wide_as_their_widest_cell() -> None:
+    rows = [("HOST", "CALLS", "NOTE"), ("worker10", "7", "")]
+    assert aligned(rows) == ["HOST      CALLS  NOTE", "worker10  7"]
+    assert aligned(rows, numbers=True) == ["HOST      CALLS  NOTE", "worker10      7"]
+    assert aligned([]) == []

@@ -12,12 +12,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.record import (
     left,
     markdown,
     record,
     running,
-    utc_time,
 )
 
 # 2026-01-01T00:00:00Z
@@ -57,7 +57,7 @@ DONE = {
 
 
 def test_times_are_utc() -> None:
-    assert utc_time(AT) == "2026-01-01T00:00:00Z"
+    assert format_time(AT) == "2026-01-01T00:00:00Z"
 
 
 def test_a_run_that_ended_well() -> None:
