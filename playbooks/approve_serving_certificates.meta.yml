@@ -10,6 +10,7 @@ argument_specs:
     position: 3
     changes: Only those requests.
     check_mode: Show what would be approved.
+    one_stage: one request to the API
     examples: ansible-playbook quorum.kubeadm.approve_serving_certificates -i INVENTORY
     option_sets: [serving]
     options: {}

@@ -10,6 +10,7 @@ argument_specs:
     position: 1
     changes: Nothing on any host.
     check_mode: List the contents with sizes and checksums, without downloading anything.
+    one_stage: writes one file on the controller
     examples: ansible-playbook quorum.kubeadm.bundle -e kube_bundle_arch=ARCH
     options:
       kube_version:

@@ -9,6 +9,7 @@ argument_specs:
     topic: Build and inspect
     position: 5
     changes: Nothing, except the metrics file if you ask for one.
+    one_stage: only reads
     examples: ansible-playbook quorum.kubeadm.certificates -i INVENTORY
     options:
       kube_certificates_warn_days:

@@ -9,6 +9,7 @@ argument_specs:
     topic: Build and inspect
     position: 4
     changes: Nothing.
+    one_stage: only reads
     examples: ansible-playbook quorum.kubeadm.diff -i INVENTORY -e diff_fail=true
     unused_options: [addon_wait_seconds]
     options:

@@ -11,6 +11,7 @@ argument_specs:
     changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
     check_mode: Show what would be done.
     changes_all_machines: true
+    one_stage: one module call, which plans all of its steps
     examples: ansible-playbook quorum.kubeadm.free_etcd_space -i INVENTORY
     options:
       allow_downtime:

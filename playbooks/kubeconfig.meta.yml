@@ -11,6 +11,7 @@ argument_specs:
     changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the controller.
     check_mode: Print what would be issued or revoked.
     notes: Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
+    one_stage: one action, which checks the role and the file before it creates anything
     examples: ansible-playbook quorum.kubeadm.kubeconfig -i INVENTORY -e kubeconfig_user=alice -e kubeconfig_role=view
     options:
       kubeconfig_action:

@@ -11,6 +11,7 @@ argument_specs:
     changes: Only the add-on's objects.
     check_mode: Print what depends on the add-on, or what would be deleted and kept.
     notes: If the run is interrupted, run the same command again to resume.
+    one_stage: one action, which plans before it deletes
     examples: ansible-playbook quorum.kubeadm.remove_addon -i INVENTORY -e addon=metallb -e confirm=NAME
     options:
       addon:

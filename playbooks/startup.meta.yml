@@ -11,6 +11,7 @@ argument_specs:
     changes: The cordons and records that C(shutdown) has left.
     check_mode: Print all findings and the plan, without waiting.
     imports: [verify]
+    one_stage: only uncordons, after its plan and its health checks
     examples: ansible-playbook quorum.kubeadm.startup -i INVENTORY
     option_sets: [serving]
     options:

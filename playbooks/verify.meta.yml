@@ -8,6 +8,7 @@ argument_specs:
     topic: Build and inspect
     position: 3
     changes: Nothing. Probe pods run briefly in a dedicated namespace.
+    one_stage: only reads
     examples: ansible-playbook quorum.kubeadm.verify -i INVENTORY
     options:
       output:

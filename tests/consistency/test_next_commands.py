@@ -75,7 +75,7 @@ def test_a_command_in_a_message_has_its_inventory(path: Path) -> None:
 
 def test_commands_are_found() -> None:
     found = {pair for path in FILES for pair in commands(path)}
-    wanted = {("reset", "reset_hosts"), ("replace_node", "node"), ("upgrade", "kube_version"), ("recover_quorum", "")}
+    wanted = {("reset", "nodes"), ("replace_node", "nodes"), ("upgrade", "kube_version"), ("recover_quorum", "")}
     assert wanted <= found, wanted - found
     assert load(ROOT / "playbooks" / "reset.yml")
     assert written('"ansible-playbook playbooks/reset.yml "\n    "-e node={host}"') == [("reset", "node")]

@@ -144,6 +144,7 @@ class Site:
             argv += ["-e", f"kube_version={self.version}"] if self.version else []
             argv += ["-e", json.dumps(self.variables)] if self.variables else []
             argv += arguments
+            # The old name reaches only verify, so a test can still pass output_file to diff.
             ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * self.minutes)
             return Run(ended.returncode, ended.stdout, _read(budget), _read(verify).get("verify", {}))
 

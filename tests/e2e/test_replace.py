@@ -33,7 +33,7 @@ def replaced(site: Site, before: dict[str, str]) -> tuple[Run, Watched, Witness]
     with watched(site, workload, "replace", rate=3.0) as seen, witnessed(site, "replace") as witness:
         faults.kill(site.settings, [LOST])
         nodes.recreate(site.settings, [LOST])
-        run = site.play(REPLACE, "-e", f"node={LOST}", *GENTLY)
+        run = site.play(REPLACE, "-e", f"nodes={LOST}", *GENTLY)
     return run, seen, witness
 
 

@@ -172,7 +172,7 @@ def test_a_limited_run_joins_a_worker_and_contacts_at_most_one_control_plane(sit
 
 
 def test_verify_sees_the_whole_cluster(site: Site) -> None:
-    run = site.play("playbooks/verify.yml", "-e", "verify_output=json")
+    run = site.play("playbooks/verify.yml", "-e", "output=json")
     assert run.status == 0, run.end()
     assert '{"verify":' in run.text
     found = {row["check"]: row["status"] for row in run.verify["rows"]}

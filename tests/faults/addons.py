@@ -384,7 +384,7 @@ class AddonCampaign:
         installed = set(self.records()) - {name}
         entries = [entry for entry in addons.listed(self.site.inventory) if entry["name"] in installed]
         rest.write_text(json.dumps({"kube_addons": entries}))
-        return self.play(f"remove-{name}", REMOVE, "-e", f"@{rest}", "-e", f"addon={name} addon_confirm=kubernetes")
+        return self.play(f"remove-{name}", REMOVE, "-e", f"@{rest}", "-e", f"addon={name} confirm=kubernetes")
 
     def removal_refused(self) -> str:
         self.deploy()

@@ -119,7 +119,7 @@ def polling(sample: Callable[[], None], pause: float) -> Iterator[None]:
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
     # The only API server goes down meanwhile, which the application must not notice either.
-    run = site.play(f"playbooks/{playbook}.yml", "-e", "upgrade_allow_downtime=true", *arguments)
+    run = site.play(f"playbooks/{playbook}.yml", "-e", "allow_downtime=true", *arguments)
     save_output(f"addons-{playbook}", run)
     return run
 
@@ -153,7 +153,7 @@ def address_moves_first(site: Site) -> str:
         if not running():
             return f"no replica runs on {holder}, which announces the address"
         with polling(sample, 0.3):
-            run = play(site, "rolling_restart", "-e", f"restart_nodes={holder}")
+            run = play(site, "rolling_restart", "-e", f"nodes={holder}")
     if problem := problem_after(api, run, traffic):
         return problem
     if set(seen) != {"moved", "evicted"}:

@@ -252,7 +252,7 @@ def destroy(site: Site) -> str:
 def replace(site: Site) -> str:
     site.admin = NEW_PLANES[0]
     nodes.up(site.settings, [PLANE])
-    return problem_of(play(site, "replace_node", "-e", f"node={PLANE}")) or edits_kept(site)
+    return problem_of(play(site, "replace_node", "-e", f"nodes={PLANE}")) or edits_kept(site)
 
 
 def steps(site: Site) -> Steps:

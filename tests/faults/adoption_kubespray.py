@@ -192,7 +192,7 @@ def leave_proxy(site: Site) -> str:
 
 
 def converge(site: Site) -> str:
-    if problem := play(site, "rolling_restart", "-e", "upgrade_allow_downtime=true").problem():
+    if problem := play(site, "rolling_restart", "-e", "allow_downtime=true").problem():
         return problem
     if SSL in site.on(PLANE, "sh", "-c", f"cat {ETC}/manifests/*"):
         return f"a manifest still has {SSL}"

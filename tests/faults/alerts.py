@@ -264,7 +264,7 @@ class AlertCampaign:
         self.monitor.use_rules(rules())
         before = self.monitor.silences()
         lose(self.site, LOST)
-        problem = problem_of(self.play("replacement", "playbooks/replace_node.yml", *GENTLY, "-e", f"node={LOST}"))
+        problem = problem_of(self.play("replacement", "playbooks/replace_node.yml", *GENTLY, "-e", f"nodes={LOST}"))
         self.wait_well()
         return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began), self.silenced(before)])))
 
@@ -277,7 +277,7 @@ class AlertCampaign:
         """Run a drill with the shortened rules, as no drill lasts long enough otherwise. Gaps are not checked here."""
         self.monitor.use_rules(FASTER)
         before = self.monitor.silences()
-        options = ("-e", "drill=control_plane", "-e", f"drill_host={LOST}", "-e", "drill_seconds=90")
+        options = ("-e", "drill=control_plane", "-e", f"nodes={LOST}", "-e", "drill_seconds=90")
         run, report = play_drill(self.site, "watched", *SETTINGS, *options, *FEW_REQUESTS, *ALLOWED)
         if not report:
             return AlertRow("", problem=run.problem() or "there is no report")

@@ -82,7 +82,7 @@ def kind_of(operation: str) -> str:
 
 
 def remove(name: str, servers: int, *arguments: str) -> Operation:
-    return Operation(f"remove {name}", "playbooks/remove_node.yml", ("-e", f"node={name}", *arguments), name, servers)
+    return Operation(f"remove {name}", "playbooks/remove_node.yml", ("-e", f"nodes={name}", *arguments), name, servers)
 
 
 def add(name: str, servers: int) -> Operation:
@@ -92,7 +92,7 @@ def add(name: str, servers: int) -> Operation:
 
 def lose_and_replace(name: str, servers: int) -> Operation:
     """The machine is permanently lost and replaced by a fresh one with the same name."""
-    return Operation(f"replace {name}", "playbooks/replace_node.yml", ("-e", f"node={name}"), name, servers, lost=True)
+    return Operation(f"replace {name}", "playbooks/replace_node.yml", ("-e", f"nodes={name}"), name, servers, lost=True)
 
 
 @dataclass(frozen=True)

@@ -33,7 +33,7 @@ ROUNDS = 5
 NAMES = [name for name in DRILLS if name != INGRESS]
 DRILL = "playbooks/drill.yml"
 REPORTS = CHECKOUT / ".build" / "drills"
-ALLOWED = ("-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes")
+ALLOWED = ("-e", "kube_drill_allowed=true", "-e", "confirm=kubernetes")
 # For cases that do not check gaps. Slow CPUs cannot handle seven machines plus ten requests per second of each kind.
 FEW_REQUESTS = ("-e", "drill_rate=3")
 # The worker that has a pod to evict. For the other drills, the playbook picks the machine.
@@ -100,7 +100,7 @@ class DrillCampaign:
                 yield part(number)
 
     def arguments(self, name: str) -> tuple[str, ...]:
-        host = ("-e", f"drill_host={WORKER}") if name.startswith("worker") else ()
+        host = ("-e", f"nodes={WORKER}") if name.startswith("worker") else ()
         return ("-e", f"drill={name}", *host, *ALLOWED)
 
     def drill(self, number: int, name: str) -> DrillRun:
@@ -139,7 +139,7 @@ class DrillCampaign:
         hosts = {"control_plane": "cp3", "worker_lost": WORKER}
         host = hosts.get(name) or self.site.cluster.vip_holders(["lb1", "lb2"])[0]
         what = REBOOTED if power else KILLED
-        options = ("-e", f"drill={name}", "-e", f"drill_host={host}", *FEW_REQUESTS)
+        options = ("-e", f"drill={name}", "-e", f"nodes={host}", *FEW_REQUESTS)
         killed = kill_at(self.site, DRILL, FAILING, *options, *ALLOWED)
         save_output(f"drill-{number}-{name}-killed", killed)
         began = time.monotonic()

@@ -61,7 +61,7 @@ class LifecycleCampaign:
     def replace(self) -> str:
         before = members(self.site)
         lose(self.site, "cp1")
-        if problem := problem_of(self.play("replace", "playbooks/replace_node.yml", "node=cp1")):
+        if problem := problem_of(self.play("replace", "playbooks/replace_node.yml", "nodes=cp1")):
             return problem
         after = members(self.site)
         new = [name for name in after if after[name] != before.get(name)]

@@ -165,7 +165,7 @@ class LossCampaign:
     ) -> LossCase:
         """Lose a machine and replace it with a fresh one, under the same name or a new one."""
         name = f"{kind} {lost} is lost, replaced by " + (replacement or "a blank machine of its name")
-        arguments = ["-e", f"node={lost}", *(["-e", f"replacement={replacement}"] if replacement else [])]
+        arguments = ["-e", f"nodes={lost}", *(["-e", f"replacement={replacement}"] if replacement else [])]
 
         def work() -> str:
             run = self.work(name, REPLACE, *arguments)
@@ -209,11 +209,11 @@ class LossCampaign:
         return self.settled(self.work("grow", ADD, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}", "--forks", "1"))
 
     def refuse(self) -> str:
-        run = self.work("refuse", REMOVE, "-e", f"node={ADDED_CONTROL_PLANES[-1]}")
+        run = self.work("refuse", REMOVE, "-e", f"nodes={ADDED_CONTROL_PLANES[-1]}")
         return refused(run, "4 of 4 voters") or self.unfinished()
 
     def shrink(self) -> str:
-        run = self.work("shrink", REMOVE, "-e", f"node={','.join(ADDED_CONTROL_PLANES)}")
+        run = self.work("shrink", REMOVE, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}")
         self.gone(*ADDED_CONTROL_PLANES)
         return self.settled(run)
 

@@ -36,7 +36,7 @@ from tests.lanes import KUBE_VERSION
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 SINGLE = ("cp1", "w1")
 MOVE = "playbooks/move_node.yml"
-DOWNTIME = ("-e", "move_allow_downtime=true")
+DOWNTIME = ("-e", "allow_downtime=true")
 DURING_THE_SWITCH = Point("while the static pods are stopped", r"TASK \[Move \| Switch to the new address", 8)
 # The container runtime writes /etc/hosts. On a real machine, it belongs to the operator.
 SEARCH = "grep -rlwF --exclude=hosts {address} /etc /var/lib/kubelet/kubeadm-flags.env || true"
@@ -120,14 +120,14 @@ def aftermath(site: Site, node: str, old: IPv4Interface, before: tuple[str, dict
 
 def previews(site: Site) -> str:
     old, new = addresses(site, "cp1")
-    nothing = play(site, MOVE, "-e", "node=w1")
+    nothing = play(site, MOVE, "-e", "nodes=w1")
     if nothing.status or nothing.changed() or "Nothing to do" not in nothing.text:
         return nothing.problem() or f"a node with its address is not left alone: {nothing.changed()}"
     site.on("cp1", "ip", "address", "add", str(new), "dev", "eth0")
     set_inventory(site, "cp1", new)
     try:
-        problem = refused(play(site, "playbooks/site.yml"), "move_node", "node=cp1")
-        check = play(site, MOVE, "-e", "node=cp1", "--check")
+        problem = refused(play(site, "playbooks/site.yml"), "move_node", "nodes=cp1")
+        check = play(site, MOVE, "-e", "nodes=cp1", "--check")
     finally:
         site.on("cp1", "ip", "address", "del", str(new), "dev", "eth0")
         set_inventory(site, "cp1", old)
@@ -157,7 +157,7 @@ def remove_address(site: Site, node: str, old: IPv4Interface, new: IPv4Interface
 def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Point | None = None) -> str:
     """Move the node under the prober. planned: whether the machine has both addresses during the run."""
     (old, new), before = addresses(site, node), identity(site, node)
-    out, options = site.cluster.work / "probes" / "move", ("-e", f"node={node}", *options)
+    out, options = site.cluster.work / "probes" / "move", ("-e", f"nodes={node}", *options)
     kubeconfig = site.work / "probes-move.conf"
     site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
     with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):

@@ -74,7 +74,7 @@ class Recovery(NetworkCluster):
         self.mark(AFTER)
         given = ("-e", f"snapshot={self.snapshot()[0]}")
         plan = self.play("restore plan", RESTORE, *given)
-        confirmation = re.search(r"restore_acknowledge=\S+", plan.text)
+        confirmation = re.search(r"confirm=\S+", plan.text)
         if not confirmation:
             return plan.problem() or "the plan names no confirmation"
         run = self.play("restore", RESTORE, *given, "-e", confirmation.group())
@@ -89,7 +89,7 @@ class Recovery(NetworkCluster):
             self.site.save(self.site.work / name, host, f"cat {source}")
         nodes.recreate(self.site.settings, PLANES)
         given = {name: str(self.site.work / name) for name in files}
-        given["restore_acknowledge"] = f"lost-{','.join(PLANES)}"
+        given["confirm"] = f"lost-{','.join(PLANES)}"
         run = self.play("restore cluster", CLUSTER, "-e", json.dumps(given))
         return problem_of(run) or self.unmarked() or self.proxied() or self.unreached()
 

@@ -89,7 +89,7 @@ class WholeLife(NetworkCluster):
     def replace(self) -> str:
         machines = LossCampaign(self.site)
         machines.cut_off(REPLACED, blank=[REPLACED])()
-        run = self.play("replace", REPLACE, "-e", f"node={REPLACED}")
+        run = self.play("replace", REPLACE, "-e", f"nodes={REPLACED}")
         return problem_of(run) or self.unreached() or machines.unfinished()
 
     def upgrade(self) -> str:
@@ -100,7 +100,7 @@ class WholeLife(NetworkCluster):
         names, search = self.site.cluster.names, ResetCampaign(self.site)
         if not search.left("w1"):
             return "the search for leftovers finds nothing on a running node"
-        return self.play("reset", RESET, "-e", "reset_hosts=all", *CONFIRM).problem() or search.left(*names)
+        return self.play("reset", RESET, "-e", "nodes=all", *CONFIRM).problem() or search.left(*names)
 
 
 class Migration(NetworkCluster):
@@ -109,7 +109,7 @@ class Migration(NetworkCluster):
     name = "From flannel to Cilium"
 
     def steps(self) -> Steps:
-        one = ("-e", "migrate_until=w1")
+        one = ("-e", "roll_until=w1")
         return (
             ("`site` with flannel", self.install),
             ("`migrate_cni --check` prints the plan", self.plan),

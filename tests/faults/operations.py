@@ -75,7 +75,7 @@ def replace_nodes(site: Site) -> str:
     for name in REPLACED:
         nodes.remove(site.settings, [name])
         nodes.up(site.settings, [name])
-        if problem := play(site, "replace_node", "-e", f"node={name}"):
+        if problem := play(site, "replace_node", "-e", f"nodes={name}"):
             return f"{name}: {problem}"
     return ""
 

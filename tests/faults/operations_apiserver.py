@@ -146,7 +146,7 @@ def applies(site: Site) -> str:
     pending = play(site, "site", "--check", "--diff")
     if pending.status or "admission.yaml" not in pending.text:
         return pending.problem() or "site does not report the pending files"
-    run = play(site, "rolling_restart", "--diff", "-v", "-e", f"restart_nodes={','.join(control_planes(site))}")
+    run = play(site, "rolling_restart", "--diff", "-v", "-e", f"nodes={','.join(control_planes(site))}")
     if problem := problem_of(run) or in_effect(site):
         return problem
     after = play(site, "site", "--check")
@@ -160,9 +160,9 @@ def rolls_back(site: Site) -> str:
     checksums = partial(shell, site, node, f"sha256sum {ROOT}/*/* /etc/kubernetes/manifests/*")
     before = checksums()
     broken = {"kube_control_plane_authentication": {"jwt": [BAD_EXPRESSION]}, "kube_control_plane_pods_timeout": 45}
-    run = play(site, "rolling_restart", "-e", f"restart_nodes={node}", "-e", json.dumps(broken))
+    run = play(site, "rolling_restart", "-e", f"nodes={node}", "-e", json.dumps(broken))
     after, ready = checksums(), shell(site, node, "k get --raw /readyz")
-    repair = play(site, "rolling_restart", "-e", f"restart_nodes={node}")
+    repair = play(site, "rolling_restart", "-e", f"nodes={node}")
     if not run.status or "was rolled back" not in run.text:
         return f"no rollback: {run.problem()}"
     if after != before or ready != "ok":

@@ -36,7 +36,7 @@ def diff(site: Site, inventory: Path | None = None) -> tuple[Run, set[str]]:
     """Run diff as a CI job would. Returns its differences, and what it could not compare."""
     path = site.work / "diff.json"
     path.unlink(missing_ok=True)
-    run = play(site, "diff", "-e", "diff_fail=true", "-e", f"diff_output_file={path}", inventory=inventory)
+    run = play(site, "diff", "-e", "diff_fail=true", "-e", f"output_file={path}", inventory=inventory)
     if not path.exists():
         return run, {f"no report: {run.problem()}"}
     report = json.loads(path.read_text(encoding="utf-8"))["diff"]
@@ -140,7 +140,7 @@ def new_address_is_detected(site: Site) -> str:
     )
     move(site, node, next_address(old))
     try:
-        problem = refused(play(site, "site", inventory=inventory), *advice, f"node={node}")
+        problem = refused(play(site, "site", inventory=inventory), *advice, f"nodes={node}")
         quick = ("-e", "verify_probe_pods=false", "-e", "verify_timeout=5")
         rows = play(site, "verify", *quick, inventory=inventory).verify.get("rows", [])
         _run, found = diff(site, inventory)
@@ -158,7 +158,7 @@ def replacement_adopts_address(site: Site, node: str = "") -> str:
     old = address_of(site, node)
     for address in (next_address(old), old):
         move(site, node, address)
-        run = play(site, "replace_node", "-e", f"node={node}", inventory=inventory_with(site, node, address))
+        run = play(site, "replace_node", "-e", f"nodes={node}", inventory=inventory_with(site, node, address))
         if problem := problem_of(run):
             return problem
         # Logs and exec take the same route to the kubelet.

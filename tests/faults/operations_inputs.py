@@ -182,7 +182,7 @@ def enable(site: Site) -> str:
 
 
 def replace_control_plane(site: Site) -> str:
-    run = play(site, "playbooks/replace_node.yml", "-e", "node=cp3", "-e", "replace_anew=true")
+    run = play(site, "playbooks/replace_node.yml", "-e", "nodes=cp3", "-e", "replace_anew=true")
     return problem_of(run) or unreadable_secret(site)
 
 

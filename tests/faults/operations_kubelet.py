@@ -46,7 +46,7 @@ def play(site: Site, playbook: str, *arguments: str) -> Run:
 
 
 def restart(site: Site) -> Run:
-    return play(site, "rolling_restart", "-e", f"restart_nodes={member(site)}")
+    return play(site, "rolling_restart", "-e", f"nodes={member(site)}")
 
 
 def configz(site: Site, node: str) -> dict[str, Any]:

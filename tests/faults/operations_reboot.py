@@ -24,7 +24,7 @@ from tests.faults.killing import Point, kill_at
 from tests.faults.steps import Passed, StepAction, problem_of
 
 REBOOT = "playbooks/reboot.yml"
-QUICKLY = (*GENTLY, "-e", "reboot_stable_seconds=3", "-e", "reboot_batch=50%")
+QUICKLY = (*GENTLY, "-e", "reboot_stable_seconds=3", "-e", "roll_batch=50%")
 # The run is killed while the third machine is down.
 HALFWAY = Point("during a reboot", r"TASK \[reboot \| back \| Wait until the machine is back", 3, nth=3)
 # Ten probes a second, each with a TLS handshake, overload a seven-node lab on two cores.
@@ -107,7 +107,7 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
     """Reboot these machines, or all of them."""
     prepare(site)
     names = list(only) or machines(site)
-    options = (*QUICKLY, "-e", f"reboot_hosts={','.join(only)}") if only else QUICKLY
+    options = (*QUICKLY, "-e", f"nodes={','.join(only)}") if only else QUICKLY
     out = site.cluster.work / "probes" / "reboot"
     kubeconfig = site.work / "probes-reboot.conf"
     site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
@@ -132,7 +132,7 @@ def patch(site: Site) -> str:
     prepare(site)
     name = "lb1"
     inside(site.settings, name, OFFER_UPDATES)
-    options = ("-e", f"reboot_hosts={name} reboot_upgrade_packages=true reboot_only_if_needed=true", *QUICKLY)
+    options = ("-e", f"nodes={name} reboot_upgrade_packages=true reboot_only_if_needed=true", *QUICKLY)
     try:
         run = play(site, "patch", REBOOT, *options, "-e", "verify_probe_pods=false")
         versions = inside(site.settings, name, "dpkg-query --show lab-patch cri-tools").split()
@@ -154,7 +154,7 @@ def power_cycle(site: Site) -> str:
     site.kubectl("cordon", own)
     site.kubectl("create", "configmap", "before-shutdown")
     began = time.monotonic()
-    down = play(site, "shutdown", "playbooks/shutdown.yml", "-e", "shutdown_confirm=kubernetes")
+    down = play(site, "shutdown", "playbooks/shutdown.yml", "-e", "confirm=kubernetes")
     if down.status:
         return down.problem()
     wait_for("the power-off", lambda: not any(containers(site.settings)[name].running for name in names), 300, pause=3)

@@ -56,7 +56,7 @@ def graceful_shutdown(site: Site) -> str:
 
 
 def remove(site: Site) -> str:
-    if problem := problem_of(play(site, "vm-remove", "playbooks/remove_node.yml", "-e", f"node={NODE}")):
+    if problem := problem_of(play(site, "vm-remove", "playbooks/remove_node.yml", "-e", f"nodes={NODE}")):
         return problem
     nodes.remove(site.settings, [NODE])
     inventory.write(site.settings, site.inventory)

@@ -201,7 +201,7 @@ def trust_root(site: Site, company: Company) -> str:
 
 
 def reset(site: Site, company: Company) -> str:
-    run = play(site, "reset", "-e", "reset_hosts=all", "-e", "reset_confirm=kubernetes")
+    run = play(site, "reset", "-e", "nodes=all", "-e", "confirm=kubernetes")
     if problem := run.problem():
         return problem
     left = [*files_with_keys(site, company), *site.on(site.admin, "find", "/etc", "-name", "ca-chain.crt").split()]

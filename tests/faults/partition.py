@@ -91,7 +91,7 @@ class PartitionCampaign:
                 ("`site` from blank machines", self.begin),
                 (f"{ISOLATED} is cut off: the others serve", self.cut),
                 (f"`remove_node` of the worker through {ISOLATED}: refused",
-                 lambda: self.through_alone("remove", remove, "-e", "node=w1")),
+                 lambda: self.through_alone("remove", remove, "-e", "nodes=w1")),
                 (f"`site` through {ISOLATED}: refused", lambda: self.through_alone("site", site)),
                 ("`site` as always: nothing changes, nobody is removed", self.from_outside),
                 ("the partition is healed, `site`: nothing changes", self.healed),

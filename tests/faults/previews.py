@@ -71,14 +71,14 @@ class PreviewCampaign:
 
     def clean(self) -> str:
         """Kubelets on the newer version have to be removed too."""
-        return self.play("reset", RESET, "-e", "reset_hosts=all", *CONFIRM).problem()
+        return self.play("reset", RESET, "-e", "nodes=all", *CONFIRM).problem()
 
     def go_back(self) -> str:
         self.site.version = KUBE_VERSION
         given = {
             "snapshot": self.site.work / FILES["db"],
             "pki_archive": self.site.work / FILES["pki.tar.gz"],
-            "restore_acknowledge": f"lost-{','.join(PLANES)}",
+            "confirm": f"lost-{','.join(PLANES)}",
         }
         words = [word for name, value in given.items() for word in ("-e", f"{name}={value}")]
         problem = problem_of(self.play("back", CLUSTER, *words)) or self.other_version()

@@ -79,7 +79,7 @@ class QuorumLossCampaign:
 
     def join(self, name: str) -> str:
         """Replace one control plane. After the last replacement, verify must report a complete cluster."""
-        run = self.losses.work(f"join-{name}", "playbooks/replace_node.yml", "-e", f"node={name}")
+        run = self.losses.work(f"join-{name}", "playbooks/replace_node.yml", "-e", f"nodes={name}")
         return self.losses.settled(run) if name == DESTROYED[-1] else ""
 
     def recovered(self, workload: Workload) -> LossCase:
@@ -92,16 +92,16 @@ class QuorumLossCampaign:
             time.sleep(STILL_SECONDS)
             received = json.loads(self.site.on(SURVIVOR, "python3", "-c", LOG_SCRIPT))
             nodes.remove(self.site.settings, DESTROYED)
-            plan = self.losses.play("look", RECOVER, "-e", f"recover_lost={','.join(DESTROYED)}")
-            acknowledgement = re.search(r"recover_acknowledge=(\S+)", plan.text)
+            plan = self.losses.play("look", RECOVER, "-e", f"lost_nodes={','.join(DESTROYED)}")
+            acknowledgement = re.search(r"confirm=(\S+)", plan.text)
             began = time.monotonic()
             problem = (
                 "recover_quorum did not ask for an acknowledgement" if not acknowledgement or plan.changed() else ""
             )
             if acknowledgement:
                 run = self.losses.play(
-                    "recover", RECOVER, "-e", f"survivor={SURVIVOR}", "-e", f"recover_lost={','.join(DESTROYED)}",
-                    "-e", f"recover_acknowledge={acknowledgement[1]}",
+                    "recover", RECOVER, "-e", f"survivor={SURVIVOR}", "-e", f"lost_nodes={','.join(DESTROYED)}",
+                    "-e", f"confirm={acknowledgement[1]}",
                 )  # fmt: skip
                 problem = problem or run.problem()
             ended = time.monotonic()

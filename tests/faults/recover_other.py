@@ -73,12 +73,12 @@ class RecoveryCampaign:
 
     def recover(self, kind: str, *source: str) -> str:
         """Run the playbook to get its plan, then rerun it with the acknowledgement that it asks for."""
-        given = ["-e", f"recover_lost={','.join(self.lost)}", "-e", f"survivor={self.survivor}", *source]
+        given = ["-e", f"lost_nodes={','.join(self.lost)}", "-e", f"survivor={self.survivor}", *source]
         plan = self.play(f"look-{kind}", RECOVER, *given)
-        acknowledgement = re.search(r"recover_acknowledge=(\S+)", plan.text)
+        acknowledgement = re.search(r"confirm=(\S+)", plan.text)
         if not acknowledgement or plan.changed():
             return f"the plan: status {plan.status}, changed {plan.changed()}, {plan.problem()}"
-        run = self.play(kind, RECOVER, *given, "-e", f"recover_acknowledge={acknowledgement[1]}")
+        run = self.play(kind, RECOVER, *given, "-e", f"confirm={acknowledgement[1]}")
         return run.problem() or self.alone()
 
     def alone(self) -> str:
@@ -112,7 +112,7 @@ class RecoveryCampaign:
     def rejoin(self) -> str:
         """Replace the control planes one at a time. verify reports a complete cluster only after the last one."""
         nodes.recreate(self.site.settings, self.lost)
-        runs = [self.play(f"replace-{name}", REPLACE, "-e", f"node={name}") for name in self.lost]
+        runs = [self.play(f"replace-{name}", REPLACE, "-e", f"nodes={name}") for name in self.lost]
         left = sorted(members(self.site, self.survivor))
         return problem_of(runs[-1]) or ("" if left == sorted((self.survivor, *self.lost)) else f"members: {left}")
 

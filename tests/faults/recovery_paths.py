@@ -35,7 +35,7 @@ class Runbook:
         self.planes = [name for name in site.cluster.names if name.startswith("cp")]
         site.admin = "cp1"
         site.variables |= {
-            "upgrade_allow_downtime": True,
+            "allow_downtime": True,
             "etcd_allow_downtime": True,
             "kube_preflight_allow_even": True,
         }
@@ -81,10 +81,10 @@ class Runbook:
         return ""
 
     def reset(self) -> str:
-        return self.play("reset", reset_hosts="all", reset_confirm="kubernetes").problem()
+        return self.play("reset", nodes="all", confirm="kubernetes").problem()
 
     def restore_cluster(self, archive: Path, *flags: str, confirmed: bool = True) -> Run:
-        confirmation = {"restore_acknowledge": f"lost-{','.join(self.planes)}"} if confirmed else {}
+        confirmation = {"confirm": f"lost-{','.join(self.planes)}"} if confirmed else {}
         snapshot = self.site.work / "snapshot.db"
         return self.play("restore_cluster", *flags, snapshot=snapshot, pki_archive=archive, **confirmation)
 
@@ -124,10 +124,10 @@ class RetiredKeyCampaign(Runbook):
 
     def restore_etcd(self) -> str:
         plan = self.play("restore_etcd", snapshot=self.snapshot)
-        confirmation = re.search(r"restore_acknowledge=(\S+)", plan.text)
+        confirmation = re.search(r"confirm=(\S+)", plan.text)
         if not confirmation:
             return plan.problem() or "the plan names no confirmation"
-        run = self.play("restore_etcd", "-v", snapshot=self.snapshot, restore_acknowledge=confirmation.group(1))
+        run = self.play("restore_etcd", "-v", snapshot=self.snapshot, confirm=confirmation.group(1))
         return run.problem() or self.wrong_data() or self.leaked()
 
     def rebuild(self) -> str:

@@ -67,7 +67,7 @@ class ReleasedCampaign:
 
     def replace(self) -> str:
         lose(self.site, "cp1")
-        return self.keeps_version("replace_node", "node=cp1")
+        return self.keeps_version("replace_node", "nodes=cp1")
 
     def restore(self) -> str:
         if problem := self.play("backup_etcd").problem():
@@ -79,7 +79,7 @@ class ReleasedCampaign:
             self.site.save(target, host, f"cat {os.path.dirname(path)}/{target.name}")
         nodes.recreate(self.site.settings, list(PLANES))
         inventory.write(self.site.settings, self.site.inventory)
-        confirmation = f"restore_acknowledge=lost-{','.join(PLANES)}"
+        confirmation = f"confirm=lost-{','.join(PLANES)}"
         given = (f"snapshot={files['db']}", f"pki_archive={files['pki.tar.gz']}")
         # The manifest may be missing. Without the confirmation, the run stops after it has read the version.
         manifest = files["json"].rename(self.site.work / "manifest")

@@ -17,7 +17,7 @@ MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
 # A per-machine limit, so that a starting control plane does not slow down the ones that are serving.
 CPUS = 1.0
 RESET = "playbooks/reset.yml"
-CONFIRM = ("-e", "reset_confirm=kubernetes")
+CONFIRM = ("-e", "confirm=kubernetes")
 # Independent of the collection's own check: prints a line for each leftover of a cluster.
 LEFT_SCRIPT = r"""
 ip -o link | grep -oE 'cni0|flannel[.0-9]*|kube-ipvs0|veth[0-9a-f]{8}|cilium_[a-z]+|lxc_health|lxc[0-9a-f]{12}'
@@ -66,20 +66,20 @@ class ResetCampaign:
 
     def needed(self, name: str) -> str:
         """A host that is still a member must not be reset or changed."""
-        run = self.play(f"needed-{name}", RESET, "-e", f"reset_hosts={name}", *CONFIRM)
+        run = self.play(f"needed-{name}", RESET, "-e", f"nodes={name}", *CONFIRM)
         return refused(run, "remove_node", name) or problem_of(self.play("needed-verify", "playbooks/verify.yml"))
 
     def without_words(self) -> str:
         """Resetting all hosts must be refused without the cluster's name."""
-        run = self.play("unconfirmed", RESET, "-e", "reset_hosts=all", "-e", "reset_confirm=yes")
+        run = self.play("unconfirmed", RESET, "-e", "nodes=all", "-e", "confirm=yes")
         return refused(run, "kubernetes") or problem_of(self.play("unconfirmed-verify", "playbooks/verify.yml"))
 
     def removed(self) -> str:
         """After a removal, reset must find nothing to do."""
-        run = self.play("remove", "playbooks/remove_node.yml", "-e", "node=w2")
+        run = self.play("remove", "playbooks/remove_node.yml", "-e", "nodes=w2")
         if problem := problem_of(run):
             return problem
-        run = self.play("removed", RESET, "-e", "reset_hosts=w2", *CONFIRM)
+        run = self.play("removed", RESET, "-e", "nodes=w2", *CONFIRM)
         return run.problem() or (f"changed: {run.changed()}" if run.changed() else "") or self.left("w2")
 
     def back(self) -> str:
@@ -89,12 +89,12 @@ class ResetCampaign:
     def forgotten(self) -> str:
         """Reset a worker whose Node was deleted by hand and that still has everything on its disk."""
         self.site.kubectl("delete", "node", "w2")
-        run = self.play("forgotten", RESET, "-e", "reset_hosts=w2", *CONFIRM)
+        run = self.play("forgotten", RESET, "-e", "nodes=w2", *CONFIRM)
         there = "its Node was created again" if "w2" in self.nodes() else ""
         return run.problem() or there or self.left("w2")
 
     def everything(self) -> str:
-        run = self.play("all", RESET, "-e", "reset_hosts=all", *CONFIRM)
+        run = self.play("all", RESET, "-e", "nodes=all", *CONFIRM)
         return run.problem() or self.left(*MACHINES)
 
     def again(self) -> str:

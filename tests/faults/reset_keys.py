@@ -150,7 +150,7 @@ class ResetKeysCampaign:
         return "; ".join(problems)
 
     def remove(self) -> str:
-        done = self.play("remove", "playbooks/remove_node.yml", "-e", "node=cp2")
+        done = self.play("remove", "playbooks/remove_node.yml", "-e", "nodes=cp2")
         report = done.text.partition("List the keys and cluster data")[2].partition("TASK")[0]
         return problem_of(done) or self.left({"cp2": report})
 
@@ -171,7 +171,7 @@ class ResetKeysCampaign:
         return ""
 
     def reset(self, name: str, *, unchanged: bool = False) -> str:
-        done = self.play(name, RESET, "-e", "reset_hosts=all", *CONFIRM)
+        done = self.play(name, RESET, "-e", "nodes=all", *CONFIRM)
         reports = {host: "\n".join(re.findall(rf"^  {host}: .*", done.text, re.MULTILINE)) for host in MACHINES}
         if "keys or cluster data remain on cp1" not in done.text:
             return done.problem() or "the summary does not say that keys remain"

@@ -134,10 +134,10 @@ class RestoreCampaign:
     def acknowledgement(self, name: str, *given: str) -> str:
         """The acknowledgement that the plan asks for. The plan must change nothing."""
         run = self.play(f"{name} look", f"snapshot={SNAPSHOT}", *given)
-        found = re.search(r"restore_acknowledge=(\S+)", run.text)
+        found = re.search(r"confirm=(\S+)", run.text)
         if run.status or run.changed() or not found:
             raise LabError(f"the plan: status {run.status}, changed {run.changed()}: {run.problem()}")
-        return f"restore_acknowledge={found.group(1)}"
+        return f"confirm={found.group(1)}"
 
     def same_hash(self) -> str:
         """Compare the members' hashes at the newest revision that all of them have, because writes continue."""
@@ -206,7 +206,7 @@ class RestoreCampaign:
     def again(self) -> RestoreResult:
         """Running the same command again must not lose newer writes."""
         began = time.monotonic()
-        run = self.play("again", f"snapshot={SNAPSHOT}", "restore_acknowledge=give-up-nothing-after-revision-0")
+        run = self.play("again", f"snapshot={SNAPSHOT}", "confirm=give-up-nothing-after-revision-0")
         problem = run.problem() or (f"changed {run.changed()}" if run.changed() else "")
         if not problem and "There is nothing to do" not in run.text:
             problem = "the run does not say that there is nothing to do"
@@ -221,7 +221,7 @@ class RestoreCampaign:
         for how in (["python3", "-c", FLIP, bad], ["truncate", "-s", "-4096", bad]):
             self.site.on("cp1", "cp", SNAPSHOT, bad)
             self.site.on("cp1", *how)
-            run = self.play(f"damaged {how[0]}", f"snapshot={bad}", "restore_acknowledge=x")
+            run = self.play(f"damaged {how[0]}", f"snapshot={bad}", "confirm=x")
             if not run.status or run.changed() or "no usable snapshot" not in " ".join(run.text.split()):
                 problems.append(f"{how[0]}: status {run.status}, changed {run.changed()}")
         self.site.on("cp1", "rm", bad)
@@ -255,7 +255,7 @@ class RestoreCampaign:
             self.site.save(work / name, "cp1", script)
         nodes.recreate(self.site.settings, list(PLANES))
         began = time.monotonic()
-        words = f"restore_acknowledge=lost-{','.join(PLANES)}"
+        words = f"confirm=lost-{','.join(PLANES)}"
         given = (f"snapshot={work / 'snapshot.db'}", f"pki_archive={work / 'pki.tar.gz'}", words)
         run = self.play("from nothing", *given, playbook=CLUSTER)
         seconds = time.monotonic() - began

@@ -50,7 +50,7 @@ CAS = ("ca.crt", "front-proxy-ca.crt", "etcd/ca.crt")
 DROP, ROLLBACK = ("-e", "rotate_drop=true"), ("-e", "rotate_rollback=true")
 # The old admin.conf was last used more than this long before the drop.
 FIXED = ("-e", "rotate_watch_minutes=1")
-DOWNTIME = ("-e", "rotate_allow_downtime=true")
+DOWNTIME = ("-e", "allow_downtime=true")
 SIGNING = Point("the second control plane signs", r"TASK \[Control planes \| Replace the files", 6, nth=5)
 # This matches the alert while it is pending too. It fires 15 minutes later.
 UNFINISHED = 'ALERTS{alertname="CaRotationUnfinished"}'
@@ -180,7 +180,7 @@ def join(site: Site, name: str) -> str:
 def restore(site: Site) -> str:
     given = ("-e", f"snapshot={SNAPSHOT}", "-e", "snapshot_host=cp1")
     plan = play(site, "restore_etcd", *given)
-    found = re.search(r"restore_acknowledge=\S+", plan.text)
+    found = re.search(r"confirm=\S+", plan.text)
     if not found:
         return plan.problem() or "the plan asks for no acknowledgement"
     problem = play(site, "restore_etcd", *given, "-e", found[0]).problem()

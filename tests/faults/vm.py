@@ -189,7 +189,7 @@ class VmCampaign:
 
     def restart(self) -> str:
         before = self.facts()
-        options = f"restart_nodes={NODE} restart_kubelet=true restart_containerd=true"
+        options = f"nodes={NODE} restart_kubelet=true restart_containerd=true"
         if problem := self.play("restart", "rolling_restart", "-e", options):
             return problem
         after = self.facts()
@@ -200,7 +200,7 @@ class VmCampaign:
     def remove(self) -> str:
         if NODE in self.nodes() and not self.leftovers():
             return "the search for leftovers finds nothing on a running node"
-        if problem := self.play("remove", "remove_node", "-e", f"node={NODE}"):
+        if problem := self.play("remove", "remove_node", "-e", f"nodes={NODE}"):
             return problem
         return "its Node still exists" if NODE in self.nodes() else self.leftovers()
 

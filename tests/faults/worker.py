@@ -123,7 +123,7 @@ class WorkerCampaign:
         def play(playbook: str, *arguments: str) -> Callable[[], Run]:
             return lambda: self.site.play(playbook, *arguments, *PODS, inventory=inventory)
 
-        yield self.change("removed", play(REMOVE, "-e", f"node={WORKER}"), names, self.gone)
+        yield self.change("removed", play(REMOVE, "-e", f"nodes={WORKER}"), names, self.gone)
         nodes.recreate(self.site.settings, [WORKER])
         yield self.change("added", play(ADD, "-e", f"nodes={WORKER}"), names, self.joined)
 

@@ -299,18 +299,18 @@ def playbook() -> dict[str, Any]:
     files()
     network()
     volumes()
-    confirmed = ("-e", "reset_confirm=kubernetes")
+    confirmed = ("-e", "confirm=kubernetes")
     results: dict[str, Any] = {"before": seen()}
     results["unnamed"] = play(WITH_ONE_THAT_IS_GONE, *confirmed)
-    results["misspelt"] = play(WITH_ONE_THAT_IS_GONE, "-e", "reset_hosts=cp", *confirmed)
-    results["unconfirmed"] = play(WITH_ONE_THAT_IS_GONE, "-e", "reset_hosts=cp1")
+    results["misspelt"] = play(WITH_ONE_THAT_IS_GONE, "-e", "nodes=cp", *confirmed)
+    results["unconfirmed"] = play(WITH_ONE_THAT_IS_GONE, "-e", "nodes=cp1")
     # Without the host's client certificates, there is no way to tell whether etcd still needs it.
-    results["needed"] = play(WITH_ONE_THAT_IS_GONE, "-e", "reset_hosts=cp1", *confirmed)
-    results["check"] = play(WITH_ONE_THAT_IS_GONE, "-e", "reset_hosts=all", *confirmed, "--check")
+    results["needed"] = play(WITH_ONE_THAT_IS_GONE, "-e", "nodes=cp1", *confirmed)
+    results["check"] = play(WITH_ONE_THAT_IS_GONE, "-e", "nodes=all", *confirmed, "--check")
     results["untouched"] = seen()
-    results["all"] = play(WITH_ONE_THAT_IS_GONE, "-e", "reset_hosts=all", *confirmed)
+    results["all"] = play(WITH_ONE_THAT_IS_GONE, "-e", "nodes=all", *confirmed)
     results["after"] = seen()
-    results["again"] = play(ALONE, "-e", "reset_hosts=cp1", *confirmed)
+    results["again"] = play(ALONE, "-e", "nodes=cp1", *confirmed)
     return results
 
 

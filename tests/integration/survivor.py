@@ -141,7 +141,7 @@ class Survivor:
         return [*base, str(ROOT / "playbooks" / f"{name}.yml"), *(word for value in words for word in ("-e", value))]
 
     def playbook(self, *words: str, kill_at: str = "") -> dict[str, Any]:
-        return {"argv": self.argv("recover_quorum", "recover_lost=cp2,cp3", *words), "kill_at": kill_at}
+        return {"argv": self.argv("recover_quorum", "lost_nodes=cp2,cp3", *words), "kill_at": kill_at}
 
     def run(self, *commands: dict[str, Any]) -> list[dict[str, Any]]:
         """Run the commands and return the output of each, followed by the contents of etcd."""

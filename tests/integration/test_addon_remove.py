@@ -71,7 +71,7 @@ def test_the_request_is_checked_first(world: World) -> None:
     with pytest.raises(RefusedError, match="still in kube_addons"):
         world.remove(listed=[world.name])
     for confirmation in ("", "staging"):
-        with pytest.raises(RefusedError, match=r"-e addon_confirm=prod$"):
+        with pytest.raises(RefusedError, match=r"-e confirm=prod$"):
             world.remove(confirmation=confirmation)
         assert world.writes == []
         assert "delete  Deployment" in world.output[0]

@@ -105,7 +105,7 @@ def test_a_run_that_stops_leaves_its_machine_silent_for_an_hour(
     alertmanager: Server, plays: Rehearsal, playbook: str
 ) -> None:
     plays.answers["node_reset"] = {"*": {"failed": True, "msg": "the disk is full"}}
-    assert plays.play(playbook, "-e", "node=w1", "-e", "replace_anew=true") != 0
+    assert plays.play(playbook, "-e", "nodes=w1", "-e", "replace_anew=true") != 0
     others = {"KubeletDown w2", "KubeletDown w10", "ManyNodesNotReady"}
     assert sent(alertmanager, "KubeletDown w1", *others) == others, plays.output
     (silence,) = ask(alertmanager, "silences")
@@ -115,17 +115,17 @@ def test_a_run_that_stops_leaves_its_machine_silent_for_an_hour(
 
 @pytest.mark.parametrize("playbook", ["remove_node", "replace_node"])
 def test_a_run_that_ends_lets_alerts_be_sent_again(alertmanager: Server, plays: Rehearsal, playbook: str) -> None:
-    assert plays.play(playbook, "-e", "node=w1") == 0, plays.output
+    assert plays.play(playbook, "-e", "nodes=w1") == 0, plays.output
     assert [one["status"]["state"] for one in ask(alertmanager, "silences")] == ["expired"]
 
 
 def test_a_plan_and_a_refusal_silence_nothing(alertmanager: Server, plays: Rehearsal) -> None:
-    assert plays.play("remove_node", "-e", "node=w1", "--check") == 0, plays.output
-    assert plays.play("remove_node", "-e", "node=cp3") != 0
+    assert plays.play("remove_node", "-e", "nodes=w1", "--check") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=cp3") != 0
     assert ask(alertmanager, "silences") == []
 
 
 def test_an_alertmanager_that_is_down_stops_no_work(alertmanager: Server, plays: Rehearsal) -> None:
     alertmanager.stop()
-    assert plays.play("remove_node", "-e", "node=w1") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=w1") == 0, plays.output
     assert "node_reset w1" in plays.order()

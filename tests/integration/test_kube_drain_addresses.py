@@ -198,7 +198,7 @@ def test_the_ingress_drill_finds_its_target_or_says_what_is_missing(balancer: Ba
     with pytest.raises(RefusedError, match=f"{balancer.other} does not hold the ingress address"):
         read_ingress(api, "", balancer.other)
     api.delete(balancer.announcement)
-    with pytest.raises(RefusedError, match="-e drill_host=NODE"):
+    with pytest.raises(RefusedError, match="-e nodes=NODE"):
         read_ingress(api, "", "")
     assert not read_ingress(api, "", balancer.other).is_confirmed
     api.delete(balancer.service)

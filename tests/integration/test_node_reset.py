@@ -100,9 +100,9 @@ def test_a_machine_that_was_never_ours_is_left_as_it_is() -> None:
 def test_the_playbook_refuses_tells_and_resets() -> None:
     found = inside("playbook")
     for case, words in {
-        "unnamed": "No host to reset was named. Where: reset_hosts",
-        "misspelt": "The inventory has no host cp. Where: reset_hosts. Found: the hosts of this cluster are cp1, w1",
-        "unconfirmed": "add -e reset_confirm=kubernetes",
+        "unnamed": "No host to reset was named. Where: nodes",
+        "misspelt": "The inventory has no host cp. Where: nodes. Found: the hosts of this cluster are cp1, w1",
+        "unconfirmed": "add -e confirm=kubernetes",
         "needed": "Cannot check whether this host is a member of a running etcd cluster",
     }.items():
         assert found[case]["code"] == 2, case

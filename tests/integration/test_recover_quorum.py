@@ -22,7 +22,7 @@ pytestmark = needs_namespaces
 
 
 def words_of(said: str) -> str:
-    found = re.search(r"recover_acknowledge=(\S+)", said)
+    found = re.search(r"confirm=(\S+)", said)
     assert found, said
     return found.group(1)
 
@@ -48,16 +48,16 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(lost: tuple[S
     assert looked["code"] == 0, looked["said"]
     assert "NOTHING WAS CHANGED" in looked["said"]
     assert re.search(r"cp1 .*changed=0 ", looked["said"])
-    words = f"recover_acknowledge={words_of(looked['said'])}"
+    words = f"confirm={words_of(looked['said'])}"
     wrong, done, again, ledger, members, files = survivor.run(
-        survivor.playbook("recover_acknowledge=yes"),
+        survivor.playbook("confirm=yes"),
         survivor.playbook("survivor=cp1", words),
         survivor.playbook("survivor=cp1", words),
     )
     assert wrong["code"] != 0
     assert "but what would be lost now is" in wrong["said"]
     assert done["code"] == 0, (done["said"], survivor.logs)
-    assert re.search(r"ansible-playbook quorum\.kubeadm\.replace_node -i \S+ -e node=cp2", done["said"]), done["said"][
+    assert re.search(r"ansible-playbook quorum\.kubeadm\.replace_node -i \S+ -e nodes=cp2", done["said"]), done["said"][
         -3000:
     ]
     assert again["code"] == 0, again["said"]
@@ -73,7 +73,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(lost: tuple[S
 def test_repeatedly_interrupted_run_is_finished(lost: tuple[Survivor, EtcdWriter]) -> None:
     survivor, writer = lost
     looked, *_rest = survivor.run(survivor.playbook())
-    words = ("survivor=cp1", f"recover_acknowledge={words_of(looked['said'])}")
+    words = ("survivor=cp1", f"confirm={words_of(looked['said'])}")
     points = (
         "stop_static_pods | Stop",
         "recover | Restore next to",

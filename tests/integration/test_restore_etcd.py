@@ -24,8 +24,8 @@ SNAPSHOT = "/mnt/one.db"
 FIRST = {"argv": ["sh", "-c", f"until {shlex.join(ETCDCTL)} put /first 1; do sleep 0.5; done"]}
 SAVE = {"argv": [*ETCDCTL, "snapshot", "save", SNAPSHOT]}
 LATER = {"argv": [*ETCDCTL, "put", "/later", "1"]}
-LOST = "restore_lost=cp2,cp3"
-TAKE_WORDS = "sed -n 's/.*restore_acknowledge=//p' /mnt/look > /mnt/words"
+LOST = "lost_nodes=cp2,cp3"
+TAKE_WORDS = "sed -n 's/.*confirm=//p' /mnt/look > /mnt/words"
 
 
 @pytest.fixture
@@ -45,7 +45,7 @@ def look(survivor: Survivor, *more: str) -> dict[str, Any]:
 def restore(survivor: Survivor, kill_at: str = "") -> dict[str, Any]:
     """Restore with the stored confirmation."""
     argv = shlex.join(survivor.argv("restore_etcd", f"snapshot={SNAPSHOT}", LOST))
-    return {"argv": ["bash", "-c", f"{argv} -e restore_acknowledge=$(cat /mnt/words)"], "kill_at": kill_at}
+    return {"argv": ["bash", "-c", f"{argv} -e confirm=$(cat /mnt/words)"], "kill_at": kill_at}
 
 
 def keys(answer: dict[str, Any]) -> set[str]:
@@ -73,7 +73,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(alone: Surviv
     assert "NOTHING WAS CHANGED" in looked["said"]
     assert re.search(r"cp1 .*changed=0 ", looked["said"])
     assert done["code"] == 0, (done["said"], alone.logs)
-    assert "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e node=cp2" in done["said"]
+    assert "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp2" in done["said"]
     assert again["code"] == 0, again["said"]
     assert "There is nothing to do" in again["said"]
     assert re.search(r"cp1 .*changed=0 ", again["said"])

@@ -144,7 +144,8 @@ def _refusal(
     if stranded:
         advice = (
             f"An interrupted run left {host_list(stranded)} out of service, which may be the cause. Finish or repair "
-            "that node first (with -e upgrade_batch=1, or -e restart_nodes=NODE), then run the same playbook again"
+            "that node first (with -e roll_batch=1, or -e nodes=NODE in rolling_restart), then run the same "
+            "playbook again"
         )
     else:
         advice = f"Then run the same playbook again. To wait longer, add -e {SECONDS_OPTION}=SECONDS"

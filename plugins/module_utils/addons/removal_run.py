@@ -59,9 +59,9 @@ def _check_confirmation(request: AddonRemovalRequest) -> None:
     if request.confirmation != request.cluster:
         raise RefusedError(
             "Removing an add-on must be confirmed with the cluster's name; nothing was changed",
-            where="addon_confirm",
+            where="confirm",
             found=repr(request.confirmation[:80]) if request.confirmation else "nothing",
-            next_step=f"To remove {request.name} from this cluster, add -e addon_confirm={request.cluster}",
+            next_step=f"To remove {request.name} from this cluster, add -e confirm={request.cluster}",
         )
 
 

@@ -69,7 +69,7 @@ def _conflicts(rotation: Rotation, stage: str, request: RotationRequest) -> Iter
 def check_unread(facts: RotationFacts, request: RotationRequest) -> Iterator[Finding]:
     for machine in facts.machines:
         if machine.problem:
-            removal = playbook_command("remove_node", inventory=request.inventory, node=machine.name)
+            removal = playbook_command("remove_node", inventory=request.inventory, nodes=machine.name)
             step = f"Repair it, or remove it first: {removal}"
             yield _refusal(f"it would be cut off, because it cannot be read: {machine.problem}", step, machine.name)
 

@@ -31,7 +31,7 @@ Api = Mapping[str, Any]
 
 
 def _removal(name: str, area: str, found: str, inventory: Sequence[str]) -> Difference:
-    advice = f"Add it to the inventory, or run {playbook_command('remove_node', inventory=inventory, node=name)}"
+    advice = f"Add it to the inventory, or run {playbook_command('remove_node', inventory=inventory, nodes=name)}"
     return Difference(name, area, "extra", found, "remove_node", advice)
 
 

@@ -80,11 +80,11 @@ def read_ingress(api: KubeApi, wanted: str, host: str) -> IngressFacts:
     address, announcers = service.addresses[0], sorted(read_announcers(api).get(service.title, ()))
     if len(announcers) != 1 and not host:
         found = f"MetalLB reports {names(announcers) or 'no node'} as announcing {service.title} in layer 2 mode"
-        step = "Check kubectl get servicel2statuses -A. With another load balancer, name the node: -e drill_host=NODE"
+        step = "Check kubectl get servicel2statuses -A. With another load balancer, name the node: -e nodes=NODE"
         raise _refusal(f"It is not clear which node holds {address}", found, step)
     if announcers and host and host not in announcers:
         found = f"{names(announcers)} announces it"
-        raise _refusal(f"{host} does not hold the ingress address {address}", found, "Omit drill_host")
+        raise _refusal(f"{host} does not hold the ingress address {address}", found, "Omit -e nodes")
     node = host or announcers[0]
     standby = candidates(api, service, eligible_nodes(api, api.list(node_path()), node)) - {node}
     authority = f"[{address}]" if ":" in address else address

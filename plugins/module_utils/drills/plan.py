@@ -90,9 +90,9 @@ def parse_drill(name: str, host: str, seconds: int, hosts: Mapping[str, Sequence
         kind = drill.role.replace("_", " ")
         raise InputError(
             f"{host[:80]} is not a {kind}" if known else f"The inventory has no {kind}",
-            where="drill_host" if known else "drill",
+            where="nodes" if known else "drill",
             found=f"the inventory has {', '.join(known) or 'none'}",
-            next_step="Choose one of them, or omit drill_host" if known else "Choose another drill",
+            next_step="Choose one of them, or omit -e nodes" if known else "Choose another drill",
         )
     if seconds and not MIN_SECONDS <= seconds <= MAX_SECONDS:
         raise InputError(
@@ -147,7 +147,7 @@ def plan_drill(
     rows = [*_permission(request), *check_cluster(drill, host, facts)]
     if drill.role == LOAD_BALANCER and not has_address:
         found = "does not hold the VIP, so its failure would not affect clients"
-        rows.append(Row("machine", host, "fail", found, "Omit drill_host"))
+        rows.append(Row("machine", host, "fail", found, "Omit -e nodes"))
     prober = others[0] if via == host and others else via
     rows += check_ingress(facts.ingress, prober, hosts[NODE]) if facts.ingress else []
     return DrillPlan(
@@ -169,7 +169,7 @@ def _permission(request: DrillRequest) -> list[Row]:
         step = "To allow drills on this cluster, set it to true in the inventory"
         rows.append(Row("permission", request.cluster, "fail", "kube_drill_allowed is not true", step))
     if request.confirmation and request.confirmation != request.cluster:
-        found = f"drill_confirm is {request.confirmation[:80]!r}, but the cluster is {request.cluster!r}"
+        found = f"confirm is {request.confirmation[:80]!r}, but the cluster is {request.cluster!r}"
         rows.append(Row("permission", request.cluster, "fail", found, "Check that this is the right inventory"))
     return rows
 
@@ -196,9 +196,9 @@ def plan_text(plan: DrillPlan) -> list[str]:
 
 def confirm_command(request: DrillRequest, plan: DrillPlan, inventory: Sequence[str]) -> str:
     """Return the command that runs this plan."""
-    options: dict[str, object] = {"drill": plan.drill.name, "drill_confirm": request.cluster}
+    options: dict[str, object] = {"drill": plan.drill.name, "confirm": request.cluster}
     if request.host:
-        options["drill_host"] = request.host
+        options["nodes"] = request.host
     if request.service:
         options["drill_service"] = request.service
     if request.seconds:

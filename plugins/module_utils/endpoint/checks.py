@@ -24,7 +24,7 @@ REFERENCES_SHOWN = 12
 
 def check_machines(facts: EndpointFacts, request: EndpointRequest) -> Iterator[Finding]:
     """A node that misses the change would be cut off when the previous endpoint is retired."""
-    remove = playbook_command("remove_node", inventory=request.inventory, node="NAME")
+    remove = playbook_command("remove_node", inventory=request.inventory, nodes="NAME")
     for machine in facts.machines:
         if machine.problem:
             step = f"Make it reachable, or remove it first: {remove}"

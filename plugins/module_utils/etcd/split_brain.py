@@ -19,7 +19,7 @@ from .cluster_status import EtcdStatus
 
 NEXT_STEP = (
     "Change nothing else. Find the cluster that has your data, stop etcd and the API server on every host of the "
-    f"other one, then replace each of these hosts: {playbook_command('replace_node', node='HOST')}. "
+    f"other one, then replace each of these hosts: {playbook_command('replace_node', nodes='HOST')}. "
     "The commands are in docs/troubleshooting.md#split-brain"
 )
 

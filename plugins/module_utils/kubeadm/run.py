@@ -176,7 +176,7 @@ def plan_kubeadm(io: KubeadmIo, action: str, documents: list[dict[str, Any]]) ->
             where=MARKER,
             found=json.dumps(marker, sort_keys=True),
             next_step="Run the playbook of that operation again to finish it. If the host is not needed, reset it: "
-            + playbook_command("reset", reset_hosts="THIS_HOST", reset_confirm="KUBE_CLUSTER_NAME"),
+            + playbook_command("reset", nodes="THIS_HOST", confirm="KUBE_CLUSTER_NAME"),
         )
     if action == "api_server" and api_server.uses_configured_etcd(io, documents):
         return KubeadmPlan(action, ())

@@ -189,7 +189,7 @@ class StaticPodRunner:
                 found=f"{error.found}\n--- rolling back\n{exc.found}",
                 next_step="The other control planes are unchanged and still serving. Fix the problem in the logs, for "
                 "example a missing image or a full disk, then run the same playbook again. Or replace this host: "
-                f"{playbook_command('replace_node', node='THIS_HOST')}",
+                f"{playbook_command('replace_node', nodes='THIS_HOST')}",
             ) from error
         self.pods.delete_saved()
         raise CommandError(

@@ -19,7 +19,7 @@ CHECK = "move"
 
 
 def _replace(request: MoveRequest) -> str:
-    return playbook_command("replace_node", inventory=request.inventory, node=request.name)
+    return playbook_command("replace_node", inventory=request.inventory, nodes=request.name)
 
 
 def check_target(request: MoveRequest, facts: MoveFacts) -> Iterator[Finding]:
@@ -114,10 +114,10 @@ def check_control_plane(request: MoveRequest, facts: MoveFacts, *, is_down: bool
     is_alone = layout.control_planes == [name]
     if is_alone and not is_down and not request.allow_downtime:
         found = "it is the only control plane, so the API is unavailable while it restarts"
-        yield fatal(name, CHECK, found, "To accept that, add -e move_allow_downtime=true")
+        yield fatal(name, CHECK, found, "To accept that, add -e allow_downtime=true")
     elif not layout.external_etcd and not (is_alone and is_down):
         for reason in _etcd_problems(request, facts, is_down=is_down):
-            step = "Fix that first. With two members, the machine needs its old address and -e move_allow_downtime=true"
+            step = "Fix that first. With two members, the machine needs its old address and -e allow_downtime=true"
             yield fatal(name, CHECK, f"it is not safe to move its etcd member: {reason}", step)
 
 
@@ -146,7 +146,7 @@ def remaining_preflight(request: MoveRequest, facts: MoveFacts) -> Iterator[Find
         resolved |= {("", "evidence"), ("", "lb")}
     for one in facts.preflight:
         if one.host in waiting and one.check == node_address.CHECK:
-            step = f"Afterwards, run {playbook_command('move_node', inventory=request.inventory, node=one.host)}"
+            step = f"Afterwards, run {playbook_command('move_node', inventory=request.inventory, nodes=one.host)}"
             yield warning(one.host, CHECK, "its address has also changed", step)
         elif (one.host, one.check) not in resolved:
             yield one

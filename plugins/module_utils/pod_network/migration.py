@@ -138,7 +138,7 @@ def plan_migration(request: MigrationRequest, running: RunningNetworks) -> Migra
     todo = sorted(todo, key=lambda name: target == FLANNEL and running.nodes[name].agent_down)
     if request.until and request.until not in (*todo, *done):
         problem = "is not in roll_only" if request.until in deferred else "is not a node"
-        findings.append(fatal("", CHECK, f"migrate_until: {request.until} {problem}", f"Use one of {', '.join(todo)}"))
+        findings.append(fatal("", CHECK, f"roll_until: {request.until} {problem}", f"Use one of {', '.join(todo)}"))
     last = todo.index(request.until) + 1 if request.until in todo else 0 if request.until in done else len(todo)
     if target == CILIUM:
         findings += _consequences(request, running)

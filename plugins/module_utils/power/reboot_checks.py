@@ -56,13 +56,13 @@ def _condition(
         yield warning(name, "health", problem, "Nothing: you named it, so it is rebooted first")
     elif problem and order.rebooting:
         level = fatal if name in order.rebooting or is_essential(machine) else warning
-        yield level(name, "health", problem, f"Repair it first. To reboot it as it is, add -e reboot_hosts={name}")
+        yield level(name, "health", problem, f"Repair it first. To reboot it as it is, add -e nodes={name}")
 
 
 def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
     name = machine.name
     if machine.is_controller:
-        step = f"Run the playbook from another machine, or leave this one out: -e 'reboot_hosts=!{name}'"
+        step = f"Run the playbook from another machine, or leave this one out: -e 'nodes=!{name}'"
         yield fatal(name, "controller", "Ansible runs on this machine, so its reboot would kill the run", step)
     yield from shared.check_joined(cluster, machine)
     if machine.is_cordoned_by_a_playbook and not is_out_of_service(machine) and machine.record.stage != SHUTDOWN:

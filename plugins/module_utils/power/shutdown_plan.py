@@ -75,7 +75,7 @@ def _machine(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Findi
         found = "Ansible runs on this machine, so powering it off would kill the run"
         yield fatal(machine.name, "controller", found, "Run the playbook from a machine outside the cluster")
     if is_out_of_service(machine):
-        command = playbook_command("reboot", inventory=cluster.inventory, reboot_hosts=machine.name)
+        command = playbook_command("reboot", inventory=cluster.inventory, nodes=machine.name)
         yield fatal(machine.name, "interrupted", "an interrupted reboot left it out of service", command)
     elif machine.is_cordoned_by_a_playbook and machine.record.stage != SHUTDOWN:
         yield foreign_cordon(machine)
@@ -107,9 +107,9 @@ def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> Operatio
     if request.confirm != request.cluster_name:
         raise RefusedError(
             "A shutdown must be confirmed with the cluster's name; nothing was changed",
-            where="shutdown_confirm",
+            where="confirm",
             found=repr(request.confirm[:80]) if request.confirm else "nothing",
-            next_step=f"To power off every machine of this cluster, add -e shutdown_confirm={request.cluster_name}",
+            next_step=f"To power off every machine of this cluster, add -e confirm={request.cluster_name}",
         )
     machines = cluster.responding
     resuming = any(machine.record.stage == SHUTDOWN and machine.record.boot == machine.boot for machine in machines)

@@ -22,7 +22,7 @@ def static_pods(context: PreflightContext) -> Iterator[Finding]:
                 f"an HTTP proxy is set in the environment of {', '.join(pods)}, so internal cluster traffic may go "
                 "through it",
                 "Regenerate these static pod manifests: `ansible-playbook quorum.kubeadm.rolling_restart -i "
-                f"INVENTORY -e restart_nodes={host.name}`",
+                f"INVENTORY -e nodes={host.name}`",
             )
 
 

@@ -34,28 +34,28 @@ def parse_request(
     if not names:
         raise InputError(
             "No host to reset was named",
-            where="reset_hosts",
+            where="nodes",
             found="nothing",
             next_step=f"Name one or more of {host_list(known)}, or all",
         )
     if ALL in names and len(names) > 1:
         raise InputError(
-            "reset_hosts has both `all` and host names", found=names_given[:200], next_step="Give either `all` or names"
+            "-e nodes has both `all` and host names", found=names_given[:200], next_step="Give either `all` or names"
         )
     unknown = [name for name in names if name not in known and name != ALL]
     if unknown:
         raise InputError(
             f"The inventory has no host {', '.join(name[:80] for name in unknown)}",
-            where="reset_hosts",
+            where="nodes",
             found=f"the hosts of this cluster are {', '.join(known)}",
             next_step="Use the names from the inventory",
         )
     if confirm != cluster:
         raise RefusedError(
             "A reset must be confirmed with the cluster's name; nothing was changed",
-            where="reset_confirm",
+            where="confirm",
             found=repr(confirm[:80]) if confirm else "nothing",
-            next_step=f"If you want to reset hosts of this cluster, add -e reset_confirm={cluster}",
+            next_step=f"If you want to reset hosts of this cluster, add -e confirm={cluster}",
         )
     chosen = known if names == [ALL] else sorted(set(names), key=natural)
     whole_cluster = set(chosen) == set(known)

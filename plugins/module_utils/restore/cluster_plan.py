@@ -112,7 +112,7 @@ def _require_confirmation(
             + (f" and the etcd members {', '.join(machines)}" if machines else "")
             + ", and everything written after the snapshot is lost. Nothing was changed",
             found=". WARNING: ".join(["the snapshot and the PKI archive passed their checks", *warnings]),
-            next_step=f"To continue, add -e restore_acknowledge={confirmation}",
+            next_step=f"To continue, add -e confirm={confirmation}",
         )
 
 
@@ -120,7 +120,7 @@ def _require_wiped(machines: Sequence[RestoreHost], restored: Sequence[str]) -> 
     """Refuse etcd machines that have data, unless it comes from an interrupted run of this restore."""
     used = [host.name for host in machines if host.etcd.get("data") and host.name not in restored]
     if used:
-        reset = playbook_command("reset", reset_hosts=used, reset_confirm="KUBE_CLUSTER_NAME")
+        reset = playbook_command("reset", nodes=used, confirm="KUBE_CLUSTER_NAME")
         raise RefusedError(
             NOT_RESTORED,
             where=", ".join(used),

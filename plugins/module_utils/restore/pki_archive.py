@@ -167,7 +167,7 @@ def check_archive(files: Mapping[str, str], host: PkiHost, where: str, *, etcd_c
             where=KUBERNETES_DIR,
             found=", ".join(sorted(different)),
             next_step="Use the archive of this host's own cluster. If the host can be wiped, reset it: "
-            + playbook_command("reset", reset_hosts="THIS_HOST", reset_confirm="KUBE_CLUSTER_NAME"),
+            + playbook_command("reset", nodes="THIS_HOST", confirm="KUBE_CLUSTER_NAME"),
         )
 
 

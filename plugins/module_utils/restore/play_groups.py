@@ -75,14 +75,14 @@ def after_recovery(plan: RecoverPlan, inventory: InventoryHosts) -> list[str]:
     """The commands to run next, in this order."""
     if inventory.etcd_machines:
         return [playbook_command("scale_etcd")]
-    return [playbook_command("replace_node", node=name) for name in inventory.control_planes if name in plan.others]
+    return [playbook_command("replace_node", nodes=name) for name in inventory.control_planes if name in plan.others]
 
 
 def after_restore(plan: RestorePlan, inventory: InventoryHosts, lost: Sequence[str]) -> list[str]:
     """The commands to run next, in this order."""
     commands = [f"to add {name}: {playbook_command('site')}" for name in plan.later]
     commands += [
-        playbook_command("replace_node", node=name) for name in sorted(set(lost) & set(inventory.control_planes))
+        playbook_command("replace_node", nodes=name) for name in sorted(set(lost) & set(inventory.control_planes))
     ]
     commands += [playbook_command("scale_etcd")] if set(lost) & set(inventory.etcd_machines) else []
     return commands or [playbook_command("verify")]

@@ -82,7 +82,7 @@ def _startable(hosts: Sequence[EtcdHost], voters: Sequence[str]) -> list[str]:
 
 
 def unfenced_problems(
-    hosts: Sequence[EtcdHost], voters: Sequence[str], lost: Sequence[str], option: str = "recover_lost"
+    hosts: Sequence[EtcdHost], voters: Sequence[str], lost: Sequence[str], option: str = "lost_nodes"
 ) -> list[str]:
     """Members that may still be running. `option` is the variable that names the lost hosts."""
     by_name = {host.name: host for host in hosts}
@@ -222,9 +222,7 @@ def plan_recovery(
     fence = tuple(host.name for host in hosts if host.reachable and host.name != chosen.name)
     confirmation = required_confirmation(chosen, others)
     if request.confirmation and request.confirmation != confirmation:
-        refusals.append(
-            f"recover_acknowledge is {request.confirmation!r}, but what would be lost now is {confirmation}"
-        )
+        refusals.append(f"confirm is {request.confirmation!r}, but what would be lost now is {confirmation}")
     token, problems = _choose_token(hosts, chosen, new_token, now)
     refusals += [*problems, *_obstacles(chosen)]
     lost = f"Quorum is lost: it needs {quorum(len(voters))} of {len(voters)} voters ({', '.join(voters)})."

@@ -94,7 +94,7 @@ def _members(hosts: Sequence[RestoreHost], request: RestoreRequest) -> list[Rest
 def host_problems(hosts: Sequence[RestoreHost], members: Sequence[RestoreHost], request: RestoreRequest) -> list[str]:
     """Reasons to refuse that do not depend on the snapshot."""
     voters = sorted({name for host in hosts for name in host.voters} | {host.name for host in hosts})
-    problems = unfenced_problems(hosts, voters, request.lost, "restore_lost") + outsider_problems(hosts)
+    problems = unfenced_problems(hosts, voters, request.lost, "lost_nodes") + outsider_problems(hosts)
     if not members:
         problems.append(
             "no host has an etcd that can be started. If all control planes are lost, restore the whole cluster: "
@@ -181,9 +181,7 @@ def _add_remaining_work(
     if progress.old_data_moved:
         report.append("A restore of this snapshot was interrupted. The same command finishes it.")
     elif request.confirmation and request.confirmation != base.confirmation:
-        refusals.append(
-            f"restore_acknowledge is {request.confirmation!r}, but what would be lost now is {base.confirmation}"
-        )
+        refusals.append(f"confirm is {request.confirmation!r}, but what would be lost now is {base.confirmation}")
     plan = replace(
         base,
         report=tuple(report),

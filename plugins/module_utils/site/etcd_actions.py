@@ -62,7 +62,7 @@ def _member(host: HostInputs, node: NodeInfo, member: Member) -> tuple[str, list
     if not member.client_urls:
         return BOOTSTRAP, []
     found = f"it is an etcd member, but its data is gone: {DATA} is empty"
-    step = f"Replace it: {playbook_command('replace_node', node=host.name)}"
+    step = f"Replace it: {playbook_command('replace_node', nodes=host.name)}"
     return KEEP, [fatal(host.name, "etcd-data", found, step)]
 
 

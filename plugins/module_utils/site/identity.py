@@ -22,7 +22,7 @@ def check_identity(name: str, address: str, node: NodeInfo, inventory: Iterable[
     """name, address: the machine's name and address in the inventory."""
     known = node.kubernetes.node_name
     if known and known != name:
-        command = playbook_command("remove_node", inventory=inventory, node=known)
+        command = playbook_command("remove_node", inventory=inventory, nodes=known)
         yield fatal(
             name,
             CHECK,

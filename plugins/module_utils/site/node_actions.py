@@ -17,7 +17,7 @@ INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP = "init", "join_control_plane", "joi
 
 def reset_step(host: str) -> str:
     # The user has to type the cluster's name to confirm the reset, so it is not filled in.
-    command = playbook_command("reset", reset_hosts=host, reset_confirm="KUBE_CLUSTER_NAME")
+    command = playbook_command("reset", nodes=host, confirm="KUBE_CLUSTER_NAME")
     return f"If nothing on the host is needed, reset it: {command}"
 
 
@@ -50,7 +50,7 @@ def control_plane_action(host: HostInputs, node: NodeInfo, live: frozenset[str])
         return KEEP, [] if host.name in live else down
     if facts.has_kubelet_conf:
         found = "it is already a node, but it has no static pod for the API server"
-        step = f"Replace it: {playbook_command('replace_node', node=host.name)}"
+        step = f"Replace it: {playbook_command('replace_node', nodes=host.name)}"
         return KEEP, [fatal(host.name, "half-joined", found, step)]
     return JOIN_CONTROL_PLANE, _check_blank(host, facts)
 
@@ -72,7 +72,7 @@ def worker_action(host: HostInputs, node: NodeInfo) -> tuple[str, list[Finding]]
         return JOIN_WORKER, _unfinished(host, facts)
     if facts.runs_api or "etcd" in facts.manifests:
         found = f"it is in kube_node but runs static pods of a control plane: {', '.join(sorted(facts.manifests))}"
-        step = f"Put it into kube_control_plane, or remove it: {playbook_command('remove_node', node=host.name)}"
+        step = f"Put it into kube_control_plane, or remove it: {playbook_command('remove_node', nodes=host.name)}"
         return KEEP, [fatal(host.name, "wrong-group", found, step)]
     if facts.has_kubelet_conf:
         return KEEP, []

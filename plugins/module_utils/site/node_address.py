@@ -61,7 +61,7 @@ def check_address(name: str, wanted: Iterable[str], node: NodeInfo, inventory: I
         return
     joined, lost = joined_addresses(node), ", ".join(lost_addresses(node))
     old, new = ", ".join(joined), ", ".join(desired)
-    command = playbook_command("move_node", inventory=inventory, node=name)
+    command = playbook_command("move_node", inventory=inventory, nodes=name)
     move = f"move the node: {command}"
     if not lost:
         found = f"it joined with the address {old}, but the inventory has {new}"

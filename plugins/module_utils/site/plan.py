@@ -235,7 +235,7 @@ def _dead_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
         "Start it (systemctl start containerd kubelet on its control planes), then run the same playbook again. If "
         f"etcd has lost its quorum: {playbook_command('recover_quorum')}. If all control planes are lost: "
         f"{playbook_command('restore_cluster', snapshot='PATH', pki_archive='PATH')}. If it is not needed: "
-        f"{playbook_command('reset', reset_hosts='NAME,NAME', reset_confirm='KUBE_CLUSTER_NAME')}"
+        f"{playbook_command('reset', nodes='NAME,NAME', confirm='KUBE_CLUSTER_NAME')}"
     )
     return _refused(inputs, nodes, [fatal("", "evidence", found, step), *_check_unknown_hosts(inputs, evidence)])
 

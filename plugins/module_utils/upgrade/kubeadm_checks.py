@@ -113,7 +113,7 @@ def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], ve
             continue
         problem = _left_behind(node, kubelet, parse_version(version))
         if problem:
-            step = f"Add it to the inventory. If the machine is gone, run remove_node with -e node={node['name']}"
+            step = f"Add it to the inventory. If the machine is gone, run remove_node with -e nodes={node['name']}"
             yield fatal(str(node["name"]), "node", f"this node is not in the inventory, and {problem}", step)
 
 

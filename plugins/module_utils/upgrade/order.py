@@ -94,7 +94,7 @@ class UpgradeOrder:
     # Upgraded nodes that only need to return to service.
     finishing: tuple[str, ...] = ()
     done: tuple[str, ...] = ()
-    # Nodes that upgrade_until or roll_only leaves for a later run.
+    # Nodes that roll_until or roll_only leaves for a later run.
     later: tuple[str, ...] = ()
     steps: tuple[UpgradeStep, ...] = ()
 

@@ -201,7 +201,7 @@ def check_etcd(etcd: Mapping[str, Any], expected: Sequence[str]) -> list[Row]:
             name,
             "fail",
             "not a member",
-            f"Run {playbook_command('replace_node', node=name)}. If it has never joined, run {SITE}",
+            f"Run {playbook_command('replace_node', nodes=name)}. If it has never joined, run {SITE}",
         )
         for name in expected
         if name not in present
@@ -233,6 +233,6 @@ def _member_rows(member: Mapping[str, Any], expected: Sequence[str]) -> list[Row
     elif member.get("learner"):
         rows.append(Row("etcd", subject, "fail", "is a learner and does not vote", f"Wait, or run {SITE}"))
     if name and name not in expected:
-        step = f"Add it to the inventory, or run {playbook_command('remove_node', node=name)}"
+        step = f"Add it to the inventory, or run {playbook_command('remove_node', nodes=name)}"
         rows.append(Row("etcd", subject, "warn", "extra: a member, not in the inventory", step))
     return rows

@@ -52,7 +52,7 @@ def _warnings(name: str, start: Mapping[str, Any]) -> list[Row]:
 
 def _lost_data(name: str, *, others_serve: bool) -> Row:
     repair = (
-        f"run {playbook_command('replace_node', node=name)}"
+        f"run {playbook_command('replace_node', nodes=name)}"
         if others_serve
         else "start the other members first. If there are none, restore a backup"
     )

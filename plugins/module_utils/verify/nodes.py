@@ -31,7 +31,7 @@ def check_nodes(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> lis
             name,
             "warn",
             "extra: in the cluster, not in the inventory",
-            f"Add it to the inventory, or run {playbook_command('remove_node', node=name)}",
+            f"Add it to the inventory, or run {playbook_command('remove_node', nodes=name)}",
         )
         for name in extra
     ]

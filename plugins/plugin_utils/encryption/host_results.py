@@ -36,6 +36,6 @@ def key_results(given: Mapping[str, Any], hostvars: Mapping[str, Any], register:
             where=", ".join(problems) or "the group kube_control_plane",
             found="; ".join(f"{name}: {problem}" for name, problem in problems.items()) or "no control plane",
             next_step="Fix these hosts. Remove a permanently lost host with "
-            + playbook_command("remove_node", node="NAME"),
+            + playbook_command("remove_node", nodes="NAME"),
         )
     return results

@@ -12,6 +12,8 @@ In the entry:
 - `imports`: the public playbooks whose options also apply.
 - `changes_all_machines`: true if the run disrupts every machine unless a selector narrows it.
 - `unused_options`, for the tests: options that a shared task file reads, but that have no effect in this playbook.
+- `one_stage`, for the tests: why no later stage can refuse what the plan has accepted.
+- `without_run_lock`, for the tests: why the playbook does not take the run lock.
 - `topic`, `position`, `changes`, `check_mode` and `notes`, for the docs.
 
 In an option:

@@ -132,7 +132,7 @@ class Step(StepAction):
         if not self._task.check_mode and not request.confirmation:
             raise RefusedError(
                 "A drill must be confirmed with the cluster's name; nothing was stopped",
-                where="drill_confirm",
+                where="confirm",
                 found="nothing",
                 next_step=f"To run the drill now: {confirm_command(request, plan, inventory)}",
             )

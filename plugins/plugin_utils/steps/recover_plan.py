@@ -69,9 +69,9 @@ def plan_text(plan: RecoverPlan, request: RecoverRequest, *, effects: bool = Tru
     options: dict[str, Any] = {
         "survivor": plan.survivor,
         "snapshot": request.snapshot,
-        "recover_lost": request.lost,
+        "lost_nodes": request.lost,
         **extra,
-        "recover_acknowledge": plan.confirmation,
+        "confirm": plan.confirmation,
     }
     command = playbook_command("recover_quorum", **{name: value for name, value in options.items() if value})
     return format_plan(plan, command, effects=effects)

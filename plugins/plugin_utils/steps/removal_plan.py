@@ -158,7 +158,10 @@ class Step(StepAction):
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, options = self.validate_argument_spec(SPEC)
         if not split_names(options["names"]):
-            return result | {"failed": True, "msg": "No machine was named. Next: Add -e node=NAME, with its exact name"}
+            return result | {
+                "failed": True,
+                "msg": "No machine was named. Next: Add -e nodes=NAME, with its exact name",
+            }
         if "cluster" not in options["cluster"]:
             return result | {"failed": True, "msg": f"{UNREADABLE}: {options['cluster'].get('msg')}. Next: {FIX}"}
         inputs = inputs_of(options, (task_vars or {})["hostvars"])

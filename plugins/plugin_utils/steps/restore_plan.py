@@ -67,9 +67,9 @@ def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = Tru
     options: dict[str, Any] = {
         "snapshot": request.snapshot,
         "snapshot_host": request.snapshot_host,
-        "restore_lost": request.lost,
+        "lost_nodes": request.lost,
         **extra,
-        "restore_acknowledge": plan.confirmation,
+        "confirm": plan.confirmation,
     }
     command = playbook_command("restore_etcd", **{name: value for name, value in options.items() if value})
     return format_plan(plan, command, effects=effects)

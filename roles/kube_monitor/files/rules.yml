@@ -155,7 +155,7 @@ groups:
         annotations:
           summary: One more etcd failure will take {{ $labels.cluster }} down
           cause: A member has been down for 20 minutes
-          next: "Start it. If its machine is lost: ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e node=NAME"
+          next: "Start it. If its machine is lost: ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=NAME"
           page: docs/alerts.md#etcdnotoleranceleft
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#etcdnotoleranceleft
 
@@ -246,7 +246,7 @@ groups:
         annotations:
           summary: Host {{ $labels.instance }} is not responding
           cause: It is powered off or unreachable, or its node_exporter has stopped
-          next: "If it is lost: ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e node=NAME"
+          next: "If it is lost: ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=NAME"
           page: docs/alerts.md#machinedown
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#machinedown
 

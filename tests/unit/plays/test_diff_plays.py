@@ -43,7 +43,9 @@ def test_diff_calls_every_module_in_check_mode_and_survives_a_failure(tmp_path: 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("words", [("rolling_restart",), ("replace_node", "-e", "node=cp1", "-e", "replace_anew=true")])
+@pytest.mark.parametrize(
+    "words", [("rolling_restart",), ("replace_node", "-e", "nodes=cp1", "-e", "replace_anew=true")]
+)
 def test_the_plan_names_a_manual_change(tmp_path: Path, words: tuple[str, ...]) -> None:
     plays = edited(tmp_path)
     assert plays.play(*words, "--check") == 0, plays.output

@@ -20,10 +20,10 @@ WEBHOOK = {"name": "guard.example.org", "found": "fails closed", "next": "Exclud
 def test_a_node_with_a_local_volume_is_removed_only_after_confirmation(make: Make) -> None:  # noqa: F811 - the fixture
     removal = make()
     removal.answers["cluster_info"]["*"]["cluster"]["local_volumes"] = [VOLUME]
-    assert removal.play("remove_node", "-e", "node=w1") != 0
+    assert removal.play("remove_node", "-e", "nodes=w1") != 0
     assert (removal.order(), removal.of("cluster_info")[0].arguments["volumes_of"]) == ([], ["w1"])
     assert "-e remove_confirm_local_volumes=true" in removal.output
-    confirmed = ("-e", "node=w1", "-e", "remove_confirm_local_volumes=true", "--check")
+    confirmed = ("-e", "nodes=w1", "-e", "remove_confirm_local_volumes=true", "--check")
     assert removal.play("remove_node", *confirmed) == 0, removal.output
     assert "shop/db" in removal.output
 

@@ -15,7 +15,7 @@ from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.preflight_world import PLANES, VIP
 
 ALLOWED = ("-e", "kube_drill_allowed=true")
-CONFIRMED = (*ALLOWED, "-e", "drill_confirm=kubernetes")
+CONFIRMED = (*ALLOWED, "-e", "confirm=kubernetes")
 PHASE = {"gap": 0.7, "gap_at": 32.0, "gap_of": "write/new", "pause": 0.1}
 
 
@@ -114,7 +114,7 @@ def test_check_says_everything_and_touches_nothing(plays: Rehearsal) -> None:
         "3 of 3 voters are healthy, 2 are needed; without cp2 2 are left",
         "clients wait at most 2.4 s, and 4.8 s during recovery",
         "cp2 does this on its own after 70 s or a reboot",
-        "-e drill=control_plane -e drill_confirm=kubernetes",
+        "-e drill=control_plane -e confirm=kubernetes",
     ):
         assert found in words, plays.output
     assert not (plays.folder / ".drills").exists()
@@ -127,11 +127,11 @@ def test_check_says_everything_and_touches_nothing(plays: Rehearsal) -> None:
             ("-e", "drill=control_plane", *ALLOWED),
             "To run the drill now: ansible-playbook quorum.kubeadm.drill",
         ),
-        (("-e", "drill=control_plane", "-e", "drill_confirm=kubernetes"), "kube_drill_allowed is not true"),
-        (("-e", "drill=control_plane", *ALLOWED, "-e", "drill_confirm=prod"), "the cluster is 'kubernetes'"),
+        (("-e", "drill=control_plane", "-e", "confirm=kubernetes"), "kube_drill_allowed is not true"),
+        (("-e", "drill=control_plane", *ALLOWED, "-e", "confirm=prod"), "the cluster is 'kubernetes'"),
         (("-e", "drill=control-plane", *CONFIRMED), "Set drill to api_server, control_plane"),
         (CONFIRMED, "No drill was specified"),
-        (("-e", "drill=api_server", "-e", "drill_host=w1", *CONFIRMED), "w1 is not a control plane"),
+        (("-e", "drill=api_server", "-e", "nodes=w1", *CONFIRMED), "w1 is not a control plane"),
         (("-e", "drill=api_server", "-e", "drill_seconds=3000", *CONFIRMED), "Use 10 to 300 seconds"),
         (("-e", "drill=api_server", "-e", "drill_rate=1", *CONFIRMED), "Use 3 to 10"),
     ],
@@ -219,7 +219,7 @@ def test_a_worker_is_drained_by_the_run_and_uncordoned_by_itself(plays: Rehearsa
 
 def test_behind_a_jump_host_another_control_plane_measures(plays: Rehearsal) -> None:
     plays.variables = {"kube_api_via": "cp2"}
-    assert plays.play("drill", "-e", "drill=control_plane", "-e", "drill_host=cp2", *CONFIRMED) == 0, plays.output
+    assert plays.play("drill", "-e", "drill=control_plane", "-e", "nodes=cp2", *CONFIRMED) == 0, plays.output
     assert {call.host for call in plays.of("drill_probe")} == {"cp1"}
     assert plays.of("drill_probe")[0].arguments["kubeconfig"] == "/etc/kubernetes/admin.conf"
 

@@ -33,6 +33,6 @@ def test_a_split_brain_is_refused_before_anything_changes(tmp_path: Path, playbo
     first, second, _third = (name for name, host in plays.world.hosts.items() if "control_plane" in host["groups"])
     node = plays.answers["node_info"][first]["node"]
     node["etcd"] = {"etcd": {**node["etcd"]["etcd"], "members": [plays.world.member(first)]}}
-    assert plays.play(playbook, "-e", f"node={second}") != 0
+    assert plays.play(playbook, "-e", f"nodes={second}") != 0
     assert "split brain" in plays.output
     assert plays.order() == []

@@ -18,7 +18,7 @@ def test_a_removed_control_plane_is_unpaired_before_its_reset_and_its_backups_ar
     plays.answers["node_reset"] = {"*": {"leftovers": [], "sensitive": [KEPT]}}
     left(plays, "cp1", "cp3")
     confirm = ("-e", "remove_confirm_even=true", "-e", "remove_confirm_no_tolerance=true")
-    assert plays.play("remove_node", "-e", "node=cp2", *confirm) == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=cp2", *confirm) == 0, plays.output
     calls = [call for call in plays.calls if call.module in ("etcd_backup", "node_reset")]
     assert [(call.host, call.arguments.get("hosts")) for call in calls] == [
         ("cp1", ["cp2"]),

@@ -18,8 +18,8 @@ from tests.unit.preflight_world import MACHINES, PLANES, VIP, WORKERS, World
 MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
     "site": ((), False),
     "add_nodes": (("-e", "nodes=w3"), False),
-    "remove_node": (("-e", "node=cp1"), False),
-    "replace_node": (("-e", "node=cp1"), False),
+    "remove_node": (("-e", "nodes=cp1"), False),
+    "replace_node": (("-e", "nodes=cp1"), False),
     "upgrade": (("-e", "kube_version=1.36.3"), False),
     "upgrade_cni": ((), False),
     "migrate_cni": ((), False),
@@ -28,12 +28,12 @@ MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
     "free_etcd_space": ((), False),
     "rolling_restart": ((), False),
     "reboot": ((), False),
-    "shutdown": (("-e", "shutdown_confirm=kubernetes"), False),
+    "shutdown": (("-e", "confirm=kubernetes"), False),
     "scale_etcd": (("-e", "etcd_remove=etcd3"), True),
     "enable_encryption": ((), False),
     "change_endpoint": ((), False),
     "rotate_encryption_key": ((), False),
-    "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "drill_confirm=kubernetes"), False),
+    "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "confirm=kubernetes"), False),
 }
 # These are read-only, touch only an explicitly named and confirmed host (test_node_reset), or
 # perform the recovery.
@@ -107,7 +107,7 @@ def test_a_recovery_that_was_killed_when_etcd_had_just_started_is_finished(tmp_p
     starting = {"linearizable": False, "members": [], "voters": 0, "healthy_voters": 0}
     alone = {**starting, "linearizable": True, "members": [plays.world.member("cp3", alarms=[])], "voters": 1}
     plays.answers["etcd_info"] = {"*": {"etcd": starting}, "cp3": [{"etcd": starting}, {"etcd": alone}]}
-    words = "recover_acknowledge=give-up-cp1,cp2-and-all-after-entry-2.90"
+    words = "confirm=give-up-cp1,cp2-and-all-after-entry-2.90"
     assert plays.play("recover_quorum", "-e", words, "--check") == 0, plays.output
     assert "cp3: start kube-apiserver" in plays.output, plays.output
     asked = [call.host for call in plays.of("etcd_info")]
@@ -121,8 +121,8 @@ def test_recovery_starts_the_survivor_and_ends_with_the_next_commands(tmp_path: 
     plays.answers["etcd_restore"] = {"*": {"etcd": {"data": False, "runs": False}}, "cp3": {"etcd": data}}
     down = {"etcd": {"linearizable": False, "members": [], "voters": 0, "healthy_voters": 0}}
     plays.answers["etcd_info"] = {"*": down, "cp3": [down, {"etcd": {"voters": 1, "healthy_voters": 1}}]}
-    confirmation = "recover_acknowledge=give-up-cp1,cp2-and-all-after-entry-2.90"
+    confirmation = "confirm=give-up-cp1,cp2-and-all-after-entry-2.90"
     assert plays.play("recover_quorum", "-e", confirmation) == 0, plays.output
     assert {call.host for call in plays.of("static_pods_hold") if call.arguments["state"] == "started"} == {"cp3"}
     assert "Lost members: cp1, cp2" in plays.output
-    assert "quorum.kubeadm.replace_node -i INVENTORY -e node=cp2" in plays.output
+    assert "quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp2" in plays.output

@@ -30,7 +30,7 @@ def test_a_control_plane_is_out_of_service_until_its_pods_have_the_new_address(t
     """The run stops at the pods, so the node must stay cordoned and keep its record."""
     plays = readdressed(tmp_path)
     plays.answers["move_pods"] = {"*": {"failed": True, "msg": "not ready"}}
-    assert plays.play("move_node", "-e", "node=cp1") != 0, plays.output
+    assert plays.play("move_node", "-e", "nodes=cp1") != 0, plays.output
     steps = [
         f"{call.module} {call.arguments.get('state', '')}".strip()
         for call in plays.calls

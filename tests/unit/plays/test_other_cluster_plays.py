@@ -26,8 +26,8 @@ def set_up_by(plays: Rehearsal, folder: Path, files: other.Files, *names: str) -
 REFUSED: dict[str, tuple[str, ...]] = {
     "site": (),
     "upgrade": (),
-    "remove_node": ("-e", "node=w1"),
-    "replace_node": ("-e", "node=cp1", "-e", "replace_anew=true"),
+    "remove_node": ("-e", "nodes=w1"),
+    "replace_node": ("-e", "nodes=cp1", "-e", "replace_anew=true"),
     "upgrade_cni": (),
     "migrate_cni": (),
 }
@@ -50,8 +50,8 @@ def test_a_worker_that_was_joined_by_hand_is_not_drained(tmp_path: Path) -> None
     plays = serving(tmp_path)
     set_up_by(plays, tmp_path, other.PREPARED, *PLANES, "w2")
     set_up_by(plays, tmp_path, other.PACKAGES, "w1")
-    assert plays.play("remove_node", "-e", "node=w1") != 0
+    assert plays.play("remove_node", "-e", "nodes=w1") != 0
     assert plays.order() == [], plays.output
     assert "kubectl delete node w1" in plays.output
-    assert plays.play("remove_node", "-e", "node=w2") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=w2") == 0, plays.output
     assert plays.order() == ["kube_drain w2", "node_reset w2", "kube_node_absent w2"]

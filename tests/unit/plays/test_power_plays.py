@@ -13,7 +13,7 @@ import pytest
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.power_world import machine_state
 
-CONFIRMED = ("-e", "shutdown_confirm=kubernetes")
+CONFIRMED = ("-e", "confirm=kubernetes")
 
 
 def powered(tmp_path: Path) -> Rehearsal:
@@ -44,7 +44,7 @@ def story(plays: Rehearsal, *modules: str) -> list[str]:
 def test_a_resumed_reboot_finishes_one_machine_and_takes_the_others_through_every_step(plays: Rehearsal) -> None:
     plays.answers["machine_info"]["w1"] = {"machine": machine_state("w1", "requested", rebooted=True)}
     plays.answers["machine_step"] = {"*": {"changed": True}}
-    assert plays.play("reboot", "-e", "reboot_hosts=cp1,lb1,w1 reboot_upgrade_packages=true") == 0, plays.output
+    assert plays.play("reboot", "-e", "nodes=cp1,lb1,w1 reboot_upgrade_packages=true") == 0, plays.output
     seen = story(plays, "machine_step", "machine_wait", "kube_drain", "lb_backend", "etcd_gate", "etcd_maintenance")
     assert sorted(seen[:2]) == ["queued cp1", "queued lb1"]
     assert seen[2:-3] == [

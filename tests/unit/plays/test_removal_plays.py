@@ -70,7 +70,7 @@ def doubted(plays: Rehearsal) -> list[list[str]]:
 
 def test_a_worker_goes_and_nobody_else_is_touched(make: Make) -> None:
     plays = make()
-    assert plays.play("remove_node", "-e", "node=w1") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=w1") == 0, plays.output
     assert plays.order() == ["kube_drain w1", "node_reset w1", "kube_node_absent w1"]
     assert not [call for call in plays.calls if call.host == "w2"]
     (forgotten,) = plays.of("kube_node_absent")
@@ -87,14 +87,14 @@ def test_a_worker_goes_and_nobody_else_is_touched(make: Make) -> None:
 
 def test_a_worker_goes_although_the_first_control_plane_is_dead(make: Make) -> None:
     plays = make(dead="cp1")
-    plays.play("remove_node", "-e", "node=w1")
+    plays.play("remove_node", "-e", "nodes=w1")
     assert plays.order() == ["kube_drain w1", "node_reset w1", "kube_node_absent w1"], plays.output
 
 
 def test_check_mode_prints_the_plan_and_calls_nothing_that_changes(make: Make) -> None:
     plays = make()
     for playbook in ("remove_node", "replace_node"):
-        assert plays.play(playbook, "-e", "node=w1", "-e", "replace_anew=true", "--check") == 0, plays.output
+        assert plays.play(playbook, "-e", "nodes=w1", "-e", "replace_anew=true", "--check") == 0, plays.output
         assert plays.order() == []
         assert "To remove: w1 (worker, alive)." in plays.output
         assert all(call.check for call in plays.calls)
@@ -102,7 +102,7 @@ def test_check_mode_prints_the_plan_and_calls_nothing_that_changes(make: Make) -
 
 def test_a_refusal_ends_the_run_before_anything_is_touched(make: Make) -> None:
     plays = make()
-    for playbook, words in (("remove_node", "node=cp3"), ("remove_node", "node=w"), ("replace_node", "node=nobody")):
+    for playbook, words in (("remove_node", "nodes=cp3"), ("remove_node", "nodes=w"), ("replace_node", "nodes=nobody")):
         assert plays.play(playbook, "-e", words) != 0
         assert plays.order() == []
         assert "nothing was changed" in plays.output
@@ -116,7 +116,7 @@ def test_a_refusal_ends_the_run_before_anything_is_touched(make: Make) -> None:
 def test_a_living_control_plane_member_before_data_and_the_node_last(make: Make) -> None:
     plays = make()
     left(plays, "cp1", "cp2")
-    assert plays.play("remove_node", "-e", "node=cp3", "-e", "remove_confirm_no_tolerance=true") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=cp3", "-e", "remove_confirm_no_tolerance=true") == 0, plays.output
     order = plays.order()
     assert order[:4] == ["kube_drain cp3", "lb_backend lb1", "lb_backend lb2", "etcd_member cp1"]
     assert sorted(order[4:6]) == ["host_config lb1", "host_config lb2"]
@@ -131,7 +131,7 @@ def test_a_living_control_plane_member_before_data_and_the_node_last(make: Make)
 def test_a_dead_one_goes_through_the_others(make: Make) -> None:
     plays = make(dead="cp1")
     left(plays, "cp2", "cp3")
-    assert plays.play("remove_node", "-e", "node=cp1") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=cp1") == 0, plays.output
     order = plays.order()
     assert order[0] == "etcd_member cp2"
     assert sorted(order[1:3]) == ["host_config lb1", "host_config lb2"]
@@ -143,7 +143,7 @@ def test_a_dead_one_goes_through_the_others(make: Make) -> None:
 
 def test_a_load_balancer_gives_the_vip_away_first(make: Make) -> None:
     plays = make()
-    assert plays.play("remove_node", "-e", "node=lb2") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=lb2") == 0, plays.output
     assert plays.order() == ["host_config lb2", "host_config lb1", "node_reset lb2"]
     stopped = [unit["name"] for call in plays.of("host_config", "lb2") for unit in call.arguments["units"]]
     assert stopped == ["keepalived.service", "haproxy.service"]
@@ -154,18 +154,18 @@ def test_a_load_balancer_gives_the_vip_away_first(make: Make) -> None:
 def test_what_cannot_be_cleaned_is_told_when_the_cluster_has_forgotten_the_machine(make: Make) -> None:
     plays = make()
     plays.answers["node_reset"]["*"] = {"failed": True, "msg": "stayed", "leftovers": ["the interface cni0"]}
-    assert plays.play("remove_node", "-e", "node=w1") != 0
+    assert plays.play("remove_node", "-e", "nodes=w1") != 0
     assert plays.order()[-1] == "kube_node_absent w1"
     assert "the interface cni0" in plays.output
     plays.answers["node_reset"]["*"] = {"failed": True, "msg": "its etcd is a member"}
-    assert plays.play("remove_node", "-e", "node=w1") != 0
+    assert plays.play("remove_node", "-e", "nodes=w1") != 0
     assert "kube_node_absent w1" not in plays.order()
 
 
 def test_a_blank_first_control_plane_is_prepared_then_the_old_member_goes_then_it_joins(make: Make) -> None:
     plays = make(lost="cp1")
     plays.answers["node_info"]["cp1"]["node"]["units"] = {"containerd": ACTIVE, "kubelet": ACTIVE}
-    assert plays.play("replace_node", "-e", "node=cp1") == 0, plays.output
+    assert plays.play("replace_node", "-e", "nodes=cp1") == 0, plays.output
     order = plays.order()
     gone = order.index("etcd_member cp2")
     assert set(order[:gone]) == {"host_packages cp1", "host_config cp1", "bundle_files cp1", "bundle_images cp1"}
@@ -185,7 +185,7 @@ def test_a_living_one_stays_until_the_new_one_has_joined(make: Make) -> None:
     plays = make(new=(("cp4", "control_plane", "10.0.0.24"),))
     left(plays, "cp1", "cp3", "cp4")
     plays.answers["node_info"]["cp4"]["node"]["units"] = {"containerd": ACTIVE, "kubelet": ACTIVE}
-    assert plays.play("replace_node", "-e", "node=cp2", "-e", "replacement=cp4") == 0, plays.output
+    assert plays.play("replace_node", "-e", "nodes=cp2", "-e", "replacement=cp4") == 0, plays.output
     order = plays.order()
     assert order.index("kubeadm cp4") < order.index("kube_drain cp2") < order.index("etcd_member cp1")
     assert order[-2:] == ["node_reset cp2", "kube_node_absent cp2"]
@@ -206,7 +206,7 @@ def test_the_same_worker_again(make: Make) -> None:
         {"node": {**World().nodes["w1"], "receipts": {}}},
         plays.answers["node_info"]["w1"],
     ]
-    assert plays.play("replace_node", "-e", "node=w1", "-e", "replace_anew=true") == 0, plays.output
+    assert plays.play("replace_node", "-e", "nodes=w1", "-e", "replace_anew=true") == 0, plays.output
     order = plays.order()
     assert order[:3] == ["kube_drain w1", "node_reset w1", "kube_node_absent w1"]
     assert order.index("kubeadm w1") > order.index("bundle_images w1") > 2
@@ -217,14 +217,14 @@ def test_the_software_is_fetched_before_a_working_machine_is_wiped(make: Make) -
     plays = make()
     plays.variables["kube_bundle_file"] = "/srv/bundle.tar"
     plays.answers["bundle_receive"] = {"*": {"failed": True, "msg": "The bundle does not exist"}}
-    assert plays.play("replace_node", "-e", "node=w1", "-e", "replace_anew=true") != 0
+    assert plays.play("replace_node", "-e", "nodes=w1", "-e", "replace_anew=true") != 0
     assert plays.order() == ["bundle_receive w1"], plays.output
 
 
 @pytest.mark.slow
 def test_a_worker_that_has_been_replaced_stays_when_the_command_is_given_again(make: Make) -> None:
     plays = make()
-    assert plays.play("replace_node", "-e", "node=w1") == 0, plays.output
+    assert plays.play("replace_node", "-e", "nodes=w1") == 0, plays.output
     assert not {"kube_drain w1", "node_reset w1", "kube_node_absent w1", "kubeadm w1"} & set(plays.order())
 
 
@@ -258,7 +258,7 @@ def test_behind_a_jump_host_the_api_is_not_called_from_the_removed_control_plane
     plays = make()
     left(plays, "cp2", "cp3")
     plays.answers["api_route"] = {"*": {"reached": False}}
-    options = ("-e", "node=cp1", "-e", "remove_confirm_no_tolerance=true")
+    options = ("-e", "nodes=cp1", "-e", "remove_confirm_no_tolerance=true")
     assert plays.play("remove_node", *options) == 0, plays.output
     assert [call.host for call in (*plays.of("kube_node_absent"), *plays.of("cluster_verify"))] == ["cp2", "cp2"]
     assert plays.play("remove_node", *options, "-e", "kube_api_via=cp1") != 0
@@ -270,7 +270,7 @@ def test_behind_a_jump_host_a_control_plane_is_rebuilt_through_another_one(make:
     plays = make()
     plays.answers["api_route"] = {"*": {"reached": False}}
     plays.answers["kube_node_absent"] = {"*": {"failed": True, "msg": "the rehearsal stops here"}}
-    plays.play("replace_node", "-e", "node=cp1", "-e", "replace_anew=true")
+    plays.play("replace_node", "-e", "nodes=cp1", "-e", "replace_anew=true")
     assert [call.host for call in plays.of("kube_node_absent")] == ["cp2"], plays.output
 
 
@@ -283,7 +283,7 @@ def test_alerts_are_silenced_and_the_monitors_are_reconfigured(tmp_path: Path) -
         path.write_text(path.read_text().replace("ansible.builtin.uri:", "quorum.kubeadm.uri:"))
     plays.answers["uri"] = {"*": {"json": {"silenceID": "7"}}}
     plays.answers["host_packages"] = {"*": {"failed": True, "msg": "the rehearsal stops here"}}
-    plays.play("remove_node", "-e", "node=w1")
+    plays.play("remove_node", "-e", "nodes=w1")
     silence = plays.of("uri")[0]
     assert (silence.host, silence.arguments["body"]["matchers"][0]["value"]) == ("lb1", "w1"), plays.output
     assert plays.order()[-3:] == ["kube_node_absent w1", "host_config lb1", "host_packages lb1"], plays.output
@@ -294,12 +294,12 @@ def test_alerts_are_silenced_and_the_monitors_are_reconfigured(tmp_path: Path) -
 def test_a_closed_gate_stops_the_removal_of_a_running_node_only(make: Make, dead: str) -> None:
     plays = make(dead=dead)
     plays.answers["addon_gate"] = {"*": [{"gated": ["rook-ceph"]}, {"failed": True, "msg": "It is not safe"}]}
-    assert (plays.play("remove_node", "-e", "node=w1") == 0) == bool(dead), plays.output
+    assert (plays.play("remove_node", "-e", "nodes=w1") == 0) == bool(dead), plays.output
     assert plays.order() == (["kube_node_absent w1"] if dead else ["addon_gate localhost"])
 
 
 @pytest.mark.parametrize(("playbook", "allowed"), [("remove_node", True), ("replace_node", False)])
 def test_only_a_removal_may_run_during_a_ca_rotation(make: Make, playbook: str, allowed: bool) -> None:
     plays = make()
-    plays.play(playbook, "-e", "node=nobody")
+    plays.play(playbook, "-e", "nodes=nobody")
     assert plays.of("run_lock")[0].arguments["during_ca_rotation"] is allowed

@@ -15,7 +15,7 @@ def test_the_addon_is_removed_once_under_the_run_lock(tmp_path: Path) -> None:
     assert plays.play("remove_addon", "-e", "addon=metallb addon_wait_seconds=5m") != 0
     assert "addon_wait_seconds" in plays.output
     assert plays.calls == []
-    assert plays.play("remove_addon", "-e", "addon=metallb addon_confirm=staging") == 0, plays.output
+    assert plays.play("remove_addon", "-e", "addon=metallb confirm=staging") == 0, plays.output
     assert [call.module for call in plays.calls] == ["api_route", "run_lock", "addon_remove"]
     removal = plays.calls[-1]
     assert removal.host == "localhost"

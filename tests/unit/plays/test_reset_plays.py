@@ -9,7 +9,7 @@ from pathlib import Path
 
 from tests.unit.plays.rehearsal import serving
 
-CONFIRM = ("-e", "reset_confirm=kubernetes")
+CONFIRM = ("-e", "confirm=kubernetes")
 
 
 def test_unreachable_host_is_reported_and_the_others_are_reset(tmp_path: Path) -> None:
@@ -18,7 +18,7 @@ def test_unreachable_host_is_reported_and_the_others_are_reset(tmp_path: Path) -
         "*": {"steps": ["stop and disable kubelet.service"], "leftovers": []},
         "w2": {"failed": True, "unreachable": True, "msg": "no route to host"},
     }
-    assert plays.play("reset", *CONFIRM, "-e", "reset_hosts=w1,w2", "-e", "reset_cni_files=a.conf,b.conf") != 0
+    assert plays.play("reset", *CONFIRM, "-e", "nodes=w1,w2", "-e", "reset_cni_files=a.conf,b.conf") != 0
     (reset,) = [call for call in plays.of("node_reset") if not call.check]
     assert (reset.host, reset.arguments["force"], reset.arguments["cni_files"]) == ("w1", False, ["a.conf", "b.conf"])
     assert "1 of 2 hosts failed: w2" in plays.output

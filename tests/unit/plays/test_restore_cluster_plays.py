@@ -44,7 +44,7 @@ def fresh(tmp_path: Path, world: World, members: tuple[str, ...]) -> Rehearsal:
 
 def restore(plays: Rehearsal, pki: Mapping[str, str], *more: str) -> int:
     files = f"snapshot={write_snapshot(plays.folder)} pki_archive={write_archive(plays.folder, pki)}"
-    return plays.play("restore_cluster", "-e", files, "-e", f"restore_acknowledge=lost-{','.join(PLANES)}", *more)
+    return plays.play("restore_cluster", "-e", files, "-e", f"confirm=lost-{','.join(PLANES)}", *more)
 
 
 def test_external_etcd_is_restored_before_the_first_control_plane_starts(plays: Rehearsal) -> None:

@@ -22,7 +22,7 @@ ALL = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
 DATA = {"data": True, "runs": True, "phase": "none", "cluster_id": "abcdef0123", "record": {}, "restored": {}}
 FILE = {"path": SNAPSHOT, "sha256": "5" * 64, "size": 1 << 20, "revision": 9, "total_keys": 8, "taken": 1.0,
         "version": "3.6.0", "authorities": ["a"]}  # fmt: skip
-WORDS = "restore_acknowledge=give-up-abcdef01-after-revision-9"
+WORDS = "confirm=give-up-abcdef01-after-revision-9"
 
 
 @pytest.fixture

@@ -152,7 +152,7 @@ REFUSED: dict[str, tuple[Change, tuple[str, ...]]] = {
     "fault 31: name": (new(("W1", "worker", "10.0.0.49")), ("W1 and w1 map to the same node name",)),
     "fault 35": (
         etcd_data,
-        ("cp5: /var/lib/etcd is not empty, but the host is not a node", "-e reset_hosts=cp5 -e reset_confirm="),
+        ("cp5: /var/lib/etcd is not empty, but the host is not a node", "-e nodes=cp5 -e confirm="),
     ),
 }
 

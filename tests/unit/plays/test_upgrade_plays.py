@@ -96,7 +96,7 @@ def test_the_only_control_plane_stays_in_haproxy_because_kubeadm_needs_the_vip(p
     cluster = plays.answers["cluster_info"]["*"]["cluster"]
     cluster["nodes"] = [node for node in cluster["nodes"] if node["name"] not in PLANES[1:]]
     del plays.answers["etcd_info"]["*"]["etcd"]["members"][1:]
-    plays.play("upgrade", "-e", f"kube_version={NEW}", "-e", "upgrade_allow_downtime=true")
+    plays.play("upgrade", "-e", f"kube_version={NEW}", "-e", "allow_downtime=true")
     assert plays.of("kubeadm", "cp1")[0].arguments["action"] == "upload_all", plays.output
     assert "drained" not in [call.arguments["state"] for call in plays.of("lb_backend")]
 
@@ -119,7 +119,7 @@ def test_a_drain_policy_from_the_inventory_is_shown_and_applied(
 ) -> None:
     plays.variables |= {"kube_version": OLD, **variables}
     plays.answers["kubeadm"] = {"*": {}}
-    assert plays.play("rolling_restart", "-e", "restart_nodes=w1") == 0, plays.output
+    assert plays.play("rolling_restart", "-e", "nodes=w1") == 0, plays.output
     assert drained(plays) == [(None, "force"), ("w1", "force")]
     assert f" {name} is force" in plays.output.partition("Cordon and drain")[0]
     done = plays.of("upgrade_record")[-1].arguments
@@ -197,7 +197,7 @@ def test_each_drain_waits_for_the_gates_and_a_closed_one_stops_the_run(tmp_path:
     plays = running(tmp_path, NEW)
     plays.answers["kubeadm"] = {"*": {}}
     plays.answers["addon_gate"] = {"*": [{"gated": ["velero"]}, {}, {"failed": True, "msg": "It is not safe"}]}
-    assert plays.play("rolling_restart", "-e", f"kube_version={NEW}", "-e", "restart_nodes=cp2,w1") != 0
+    assert plays.play("rolling_restart", "-e", f"kube_version={NEW}", "-e", "nodes=cp2,w1") != 0
     calls = [
         (call.module, call.arguments.get("node") or call.arguments["nodes"])
         for call in plays.calls

@@ -17,6 +17,7 @@ from typing import Any
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import entry_playbooks
 from tests.unit import rotation_world
 from tests.unit.plays import test_restore_plays as restores
@@ -33,17 +34,7 @@ from tests.unit.preflight_world import MACHINES, PLANES, WORKERS, World, blank_n
 from tests.unit.released_backup import ROTATED, write_archive, write_snapshot
 from tests.unit.upgrade_world import NEW, OLD
 
-ONE_STAGE = {
-    "approve_serving_certificates": "one request to the API",
-    "remove_addon": "one action, which plans before it deletes",
-    "kubeconfig": "one action, which checks the role and the file before it creates anything",
-    "bundle": "writes one file on the controller",
-    "certificates": "only reads",
-    "diff": "only reads",
-    "free_etcd_space": "one module call, which plans all of its steps",
-    "startup": "only uncordons, after its plan and its health checks",
-    "verify": "only reads",
-}
+ONE_STAGE = {name for name in specs.public_playbooks() if specs.entry(name).get("one_stage")}
 READS = {"api_route", "cluster_verify", "etcd_gate", "run_lock"}
 READING_STATES = ("checked", "examined", "queried")
 DENIED = {"failed": True, "msg": "the policy team denied request"}
@@ -243,12 +234,12 @@ CASES = (
     Case("add_nodes", "denied request", new_worker, "nodes=w3", answers={"kube_apply": {"*": DENIED}}),
     Case("add_nodes", "cp4: it cannot join etcd", growing_stacked, "nodes=cp4,cp5"),
     Case("scale_etcd", "etcd4: it cannot join etcd", growing_external),
-    Case("replace_node", "site never upgrades", options="node=cp3 replace_anew=true kube_version=1.37.3"),
-    Case("replace_node", "site never upgrades", wiped_etcd_machine, "node=etcd3 kube_version=1.37.3"),
+    Case("replace_node", "site never upgrades", options="nodes=cp3 replace_anew=true kube_version=1.37.3"),
+    Case("replace_node", "site never upgrades", wiped_etcd_machine, "nodes=etcd3 kube_version=1.37.3"),
     Case(
         "remove_node",
         "kube_monitor_receivers is not valid",
-        options="node=w1",
+        options="nodes=w1",
         variables={"kube_monitor_receivers": {"page": "https://example.com"}},
         monitors=("lb1",),
     ),
@@ -263,15 +254,13 @@ CASES = (
     Case("rotate_encryption_key", "denied request", one_key, answers={"encryption_rewrite": {"*": DENIED}}),
     Case("renew_certificates", "not safe to take cp3 down", due, answers={"etcd_gate": {"*": UNSAFE}}),
     Case("rotate_ca", "not safe to take cp3 down", with_certificates, answers={"etcd_gate": {"*": UNSAFE}}),
-    Case("move_node", "not safe to take cp3 down", readdressed, "node=cp1", answers={"etcd_gate": {"*": UNSAFE}}),
+    Case("move_node", "not safe to take cp3 down", readdressed, "nodes=cp1", answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
     Case("reboot", "w1: cannot read its state", powered, answers={"machine_info": {"w1": DENIED}}),
-    Case("shutdown", "-e shutdown_confirm=kubernetes", powered, "shutdown_confirm=yes"),
+    Case("shutdown", "-e confirm=kubernetes", powered, "confirm=yes"),
     Case("backup_etcd", "invalid: old_after_hours", variables={"etcd_backup_old_after_hours": 6}),
     Case("monitoring", "w2: it runs Rocky Linux 9.4", rocky_worker, monitors=("lb1",)),
-    Case(
-        "reset", "still a member of etcd", options="reset_hosts=w1,cp3 reset_confirm=kubernetes", answers=STILL_NEEDED
-    ),
+    Case("reset", "still a member of etcd", options="nodes=w1,cp3 confirm=kubernetes", answers=STILL_NEEDED),
     Case("restore_etcd", "cp2 has no etcdutl", without_etcdutl, f"snapshot={restores.SNAPSHOT} {restores.WORDS}"),
     Case(
         "recover_quorum",
@@ -292,8 +281,8 @@ CASES = (
 def test_every_playbook_is_covered() -> None:
     playbooks = {path.stem for path in entry_playbooks()}
     covered = {case.playbook for case in CASES}
-    assert not covered & set(ONE_STAGE)
-    assert playbooks == covered | set(ONE_STAGE), "give a new playbook a case, or a reason in ONE_STAGE"
+    assert not covered & ONE_STAGE
+    assert playbooks == covered | ONE_STAGE, "give a new playbook a case, or `one_stage` in its .meta.yml"
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.playbook}-{case.build.__name__}")

@@ -38,7 +38,7 @@ def test_a_failed_proof_fails_verify_and_settings_are_not_arguments(tmp_path: Pa
 def test_a_run_about_one_machine_passes_its_scope(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     plays.answers["cluster_verify"]["*"]["has_addons"] = True
-    assert plays.play("remove_node", "-e", "node=w1") == 0, plays.output
+    assert plays.play("remove_node", "-e", "nodes=w1") == 0, plays.output
     (call,) = plays.of("addon_verify")
     assert call.arguments["concerned"]
     assert call.arguments["probe_pods"] is False

@@ -46,7 +46,7 @@ def test_a_run_that_is_limited_to_a_worker_asks_the_control_planes(tmp_path: Pat
 @pytest.mark.slow
 def test_a_working_node_is_replaced_with_the_running_version(tmp_path: Path) -> None:
     plays = unpinned(serving(tmp_path))
-    plays.play("replace_node", "-e", "node=w1 replace_anew=true")
+    plays.play("replace_node", "-e", "nodes=w1 replace_anew=true")
     assert plays.of("node_reset", "w1"), plays.output
     assert {call.arguments["kube_version"] for call in plays.of("bundle_files", "w1")} == {RUNNING}, plays.output
 
@@ -95,7 +95,7 @@ def test_a_new_cluster_gets_the_default(tmp_path: Path) -> None:
 def test_restore_cluster_stops_before_any_change_if_the_backup_has_no_version(tmp_path: Path) -> None:
     plays = blank(tmp_path)
     snapshot = snapshot_of(tmp_path)
-    confirmed = f"restore_acknowledge=lost-{','.join(PLANES)}"
+    confirmed = f"confirm=lost-{','.join(PLANES)}"
     assert plays.play("restore_cluster", "-e", f"snapshot={snapshot} pki_archive={snapshot} {confirmed}") != 0
     assert "The backup's Kubernetes version is unknown" in words(plays), plays.output
     assert {call.module for call in plays.calls} == {"node_info"}

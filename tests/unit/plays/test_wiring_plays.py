@@ -62,5 +62,5 @@ def test_remove_node_checks_the_distribution_of_a_monitor_outside_its_scope(tmp_
     plays = watched(tmp_path, "lb1")
     node = plays.answers["node_info"]["lb1"]["node"]
     node["os"] = {**node["os"], "family": "RedHat", "name": "Rocky Linux 9"}
-    assert plays.play("remove_node", "-e", "node=w1") == 2, plays.output
+    assert plays.play("remove_node", "-e", "nodes=w1") == 2, plays.output
     assert "lb1: it runs Rocky Linux 9" in " ".join(plays.output.split())

@@ -83,7 +83,7 @@ def test_nodes_members_and_versions(cluster: Cluster) -> None:
         "cp3 etcd-members:missing": "replace_node",
         "cp9 etcd-members:extra": "remove_node",
     }
-    assert "ansible-playbook quorum.kubeadm.replace_node -i prod -e node=w2" in cluster.printed
+    assert "ansible-playbook quorum.kubeadm.replace_node -i prod -e nodes=w2" in cluster.printed
 
 
 def test_a_changed_address_is_found_with_and_without_ssh(cluster: Cluster) -> None:

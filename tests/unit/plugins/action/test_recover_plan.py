@@ -57,7 +57,7 @@ def test_complete_command_is_printed() -> None:
     text = plan_text(plan, request)
     assert "NOTHING WAS CHANGED" in text
     assert "  ansible-playbook quorum.kubeadm.recover_quorum -i INVENTORY -e survivor=cp1 " in text
-    command = "-e survivor=cp1 -e recover_lost=cp2,cp3 -e recover_acknowledge=give-up-cp2,cp3-and-all-after-entry-2.9"
+    command = "-e survivor=cp1 -e lost_nodes=cp2,cp3 -e confirm=give-up-cp2,cp3-and-all-after-entry-2.9"
     assert command in text
     done = RecoverRequest(lost=("cp2", "cp3"), confirmation=plan.confirmation)
     works = plan_recovery(etcd_hosts(GIVEN, hostvars), done, NOW)
@@ -69,4 +69,4 @@ def test_refusal_is_printed_without_a_command() -> None:
     request = RecoverRequest()
     text = plan_text(plan_recovery(etcd_hosts(GIVEN, HOSTVARS), request, NOW), request)
     assert "REFUSED" in text
-    assert "recover_acknowledge" not in text
+    assert "confirm=" not in text

@@ -77,7 +77,7 @@ def test_monitors_are_reset_only_with_the_whole_cluster(
 def test_a_refusal_has_its_four_parts(monkeypatch: pytest.MonkeyPatch) -> None:
     result, _printed = run(monkeypatch, ResetPlan, {**PLAN, "confirm": ""})
     assert result["failed"] is True
-    assert result["error"]["next"].endswith("add -e reset_confirm=prod")
+    assert result["error"]["next"].endswith("add -e confirm=prod")
 
 
 def report(

@@ -94,7 +94,7 @@ def test_missing_key_is_refused_even_without_the_confirmation(planned: Plan, los
     [
         ({"encryption_at_rest": False}, "kube_control_plane_encryption_at_rest: true"),
         ({"skew": 86400}, "the controller's clock"),
-        ({"acknowledge": ""}, "-e restore_acknowledge=lost-cp1,cp2"),
+        ({"acknowledge": ""}, "-e confirm=lost-cp1,cp2"),
         ({"snapshot": ""}, "-e snapshot=PATH"),
         ({"snapshot": __file__}, "not a complete etcd snapshot"),
         ({"first": "etcd1"}, "Set restore_host to one of cp1, cp2"),
@@ -113,7 +113,7 @@ def test_snapshot_of_a_newer_etcd_is_refused() -> None:
 
 
 def test_etcd_machine_with_other_data_is_refused(planned: Plan) -> None:
-    assert "reset_hosts=etcd2" in refusal(planned, data={"etcd2": {"data": True}}, hosts=EXTERNAL)
+    assert "nodes=etcd2" in refusal(planned, data={"etcd2": {"data": True}}, hosts=EXTERNAL)
 
 
 def test_interrupted_run_continues_with_its_token(planned: Plan) -> None:

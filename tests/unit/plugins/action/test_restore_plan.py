@@ -68,7 +68,7 @@ def test_complete_command_is_printed_unless_refused() -> None:
     text = plan_text(plan, request)
     confirmation = "give-up-abcdef01-after-revision-9-and-cp3"
     command = "ansible-playbook quorum.kubeadm.restore_etcd -i INVENTORY"
-    options = f"-e snapshot={PATH} -e snapshot_host=cp1 -e restore_lost=cp3 -e restore_acknowledge={confirmation}"
+    options = f"-e snapshot={PATH} -e snapshot_host=cp1 -e lost_nodes=cp3 -e confirm={confirmation}"
     assert f"  {command} {options}\n" in text
     done = RestoreRequest(PATH, snapshot_host="cp1", lost=("cp3",), confirmation=confirmation)
     works = plan_restore(restore_hosts(GIVEN, hostvars), done, NOW, "fresh")
@@ -76,7 +76,7 @@ def test_complete_command_is_printed_unless_refused() -> None:
     assert "WOULD BE DONE" in plan_text(works, done, effects=False)
     refused = plan_restore(restore_hosts(GIVEN, HOSTVARS), RestoreRequest(PATH), NOW, "fresh")
     assert "REFUSED" in plan_text(refused, RestoreRequest(PATH))
-    assert "restore_acknowledge" not in plan_text(refused, RestoreRequest(PATH))
+    assert "confirm=" not in plan_text(refused, RestoreRequest(PATH))
 
 
 def test_plan_has_only_plain_values() -> None:

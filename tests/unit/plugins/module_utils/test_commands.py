@@ -27,8 +27,8 @@ def extra_variables(command: str, monkeypatch: pytest.MonkeyPatch) -> dict[str, 
 
 
 def test_a_command_is_complete() -> None:
-    found = playbook_command("replace_node", node="cp1")
-    assert found == "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e node=cp1"
+    found = playbook_command("replace_node", nodes="cp1")
+    assert found == "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp1"
 
 
 def test_a_command_without_options() -> None:

@@ -158,7 +158,7 @@ def test_a_second_control_plane_is_refused_and_a_second_worker_waits() -> None:
 def test_the_only_control_plane_needs_permission_unless_it_is_down() -> None:
     world = readdress(cluster("cp1"), "cp1")
     world.answers(VIP, NEW)
-    assert "move_allow_downtime=true" in refusal(ask(world, "cp1"))
+    assert "allow_downtime=true" in refusal(ask(world, "cp1"))
     assert ask(world, "cp1", downtime=True).moves
     world = readdress(cluster("cp1"), "cp1", lost=True)
     world.answers()

@@ -57,7 +57,7 @@ def test_a_worker_that_has_lost_its_address_is_refused(inventory: bool) -> None:
     (finding,) = moved("w1", inventory=inventory).ask().fatal
     assert (finding.host, finding.check) == ("w1", "address-changed")
     assert "10.0.0.41, which the machine no longer has" in finding.found
-    assert finding.next_step.endswith("quorum.kubeadm.move_node -i hosts.yml -e node=w1")
+    assert finding.next_step.endswith("quorum.kubeadm.move_node -i hosts.yml -e nodes=w1")
     assert ("set kube_node_ip to it" in finding.next_step) != inventory
 
 
@@ -66,7 +66,7 @@ def test_a_control_plane_that_has_lost_its_address_gets_one_piece_of_advice() ->
     world.nodes["cp1"] |= {"running": running_cluster.running(), "desired": running_cluster.desired("10.0.0.77")}
     (finding,) = world.ask().fatal
     assert "API server" in finding.found
-    assert "-e node=cp1" in finding.next_step
+    assert "-e nodes=cp1" in finding.next_step
 
 
 def test_an_address_that_changed_only_in_the_inventory_can_be_set_back() -> None:

@@ -296,7 +296,7 @@ def test_a_shutdown_names_the_pods_that_would_not_come_back() -> None:
 
 @pytest.mark.parametrize("confirm", ["", "true", "Prod"])
 def test_a_shutdown_needs_the_name_of_the_cluster(confirm: str) -> None:
-    with pytest.raises(RefusedError, match="-e shutdown_confirm=prod"):
+    with pytest.raises(RefusedError, match="-e confirm=prod"):
         plan_shutdown(cluster_of(), ShutdownRequest("prod", confirm))
 
 

@@ -32,4 +32,4 @@ def test_the_finding_has_the_command_that_mends_it() -> None:
     finding = world.only_finding("proxy", "warning")
     assert finding.host == "cp2"
     assert "kube-apiserver" in finding.found
-    assert "quorum.kubeadm.rolling_restart -i INVENTORY -e restart_nodes=cp2" in finding.next_step
+    assert "quorum.kubeadm.rolling_restart -i INVENTORY -e nodes=cp2" in finding.next_step

@@ -85,7 +85,7 @@ def test_a_renamed_machine_is_still_its_node(old: str, new: str) -> None:
         f"this machine is the node {old}, according to its kubelet certificate",
     )
     assert f"Call it {old}" in finding.next_step
-    assert f"quorum.kubeadm.remove_node -i hosts.yml -e node={old}" in finding.next_step
+    assert f"quorum.kubeadm.remove_node -i hosts.yml -e nodes={old}" in finding.next_step
 
 
 def test_a_machine_of_another_cluster_is_only_that() -> None:

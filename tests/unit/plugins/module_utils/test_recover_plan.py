@@ -103,7 +103,7 @@ def test_damaged_or_foreign_data_do_not_count() -> None:
 def test_unreachable_hosts_have_to_be_named() -> None:
     found = refusal(plan_recovery(TWO_GONE, RecoverRequest(survivor="cp1", lost=("cp2",)), NOW))
     assert "cp3 cannot be reached and may still be running" in found
-    assert "-e recover_lost=cp2,cp3" in found
+    assert "-e lost_nodes=cp2,cp3" in found
 
 
 def test_unknown_member_has_to_be_named() -> None:

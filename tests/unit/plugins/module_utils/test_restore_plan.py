@@ -136,7 +136,7 @@ def test_free_space_includes_the_copy() -> None:
 
 def test_unreachable_members_have_to_be_named() -> None:
     hosts = (*THREE[:2], away("cp3"))
-    assert "-e restore_lost=cp3" in refusal(plan_for(hosts))
+    assert "-e lost_nodes=cp3" in refusal(plan_for(hosts))
     plan = plan_for(hosts, lost=("cp3",))
     assert list(plan.members) == ["cp1", "cp2"]
     assert plan.confirmation.endswith("-and-cp3")

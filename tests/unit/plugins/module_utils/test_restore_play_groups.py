@@ -32,7 +32,7 @@ def test_recovery_of_stacked_etcd_starts_only_the_survivor() -> None:
         "kube_recover_serve": ("cp3",),
         "kube_recover_aside": (),
     }
-    assert [command.rpartition(" ")[2] for command in after_recovery(RECOVERY, STACKED)] == ["node=cp1", "node=cp2"]
+    assert [command.rpartition(" ")[2] for command in after_recovery(RECOVERY, STACKED)] == ["nodes=cp1", "nodes=cp2"]
 
 
 def test_with_external_etcd_all_reachable_control_planes_start() -> None:
@@ -72,8 +72,8 @@ def test_next_commands_after_a_restore_name_missing_members() -> None:
     later = RestorePlan(later=("cp4",))
     assert after_restore(later, STACKED, ["cp3", "cp2", "w1"]) == [
         "to add cp4: ansible-playbook quorum.kubeadm.site -i INVENTORY",
-        "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e node=cp2",
-        "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e node=cp3",
+        "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp2",
+        "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp3",
     ]
     assert after_restore(RESTORE, EXTERNAL, ["etcd3"]) == ["ansible-playbook quorum.kubeadm.scale_etcd -i INVENTORY"]
     assert after_restore(RESTORE, STACKED, []) == ["ansible-playbook quorum.kubeadm.verify -i INVENTORY"]

@@ -309,7 +309,7 @@ def test_fault_35_etcd_data_on_a_new_control_plane() -> None:
     finding = world.only_finding("etcd-data")
     assert finding.host == "cp2"
     assert finding.found == "/var/lib/etcd is not empty, but the host is not a node"
-    command = "ansible-playbook quorum.kubeadm.reset -i INVENTORY -e reset_hosts=cp2 -e reset_confirm=KUBE_CLUSTER_NAME"
+    command = "ansible-playbook quorum.kubeadm.reset -i INVENTORY -e nodes=cp2 -e confirm=KUBE_CLUSTER_NAME"
     assert command in finding.next_step
 
 

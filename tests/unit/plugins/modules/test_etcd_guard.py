@@ -186,7 +186,7 @@ def test_verify_explains_a_member_without_data(host: FakeHost) -> None:
     host.write(MANIFEST, manifest(GUARDED))
     host.write("/var/lib/etcd/member/snap/db", "")
     ((status, text),) = verify(host, cp1=True, cp2=False)
-    assert (status, "has no data" in text, "replace_node -i INVENTORY -e node=cp2" in text) == ("fail", True, True)
+    assert (status, "has no data" in text, "replace_node -i INVENTORY -e nodes=cp2" in text) == ("fail", True, True)
     assert "start the other members first" in verify(host)[0][1]
     assert verify(host, cp1=True)[0][0] == "ok", "a machine that has not joined yet"
 
