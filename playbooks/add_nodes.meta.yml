@@ -11,6 +11,7 @@ argument_specs:
       The new machines, the load balancers if a control plane joins, and the API servers if an etcd machine joins.
     check_mode: Print all findings and the plan.
     imports: [site]
+    without_run_lock: only validates before it imports site, which takes the lock
     examples: ansible-playbook quorum.kubeadm.add_nodes -i INVENTORY -e nodes=w4,w5
     options:
       nodes:

@@ -11,6 +11,7 @@ argument_specs:
     changes: Nothing on any host.
     check_mode: List the contents with sizes and checksums, without downloading anything.
     one_stage: writes one file on the controller
+    without_run_lock: changes no cluster
     examples: ansible-playbook quorum.kubeadm.bundle -e kube_bundle_arch=ARCH
     options:
       kube_version:

@@ -10,6 +10,7 @@ argument_specs:
     position: 5
     changes: Nothing, except the metrics file if you ask for one.
     one_stage: only reads
+    without_run_lock: changes no cluster
     examples: ansible-playbook quorum.kubeadm.certificates -i INVENTORY
     options:
       kube_certificates_warn_days:

@@ -10,6 +10,7 @@ argument_specs:
     position: 4
     changes: Nothing.
     one_stage: only reads
+    without_run_lock: changes no cluster
     examples: ansible-playbook quorum.kubeadm.diff -i INVENTORY -e diff_fail=true
     unused_options: [addon_wait_seconds]
     options:

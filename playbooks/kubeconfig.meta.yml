@@ -12,6 +12,7 @@ argument_specs:
     check_mode: Print what would be issued or revoked.
     notes: Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
     one_stage: one action, which checks the role and the file before it creates anything
+    without_run_lock: touches no machine, and must revoke access while another run holds the lock
     examples: ansible-playbook quorum.kubeadm.kubeconfig -i INVENTORY -e kubeconfig_user=alice -e kubeconfig_role=view
     options:
       kubeconfig_action:

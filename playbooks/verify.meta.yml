@@ -9,6 +9,7 @@ argument_specs:
     position: 3
     changes: Nothing. Probe pods run briefly in a dedicated namespace.
     one_stage: only reads
+    without_run_lock: changes no cluster
     examples: ansible-playbook quorum.kubeadm.verify -i INVENTORY
     options:
       output:

@@ -67,7 +67,7 @@ If an option is set under both names, an extra variable overrides the `vars` of 
 Different values at the same level are an error, with two exceptions: `upgrade_drain_*` always takes precedence, and
 `nodes` in a file yields to the old name.
 
-An unknown extra variable that looks like a selector, such as `rolling_restart -e restart_hosts=w1`, is refused if
+An unknown extra variable that looks like a selector, such as `rolling_restart -e node=w1`, is refused if
 ignoring it would run the playbook on every machine. It is accepted if the playbook's own selector is set too, or if it
 is in a file and the playbook has no selector. Other unknown options get a warning with the right name.
 """

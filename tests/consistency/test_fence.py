@@ -9,6 +9,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import module_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import MODULES, ROOT, entry_playbooks, imported_playbook, load, tasks
 
 # These modules change nothing on any host, or implement the lock itself.
@@ -18,10 +19,7 @@ LOOKS = {
     "endpoint_info", "etcd_gate", "etcd_info", "kubeconfig", "machine_info", "machine_wait", "node_info",
     "pod_network_info", "run_lock", "step", "thanos_bucket", "thanos_info", "web_request",
 }  # fmt: skip
-# These playbooks change no cluster, or only validate before importing one (add_nodes).
-WITHOUT = {"bundle", "certificates", "diff", "verify", "add_nodes"}
-# This touches no machine, and must be able to revoke access while another run holds the lock.
-WITHOUT |= {"kubeconfig"}
+WITHOUT = {name for name in specs.public_playbooks() if specs.entry(name).get("without_run_lock")}
 PHASES = ROOT / "playbooks" / "phases"
 PLAYBOOKS = [path for path in (*entry_playbooks(), PHASES / "site_prepare.yml") if path.stem not in WITHOUT]
 TAKES = "tasks/cluster/take_run_lock.yml"

@@ -40,7 +40,7 @@ class DriftReport:
     def next_step(self, one: Difference, host: str) -> str:
         if one.advice:
             return one.advice
-        options = {"node": host} if one.playbook in (MOVE, REPLACE) else {}
+        options = {"nodes": host} if one.playbook in (MOVE, REPLACE) else {}
         command = partial(playbook_command, one.playbook, inventory=self.inventory)
         return command(**options)
 

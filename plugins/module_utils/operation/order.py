@@ -67,7 +67,7 @@ def select(names: Sequence[str], selection: Sequence[str] | None, pools: Pools) 
     chosen = _within_pools(chosen, named, pools)
     if unknown or not chosen:
         raise InputError(
-            "nodes names a host that is not in this cluster" if unknown else "No machine is selected",
+            "-e nodes has a host that is not in this cluster" if unknown else "No machine is selected",
             where="nodes",
             found=", ".join(repr(name[:80]) for name in unknown or given) or "an empty value",
             next_step=f"Choose from {host_list(names)}. To select groups, use roll_only",
@@ -79,7 +79,7 @@ def _within_pools(chosen: Sequence[str], named: Collection[str], pools: Pools) -
     outside = {name for name in chosen if pools.only is not None and name not in pools.only}
     if conflicts := outside.intersection(named):
         raise InputError(
-            "nodes names a host that roll_only excludes",
+            "-e nodes has a host that roll_only excludes",
             where="nodes",
             found=host_list(conflicts),
             next_step="Use only one of the two options",

@@ -14,25 +14,15 @@ from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.power_world import machine_state
 from tests.unit.preflight_world import MACHINES, PLANES, VIP, WORKERS, World
 
-# Each playbook's arguments, and whether etcd is external.
-MUTATING: dict[str, tuple[tuple[str, ...], bool]] = {
-    "site": ((), False),
+# The playbooks that need arguments, or an external etcd.
+SPECIAL: dict[str, tuple[tuple[str, ...], bool]] = {
     "add_nodes": (("-e", "nodes=w3"), False),
     "remove_node": (("-e", "nodes=cp1"), False),
     "replace_node": (("-e", "nodes=cp1"), False),
     "upgrade": (("-e", "kube_version=1.36.3"), False),
-    "upgrade_cni": ((), False),
-    "migrate_cni": ((), False),
-    "upgrade_containerd": ((), False),
     "upgrade_etcd": ((), True),
-    "free_etcd_space": ((), False),
-    "rolling_restart": ((), False),
-    "reboot": ((), False),
     "shutdown": (("-e", "confirm=kubernetes"), False),
     "scale_etcd": (("-e", "etcd_remove=etcd3"), True),
-    "enable_encryption": ((), False),
-    "change_endpoint": ((), False),
-    "rotate_encryption_key": ((), False),
     "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "confirm=kubernetes"), False),
 }
 # These are read-only, touch only an explicitly named and confirmed host (test_node_reset), or
@@ -50,6 +40,8 @@ OTHERS |= {"adopt"}
 OTHERS |= {"move_node"}
 # This also extends an expired CA while the API is down. test_ca_rotation_plan has its refusal without an API.
 OTHERS |= {"rotate_ca"}
+# Every other playbook must refuse, so a new one is covered by default.
+MUTATING = {path.stem: SPECIAL.get(path.stem, ((), False)) for path in entry_playbooks() if path.stem not in OTHERS}
 NOBODY = "no API server answers: etcd has no leader"
 
 
@@ -91,7 +83,8 @@ def test_fault_15_and_19_nothing_is_changed_without_a_majority(tmp_path: Path, p
 
 
 def test_every_playbook_that_changes_a_cluster_is_tried() -> None:
-    assert {path.stem for path in entry_playbooks()} - OTHERS == set(MUTATING)
+    assert OTHERS | set(SPECIAL) <= {path.stem for path in entry_playbooks()}
+    assert set(SPECIAL) < set(MUTATING)
 
 
 def test_a_recovery_that_was_killed_when_etcd_had_just_started_is_finished(tmp_path: Path) -> None:
