@@ -22,7 +22,7 @@
     - name: Nodes | Check the names
       ansible.builtin.assert:
         that:
-          - lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | trim | length > 0
+          - lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | quorum.kubeadm.as_list | length > 0
           - __unknown | length == 0
         fail_msg: >-
           {{ 'No host in kube_control_plane, kube_node, kube_lb or etcd is named exactly ' ~ __unknown | join(', ')
@@ -37,4 +37,4 @@
     site_hosts: >-
       {{ groups | quorum.kubeadm.join_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes'), hostvars | default({}))
          | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
-    site_new: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | split(',') | map('trim') | list }}"
+    site_new: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | quorum.kubeadm.as_list }}"

@@ -14,6 +14,7 @@ from ansible import context
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import encoding_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
@@ -33,7 +34,7 @@ def join_scope(
 
     If the collection manages the firewalls, that is every host, because each must admit the new machines.
     """
-    joining = scope.split_names(names)
+    joining = as_names(names)
     known = [hostvars[name] for name in joining if name in hostvars] if hostvars else []
     if any(variables.get("kube_host_firewall") == "manage" for variables in known):
         return list(dict.fromkeys([*joining, *scope.every_machine(groups)]))
@@ -42,16 +43,16 @@ def join_scope(
 
 def removal_scope(groups: Mapping[str, Sequence[str]], names: str, replacement: str = "") -> list[str]:
     """The hosts to check before these are removed."""
-    return scope.removal_scope(groups, scope.split_names(names), replacement.strip())
+    return scope.removal_scope(groups, as_names(names), replacement.strip())
 
 
 def staying_scope(groups: Mapping[str, Sequence[str]], names: str, joined: str = "") -> list[str]:
     """The hosts to report on after these were removed."""
-    return scope.staying_scope(groups, scope.split_names(names), joined.strip())
+    return scope.staying_scope(groups, as_names(names), joined.strip())
 
 
 def unknown_names(groups: Mapping[str, Sequence[str]], names: str) -> list[str]:
-    return scope.unknown_names(groups, scope.split_names(names))
+    return scope.unknown_names(groups, as_names(names))
 
 
 def unreadable_inventory(sources: Sequence[str]) -> str:

@@ -38,6 +38,18 @@ def as_list(value: Any) -> list[Any]:
     return _parts(text)
 
 
+def as_names(value: Any) -> list[str]:
+    """Like `as_list`, for an option that lists names: each name once, in order, and none of them empty.
+
+    The result may be empty even though the value is not, as for "," or "[]". That never means "all".
+    """
+    entries = as_list(value)
+    if isinstance(value, str) and not all(isinstance(entry, str) for entry in entries):
+        # A name such as 1.10 must not be read as a number.
+        entries = _parts(value.strip()[1:-1].replace('"', "").replace("'", ""))
+    return list(dict.fromkeys(name for entry in entries if (name := str(entry).strip())))
+
+
 def as_dict(value: Any) -> dict[Any, Any]:
     """Accept a mapping, or a string such as '{"a": "b"}' or "a=b,c=d". An empty value gives an empty mapping."""
     if value is None or isinstance(value, Mapping):

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.input_types import as_names
 from ..common.text_tables import host_list, natural, table
 from ..errors import InputError, RefusedError
 
@@ -30,7 +31,7 @@ def parse_request(
 ) -> ResetRequest:
     """names_given: host names separated by commas, or `all`. hosts: all hosts of the cluster."""
     known = sorted(set(hosts), key=natural)
-    names = [name for name in (part.strip() for part in names_given.split(",")) if name]
+    names = as_names(names_given)
     if not names:
         raise InputError(
             "No host to reset was named",

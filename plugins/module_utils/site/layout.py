@@ -10,10 +10,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.addresses import first
+from ..common.input_types import as_names
 from ..common.urls import https_url, with_port
 from ..etcd.cluster_status import client_url, peer_url
 from ..releases.versions import DEFAULT_VERSION
-from .scope import BALANCERS, ETCD, MONITORS, PLANES, WORKERS, every_machine, split_names
+from .scope import BALANCERS, ETCD, MONITORS, PLANES, WORKERS, every_machine
 
 # The default of kube_api_port and of kube_api_bind_port.
 API_PORT = 6443
@@ -85,7 +86,7 @@ class ClusterLayout:
 
 def leaving_hosts(given: Mapping[str, Any]) -> tuple[list[str], list[str]]:
     """Hosts that leave the cluster, and hosts that leave an external etcd."""
-    return split_names(given.get("leaving") or ""), split_names(given.get("etcd_leaving") or "")
+    return as_names(given.get("leaving") or ""), as_names(given.get("etcd_leaving") or "")
 
 
 def _members(groups: Mapping[str, Sequence[str]], group: str, without: Iterable[str]) -> list[str]:

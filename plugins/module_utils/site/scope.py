@@ -15,11 +15,6 @@ MONITORS = "kube_monitor"
 Groups = Mapping[str, Sequence[str]]
 
 
-def split_names(text: str) -> list[str]:
-    """Names from the command line, each once."""
-    return list(dict.fromkeys(name.strip() for name in str(text).split(",") if name.strip()))
-
-
 def _members(groups: Groups, group: str) -> list[str]:
     return list(groups.get(group) or [])
 

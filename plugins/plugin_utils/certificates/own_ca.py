@@ -24,6 +24,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from ...module_utils.certificates.own_ca_variables import VARIABLES, CaVariables
 from ...module_utils.common import addresses
+from ...module_utils.common.input_types import as_names
 from ...module_utils.common.times import format_minute
 from ...module_utils.common.user_text import pem
 from ...module_utils.common.x509 import same_ca
@@ -175,7 +176,7 @@ def required_names(purpose: str, variables: Mapping[str, Any]) -> list[str]:
     endpoint = str(variables.get("kube_control_plane_endpoint") or variables.get("kube_vip") or "")
     if not addresses.is_address(endpoint):
         endpoint = (endpoint.rpartition(":")[0] or endpoint).strip("[]")
-    extra = addresses.split(variables.get("kube_control_plane_cert_sans") or "")
+    extra = as_names(variables.get("kube_control_plane_cert_sans"))
     return [str(name) for name in (*names, endpoint, *extra, *host) if name]
 
 

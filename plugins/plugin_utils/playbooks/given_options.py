@@ -14,6 +14,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
@@ -58,16 +59,19 @@ def check_values(playbook: str, given: GivenValues, host_count: int) -> None:
 
 
 def _expected_selection(name: str, option: Mapping[str, Any], value: object) -> str:
-    """An empty `nodes`, as from an unset shell variable, must not select every machine."""
-    is_empty = name == "nodes" and is_restricted(option) and not str(value or "").replace(",", "").strip()
-    return "at least one inventory name, or leave it out" if is_empty else ""
+    """An empty `nodes` or `roll_only`, as from an unset shell variable, must not select every machine."""
+    if name == "nodes" and is_restricted(option) and not as_names(value):
+        return "at least one inventory name, or leave it out"
+    if option.get("selects") == "groups" and value is not None and not as_names(value):
+        return "at least one inventory group, or to all"
+    return ""
 
 
 def _comparable(option: Mapping[str, Any], value: Any) -> object:
     """Equal for the spellings of one value, such as "yes" and true, or "a,b" and [a, b]."""
     if option["type"] == "bool":
         return boolean(value, strict=False)
-    return [str(entry).strip() for entry in (value if isinstance(value, list) else str(value).split(","))]
+    return value if isinstance(value, Mapping) else as_names(value)
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ from typing import Any
 
 from ansible.module_utils.common.validation import check_type_bool, check_type_float, check_type_int
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS
 
 
@@ -78,8 +79,8 @@ FORMATS: dict[str, Check] = {
     "output_directory": (lambda value: _is_writable(value, is_directory=True), "a writable directory"),
     "output_file": (lambda value: _is_writable(value, is_directory=False), "a file in an existing, writable directory"),
     "static_pods": (
-        lambda value: set(str(value).split(",")) <= {"", *COMPONENTS},
-        f"any of {', '.join(COMPONENTS)}, separated by commas without spaces",
+        lambda value: set(as_names(str(value))) <= set(COMPONENTS),
+        f"any of {', '.join(COMPONENTS)}, separated by commas",
     ),
 }
 

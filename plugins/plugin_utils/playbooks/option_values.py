@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PLAYBOOK_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
@@ -47,6 +48,8 @@ def normalized(spelling: str, option: Mapping[str, Any], value: Any) -> Any:
     """`nodes` accepts a list in every playbook, including those that work with names separated by commas."""
     if spelling not in option.get("aliases", ()) and option.get("selects") == "machines" and isinstance(value, list):
         return ",".join(map(str, value))
+    if option.get("selects") == "machines" and isinstance(value, str) and value.lstrip().startswith("["):
+        return ",".join(as_names(value))
     return value
 
 

@@ -9,6 +9,7 @@ import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import HostRollOptions, Pool, Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
@@ -19,15 +20,9 @@ PENDING_FILE = "/var/lib/quorum-kubeadm-after-tasks"
 PLAY_KEYS = {"hosts", "import_playbook", "ansible.builtin.import_playbook"}
 
 
-def names_in(value: object) -> list[str]:
-    """Accept a list, or values separated by commas."""
-    entries = value if isinstance(value, list) else str("" if value is None else value).split(",")
-    return list(dict.fromkeys(text for entry in entries if (text := str(entry).strip())))
-
-
 def task_files(variable: str, value: object, load: Callable[[str], object]) -> list[str]:
     """Return absolute paths, because Ansible would resolve relative ones inside the collection."""
-    paths = [os.path.abspath(os.path.expanduser(name)) for name in names_in(value)]
+    paths = [os.path.abspath(os.path.expanduser(name)) for name in as_names(value)]
     for path in paths:
         if problem := _file_problem(path, load):
             raise InputError(

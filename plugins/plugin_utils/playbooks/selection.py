@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import (
@@ -82,10 +83,10 @@ def check_limit(
 ) -> None:
     """Refuse a limit that excludes a host that the playbook needs. options: its options, with their values."""
     named = {
-        name.strip()
+        name
         for option in NAMING_OPTIONS.get(playbook, ())
         for value in options.get(option, ())
-        for name in str(value).split(",")
+        for name in as_names(str(value))
     }
     needed_groups = EVERY if "all" in named else NEEDED_GROUPS.get(playbook, EVERY)
     needed = {host for group in needed_groups for host in groups.get(group, ())}

@@ -14,6 +14,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
@@ -99,8 +100,8 @@ class UnknownOptions:
 
     def _names_machines(self, name: str) -> bool:
         value = self.extra.values[name]
-        entries = value if isinstance(value, list) else str(value).split(",")
-        return any(str(entry).strip().removeprefix("!") in self.inventory_names for entry in entries)
+        names = [] if isinstance(value, Mapping) else as_names(value)
+        return any(entry.removeprefix("!") in self.inventory_names for entry in names)
 
     def _would_widen(self, name: str, selectors_set: Collection[str]) -> bool:
         if not specs.entry(self.playbook).get("changes_all_machines"):

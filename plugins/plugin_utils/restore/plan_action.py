@@ -12,13 +12,13 @@ from typing import Any, ClassVar, TypeVar
 
 from ansible import constants
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import KeyPlan, plan_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.play_groups import InventoryHosts, group_members
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import RecoverPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import dated_token, parse_min_revision
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import split_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import RESTORE_ETCD, RESTORE_HOST
@@ -31,19 +31,14 @@ SHARED_OPTIONS: dict[str, Any] = {
     "control_planes": {**NAMES, "required": True},
     "workers": {**NAMES, "default": []},
     "addresses": {"type": "dict", "required": True},
-    "lost": {**NAMES, "default": []},
+    "lost": {"type": "raw", "default": []},
     "acknowledge": {"type": "str", "default": ""},
     "min_revision": {"type": "str", "default": ""},
-    "ignore_keys": {**NAMES, "default": []},
+    "ignore_keys": {"type": "raw", "default": []},
     "data_register": {"type": "str", "default": RESTORE_HOST},
     "etcd_register": {"type": "str", "default": RESTORE_ETCD},
 }
 Plan = TypeVar("Plan", RecoverPlan, RestorePlan)
-
-
-def names_in(values: Sequence[str]) -> tuple[str, ...]:
-    """On the command line, a list is one comma-separated string, which may be empty."""
-    return tuple(split_names(",".join(values)))
 
 
 def new_token(options: Mapping[str, Any], now: float) -> str:
@@ -53,7 +48,10 @@ def new_token(options: Mapping[str, Any], now: float) -> str:
 
 def extra_options(options: Mapping[str, Any]) -> dict[str, object]:
     """Options that the printed command has to repeat."""
-    return {"restore_min_revision": options["min_revision"], "restore_ignore_keys": names_in(options["ignore_keys"])}
+    return {
+        "restore_min_revision": options["min_revision"],
+        "restore_ignore_keys": tuple(as_names(options["ignore_keys"])),
+    }
 
 
 def with_keys(
@@ -65,7 +63,9 @@ def with_keys(
 ) -> tuple[Plan, KeyPlan]:
     """The plan, with the steps and refusals for the encryption keys that the snapshot needs."""
     needed = snapshot.get("encryption_keys") or {}
-    keys: KeyPlan = plan_keys(needed, control_plane_keys(options, hostvars), serving, names_in(options["ignore_keys"]))
+    keys: KeyPlan = plan_keys(
+        needed, control_plane_keys(options, hostvars), serving, tuple(as_names(options["ignore_keys"]))
+    )
     extended = replace(
         plan,
         report=(*plan.report, *keys.report),
@@ -103,7 +103,7 @@ class InPlacePlanAction(StepAction):
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, options = self.validate_argument_spec({**SHARED_OPTIONS, **self.OPTIONS})
         options = plain(options)
-        options["lost"] = names_in(options["lost"])
+        options["lost"] = tuple(as_names(options["lost"]))
         effects = not self._task.check_mode
         try:
             plan, text = self.plan(options, (task_vars or {})["hostvars"], effects=effects)

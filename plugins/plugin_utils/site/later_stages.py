@@ -19,7 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.ineffective import ineffective_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
@@ -35,7 +35,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES, split_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, PREFLIGHT_FACTS
@@ -199,7 +199,7 @@ def origin(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
     """Refuse clusters and nodes that another tool has set up. The playbook's plan reports hosts without facts."""
     nodes = {host: parse_node_info(host, node) for host in hosts if (node := context.node(host))}
     foreign = find_foreign(nodes, {role: context.groups.get(group, []) for role, group in GROUP_NAMES.items()})
-    resets = split_names(context.leaving)
+    resets = as_names(context.leaving)
     replacements = [] if foreign.is_cluster or not resets else [name for name in foreign.hosts if name not in resets]
     yield from foreign.findings(context.operation, replacements)
     yield from (finding for finding in check_reset(nodes, resets) if finding.host not in foreign.hosts)

@@ -62,6 +62,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     latest_change,
@@ -77,7 +78,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.steps impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope, split_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import BALANCER_STATE, PREFLIGHT_FACTS
@@ -109,7 +110,7 @@ FIX = f"Fix this problem. If etcd has permanently lost quorum: {playbook_command
 
 
 def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> RemovalInputs:
-    names, replacement = split_names(options["names"]), options["replacement"].strip()
+    names, replacement = as_names(options["names"]), options["replacement"].strip()
     groups = {role: [str(name) for name in options["groups"].get(role) or []] for role in GROUP_NAMES}
     scope = removal_scope({GROUP_NAMES[role]: members for role, members in groups.items()}, names, replacement)
     hosts = {}
@@ -157,7 +158,7 @@ class Step(StepAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validated, options = self.validate_argument_spec(SPEC)
-        if not split_names(options["names"]):
+        if not as_names(options["names"]):
             return result | {
                 "failed": True,
                 "msg": "No machine was named. Next: Add -e nodes=NAME, with its exact name",

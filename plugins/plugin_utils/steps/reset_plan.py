@@ -26,9 +26,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.request import parse_request
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import split_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 
 SPEC: dict[str, Any] = {
@@ -59,5 +59,5 @@ class Step(StepAction):
             "hosts": list(request.hosts),
             "whole": request.whole_cluster,
             "members": request.with_monitors(options["monitors"]),
-            "cni_files": split_names(options["cni_files"]),
+            "cni_files": as_names(options["cni_files"]),
         }

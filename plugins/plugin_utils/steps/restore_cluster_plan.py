@@ -39,6 +39,7 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import (
@@ -53,7 +54,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.backup_file
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
     SHARED_OPTIONS,
-    names_in,
     new_token,
 )
 
@@ -85,7 +85,7 @@ def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         first=options["first"],
         etcd_version=component(options["kube_version"], "etcd"),
         encryption_at_rest=options["encryption_at_rest"],
-        ignored_keys=names_in(options["ignore_keys"]),
+        ignored_keys=tuple(as_names(options["ignore_keys"])),
         confirmation=options["acknowledge"],
         kube_version=options["kube_version"],
     )

@@ -30,10 +30,10 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import (
     PENDING_FILE,
-    names_in,
     task_files,
 )
 
@@ -52,8 +52,8 @@ class Step(PlanAction):
 
     def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
         return {
-            "pools": names_in(options["pools"]),
-            "only": names_in(options["only"]),
+            "pools": as_names(options["pools"]),
+            "only": as_names(options["only"]),
             "batches": options["batches"],
             "batch": options["batch"],
             "before_tasks": task_files("roll_before_tasks", options["before_tasks"], self._load),

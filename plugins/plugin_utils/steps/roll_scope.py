@@ -28,9 +28,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version, parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import containerd_for
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import split_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.containerd import needs_upgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -54,9 +54,9 @@ def _facts(name: str, hostvars: Mapping[str, Any]) -> Mapping[str, Any]:
 def _nodes_to_restart(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[str]:
     nodes = list(options["cluster"]["nodes"])
     if options["operation"] == "restart":
-        # Empty names are kept, so that the plan rejects them instead of restarting nothing.
+        # An empty selection becomes an empty name, which the plan rejects instead of restarting nothing.
         named = options["restart_nodes"]
-        return nodes if named is None else [name.strip() for name in named.split(",")]
+        return nodes if named is None else as_names(named) or [""]
     if options["operation"] == "containerd":
         target = parse_version(containerd_for(options["version"], options["containerd"]))
         runtimes = {node["name"]: node.get("runtime") or "" for node in options["nodes"]}
@@ -79,7 +79,7 @@ def roll_scope(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[
         "settings_only": options["operation"] != "upgrade",
         "runs_kubeadm": options["operation"] != "containerd",
         "restart": _nodes_to_restart(options, hostvars),
-        "restart_pods": split_names(options["restart_pods"]),
+        "restart_pods": as_names(options["restart_pods"]),
     }
 
 

@@ -28,6 +28,7 @@ def check(playbook: str, **values: Any) -> None:
         ("migrate_cni", {"migrate_batch": [1, "50%"], "drain_policy": "wait"}),
         ("rolling_restart", {"restart_pods": "etcd,kube-apiserver", "restart_kubelet": True}),
         ("rolling_restart", {"restart_pods": "", "verify_probe_pods": "no", "verify_output_file": ""}),
+        ("rolling_restart", {"restart_pods": "[etcd, kube-apiserver]", "roll_only": "[a, b]"}),
         ("restore_etcd", {"restore_lost": "cp2,cp3", "restore_ignore_keys": ["a"], "restore_min_revision": 12}),
         ("bundle", {"kube_addons": [{"name": "metrics-server"}], "kube_bundle_skopeo_options": "['--a=b']"}),
     ],
@@ -55,6 +56,7 @@ def test_valid_values_pass(playbook: str, values: dict[str, Any]) -> None:
         ("add_nodes", "verify_output", "yaml", "table or json"),
         ("add_nodes", "output", "yaml", "table or json"),
         ("reboot", "nodes", "", "at least one inventory name"),
+        *(("reboot", "roll_only", empty, "at least one inventory group") for empty in ("", ",", "[]", [])),
     ],
 )
 def test_an_invalid_value_is_refused_with_the_fix(playbook: str, name: str, value: Any, fix: str) -> None:

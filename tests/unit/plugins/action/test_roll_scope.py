@@ -45,7 +45,10 @@ def test_an_upgrade_queries_a_member_that_responds_and_checks_only_inventory_nod
     assert (found["etcd_host"], found["nodes"], found["restart"], found["settings_only"]) == ("cp2", ["w1"], [], False)
 
 
-@pytest.mark.parametrize(("named", "expected"), [(None, NODES), ("w1, cp2", ["w1", "cp2"]), ("", [""])])
+@pytest.mark.parametrize(
+    ("named", "expected"),
+    [(None, NODES), ("w1, cp2", ["w1", "cp2"]), ("[w1, cp2]", ["w1", "cp2"]), ("", [""]), ("[]", [""])],
+)
 def test_a_restart_covers_the_named_nodes(named: str | None, expected: list[str]) -> None:
     found = scope("restart", restart_nodes=named, restart_pods="etcd,")
     assert (found["restart"], found["restart_pods"], found["runs_kubeadm"]) == (expected, ["etcd"], True)

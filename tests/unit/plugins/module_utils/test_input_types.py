@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_names
 
 
 @pytest.mark.parametrize(
@@ -52,6 +52,21 @@ def test_mappings(value: Any, found: dict[Any, Any]) -> None:
 def test_what_is_no_mapping_is_refused(value: Any) -> None:
     with pytest.raises(ValueError, match="mapping"):
         as_dict(value)
+
+
+@pytest.mark.parametrize("value", ["a,b", " a , b,", "[a, b]", '["a", "b"]', "a,b,a", ["a", " b", ""], ("a", "b")])
+def test_every_spelling_of_a_list_names_the_same(value: Any) -> None:
+    assert as_names(value) == ["a", "b"]
+
+
+@pytest.mark.parametrize("value", [None, "", ",", "[]", "[ , ]", [""]])
+def test_a_list_may_name_nothing(value: Any) -> None:
+    assert as_names(value) == []
+
+
+def test_names_that_look_like_numbers_keep_their_spelling() -> None:
+    assert as_names("[1.10, 'w1']") == ["1.10", "w1"]
+    assert as_names([101]) == as_names(101) == ["101"]
 
 
 def test_a_mapping_is_no_list() -> None:
