@@ -49,16 +49,9 @@
       run_once: true
 
     - name: Check | Check that it is safe to stop each API server
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_control_plane
-        tasks_from: gate
-        rolespec_validate: false
-      vars: &safety_check
-        kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
-        kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
-        kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
-        kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-        kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+      ansible.builtin.include_tasks: tasks/service/check.yml
+      vars:
+        service_stops: [api_server]
       when: inventory_hostname in __enable.plan.checked
 
     - name: Check | Check that kubeadm-config can be updated
@@ -93,7 +86,6 @@
   any_errors_fatal: true
   vars:
     __encryption_step: decrypting
-    <<: *safety_check
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Decrypt | Give the key to one control plane
@@ -128,7 +120,6 @@
   any_errors_fatal: true
   vars:
     __encryption_step: encrypting
-    <<: *safety_check
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Encrypt | Switch one control plane

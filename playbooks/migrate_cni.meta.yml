@@ -16,7 +16,7 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.migrate_cni -i INVENTORY
-    option_sets: [roll, drain, drain_aliases, gates, probes]
+    option_sets: [roll, drain, drain_aliases, gates, daemon_sets, probes]
     options:
       roll_until:
         aliases: [migrate_until]

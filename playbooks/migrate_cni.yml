@@ -17,6 +17,7 @@
 #   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
 #   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e kube_cni_client_seconds=SECONDS     Longest acceptable client wait, from 2 to 3600 (10)
 #   -e kube_cni_client_rate=N              Probe requests of each kind per second, from 1 to 10 (4)
 #   -e kube_verify_image=IMAGE             Probe pod image, for registries that lack the Kubernetes test images (agnhost)
@@ -206,7 +207,7 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Nodes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
+      ansible.builtin.include_tasks: tasks/service/after_tasks.yml
 
 - name: Nodes | Move each node to the new pod network
   hosts: "{{ groups['kube_migration_nodes'] | default([]) }}"
@@ -221,17 +222,8 @@
         tasks_from: inputs
         rolespec_validate: false
 
-    - name: Nodes | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addons/gates.yml
-
-    - name: Nodes | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll/before.yml
-
     - name: Nodes | Move the node
       ansible.builtin.include_tasks: tasks/pod_network/migrate_node.yml
-
-    - name: Nodes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
 
 - name: Pod network | Complete the migration
   hosts: "{{ groups['kube_migration_all'] | default([]) }}"

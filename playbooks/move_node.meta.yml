@@ -17,7 +17,7 @@ argument_specs:
       run is interrupted, run the same command again to resume.
     imports: [site, verify]
     examples: ansible-playbook quorum.kubeadm.move_node -i INVENTORY -e nodes=w1
-    option_sets: [drain, drain_aliases, gates]
+    option_sets: [drain, drain_aliases, gates, daemon_sets]
     options:
       nodes:
         description: The node to move.

@@ -12,6 +12,7 @@
 #   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
 #   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e node=w1                             Old name of nodes
 #   -e move_allow_downtime=true            Old name of allow_downtime (false)
 #   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
@@ -101,14 +102,13 @@
       block:
         - name: Plan | Check which pods can be evicted
           quorum.kubeadm.kube_drain:
-            <<: &drain
-              kubeconfig: "{{ __kube_api_kubeconfig }}"
-              endpoints: "{{ __cluster.api_urls }}"
-              policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-              drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-              drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-              unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-              variable_prefix: drain_
+            kubeconfig: "{{ __kube_api_kubeconfig }}"
+            endpoints: "{{ __cluster.api_urls }}"
+            policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+            drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+            drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+            unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
+            variable_prefix: drain_
             state: checked
             nodes: ["{{ __moved_node }}"]
           register: __move_drains
@@ -166,16 +166,10 @@
 
         # An interrupted run may have drained this API server in HAProxy, which is undone before the next check.
         - name: Plan | Check that it is safe to stop the control plane
-          ansible.builtin.include_role: &gate
-            name: quorum.kubeadm.kube_control_plane
-            tasks_from: gate
-            rolespec_validate: false
-          vars: &safety_check
-            kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
-            kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
-            kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
-            kube_control_plane_etcd_urls: *etcd_urls
-            kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+          ansible.builtin.include_tasks: tasks/service/check.yml
+          vars:
+            service_stops: [api_server]
+            service_etcd_urls: *etcd_urls
           when: __move.plan.takes_down and not __move.plan.resumed
 
     - name: Plan | Give each host its groups and inputs
@@ -208,9 +202,7 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    <<: *safety_check
     kubelet_os_family: "{{ __kube_preflight_node.node.os.family }}"
-    kube_lb_server: "{{ inventory_hostname }}"
   tasks:
     - name: Move | Load the control plane settings
       ansible.builtin.import_role:
@@ -223,62 +215,14 @@
         state: host_locked
       when: __move.plan.restarts and __move.plan.drain_on is falsy
 
-    - name: Move | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addons/gates.yml
+    - name: Move | Take the node out of service
+      ansible.builtin.include_tasks: tasks/service/leave.yml
       vars:
-        gates_resume: true
-      when: __move.plan.drain == 'drained'
-
-    - name: Move | Silence the host's alerts
-      ansible.builtin.include_tasks: tasks/service/silence.yml
-      when: __cluster.monitors is truthy
-
-    - name: Move | Record the start
-      quorum.kubeadm.move_host:
-        state: started
-        addresses: "{{ __move.plan.new }}"
-
-    # This comes before HAProxy, so that the API server stays in service if a PodDisruptionBudget blocks the drain.
-    - name: Move | Cordon and drain
-      quorum.kubeadm.kube_drain:
-        <<: *drain
-        node: "{{ inventory_hostname }}"
-        state: "{{ __move.plan.drain }}"
-      delegate_to: "{{ kube_api_via }}"
-      when: __move.plan.drain is truthy
-
-    - name: Move | Undo an interrupted run's drain in HAProxy
-      quorum.kubeadm.lb_backend:
-        state: ready
-        server: "{{ inventory_hostname }}"
-        wait_seconds: 0
-      loop: "{{ __move.plan.drain_on if __move.plan.resumed else [] }}"
-      loop_control:
-        loop_var: __move_balancer
-      delegate_to: "{{ __move_balancer }}"
-
-    # A drain can take an hour, during which another machine may have failed.
-    - name: Move | Check that it is safe to stop the control plane
-      ansible.builtin.include_role: *gate
-      when: __move.plan.takes_down
-
-    - name: Move | Drain the control plane in HAProxy
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        tasks_from: drain
-        apply:
-          delegate_to: "{{ __move_balancer }}"
-        rolespec_validate: false
-      loop: "{{ __move.plan.drain_on }}"
-      loop_control:
-        loop_var: __move_balancer
-
-    - name: Move | Transfer etcd leadership to another member
-      quorum.kubeadm.etcd_maintenance:
-        action: move_leader
-        away_from: "{{ inventory_hostname }}"
-        endpoints: "{{ __move.plan.etcd_endpoints }}"
-      when: __move.plan.takes_down and __move.plan.peers is truthy
+        service_stops: "{{ (['pods'] if __move.plan.drain else []) + (['api_server', 'etcd'] if __move.plan.takes_down else []) }}"
+        service_evicts: "{{ __move.plan.drain == 'drained' }}"
+        service_gated: "{{ __move.plan.drain == 'drained' }}"
+        service_before_drain: move/record_start
+        service_etcd_urls: "{{ __move.plan.etcd_endpoints }}"
 
     - name: Move | Switch to the new address
       quorum.kubeadm.move_host: *move
@@ -325,52 +269,16 @@
   hosts: "{{ groups['kube_move'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
-  vars:
-    kubelet_settle_version: "{{ __kube_preflight_node.node.kubernetes.kubelet_version }}"
-    kube_lb_server: "{{ inventory_hostname }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Return | Restart the kubelet and wait until the node is stable
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kubelet
-        tasks_from: settle
-        rolespec_validate: false
-
-    - name: Return | Re-enable the control plane in HAProxy
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        tasks_from: restore
-        apply:
-          delegate_to: "{{ __move_balancer }}"
-        rolespec_validate: false
-      loop: "{{ __move.plan.restore_on }}"
-      loop_control:
-        loop_var: __move_balancer
-
-    - name: Return | Recreate the host-network pods
-      quorum.kubeadm.move_pods:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        node: "{{ inventory_hostname }}"
-        old: "{{ __move.plan.old }}"
-      delegate_to: "{{ kube_api_via }}"
-      when: __move.plan.recreates_pods
-
-    - name: Return | Record that the pods are recreated
-      quorum.kubeadm.move_host:
-        state: recreated
-        addresses: "{{ __move.plan.new }}"
-
-    - name: Return | Approve the kubelet's serving certificate
-      ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
-      when: kube_kubelet_serving_certificates | bool
-
-    - name: Return | Uncordon the node
-      quorum.kubeadm.kube_drain:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        node: "{{ inventory_hostname }}"
-        state: uncordoned
-      delegate_to: "{{ kube_api_via }}"
+    - name: Return | Return the node to service
+      ansible.builtin.include_tasks: tasks/service/return.yml
+      vars:
+        service_stops: [pods, kubelet, api_server]
+        service_version: "{{ __kube_preflight_node.node.kubernetes.kubelet_version }}"
+        service_before_uncordon: move/recreate_pods
+        # The monitors probe the old address until site has run.
+        service_keeps_silence: true
 
 - name: Update the firewalls, backups, timers and monitoring
   ansible.builtin.import_playbook: site.yml

@@ -13,7 +13,7 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.reboot -i INVENTORY -e reboot_upgrade_packages=true -e reboot_only_if_needed=true
-    option_sets: [roll, drain, drain_aliases, gates]
+    option_sets: [roll, drain, drain_aliases, gates, daemon_sets]
     options:
       nodes:
         description: Reboot only these machines, separated by commas. A name that starts with V(!) is excluded.

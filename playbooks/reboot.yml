@@ -22,6 +22,7 @@
 #   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
 #   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e reboot_hosts=cp1,w1                 Old name of nodes (all)
 #   -e reboot_batch=N                      Old name of roll_batch (1)
 #   -e reboot_allow_downtime=true          Old name of allow_downtime (false)
@@ -127,42 +128,10 @@
   gather_facts: false
   serial: "{{ hostvars[groups['kube_reboot'][0] | default('localhost')].__power.plan.serial | default(1) }}"
   any_errors_fatal: true
-  vars:
-    kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
-    kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
-    kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
-    kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-    kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Reboot | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addons/gates.yml
-      vars:
-        gates_resume: true
-      when: __power_inputs.reboots and __power_inputs.is_node
-
-    - name: Reboot | Silence the machine's alerts
-      ansible.builtin.include_tasks: tasks/service/silence.yml
-      when: __cluster.monitors is truthy
-
-    - name: Reboot | Run the user's tasks before the reboot
-      ansible.builtin.import_tasks: tasks/roll/before.yml
-      when: __power_inputs.reboots
-
-    - name: Reboot | Take the machine down
-      ansible.builtin.include_tasks: tasks/reboot/take_down.yml
-      when: __power_inputs.reboots
-
-    - name: Reboot | Return the machine to service
-      ansible.builtin.include_tasks: tasks/reboot/back.yml
-      when: __power_inputs.reboots or __power_inputs.resumed
-
-    - name: Reboot | Run the user's tasks after the reboot
-      ansible.builtin.import_tasks: tasks/roll/after.yml
-
-    - name: Reboot | Expire the silence
-      ansible.builtin.include_tasks: tasks/service/silence_end.yml
-      when: __cluster.monitors is truthy
+    - name: Reboot | Reboot the machine
+      ansible.builtin.include_tasks: tasks/reboot/machine.yml
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

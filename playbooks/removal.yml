@@ -26,36 +26,13 @@
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Drain | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addons/gates.yml
+    - name: Drain | Take the node out of service
+      ansible.builtin.include_tasks: tasks/service/leave.yml
       vars:
+        service_stops: [pods, api_server]
+        service_balancers: "{{ __removal.schedule.balancers_to_drain[inventory_hostname] }}"
         gates_leaving: "{{ __removal.schedule.names }}"
-
-    # The drain comes before the HAProxy change, so that the API server stays in service if a PodDisruptionBudget blocks it.
-    - name: Drain | Cordon and drain
-      quorum.kubeadm.kube_drain:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        node: "{{ inventory_hostname }}"
-        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-        variable_prefix: drain_
-      delegate_to: "{{ kube_api_via }}"
-
-    - name: Drain | Take the API server out of service in HAProxy
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        tasks_from: drain
-        apply:
-          delegate_to: "{{ __removal_balancer }}"
-        rolespec_validate: false
-      vars:
-        kube_lb_server: "{{ inventory_hostname }}"
-      loop: "{{ __removal.schedule.balancers_to_drain[inventory_hostname] }}"
-      loop_control:
-        loop_var: __removal_balancer
+        gates_resume: false
 
 - name: Etcd | Remove the members through a remaining member
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_through'] | default([]) }}"

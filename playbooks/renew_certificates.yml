@@ -24,7 +24,6 @@
   any_errors_fatal: true
   vars: &control_plane
     kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
-    kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
@@ -43,22 +42,11 @@
     - name: Check | Read the certificates, and plan the renewal
       ansible.builtin.import_tasks: tasks/renewal/plan.yml
 
-    - name: Check | Check that it is safe to stop each control plane
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_control_plane
-        tasks_from: gate
-        rolespec_validate: false
-      when: inventory_hostname in __renewal.plan.checked_first and inventory_hostname in __cluster.control_planes
-
-    - name: Check | Check that it is safe to restart each external etcd member
-      quorum.kubeadm.etcd_gate:
-        action: restart
-        name: "{{ inventory_hostname }}"
-        endpoints: "{{ __cluster.etcd_urls }}"
-        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
-        moves_leader: true
-        wait_seconds: "{{ __renewal.plan.gate_seconds }}"
-      when: inventory_hostname in __renewal.plan.checked_first and inventory_hostname in __cluster.etcd_machines
+    - name: Check | Check that it is safe to restart each control plane and etcd member
+      ansible.builtin.include_tasks: tasks/service/check.yml
+      vars:
+        service_stops: [api_server, etcd]
+      when: inventory_hostname in __renewal.plan.checked_first
 
 - name: Run lock | Lock the hosts, because the API is down
   hosts: "{{ groups['kube_renew_dead'] | default([]) }}"

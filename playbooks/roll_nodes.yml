@@ -11,10 +11,12 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Nodes | Return the node to service
-      ansible.builtin.include_tasks: tasks/roll/return_to_service.yml
+      ansible.builtin.include_tasks: tasks/service/return.yml
+      vars:
+        service_stops: [pods, api_server]
 
-    - name: Nodes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
+    - name: Nodes | Record that the node is finished
+      ansible.builtin.include_tasks: tasks/roll/record_return.yml
 
 - name: Control planes | Update one at a time
   hosts: "{{ groups['kube_upgrade_control_plane'] | default([]) }}"
@@ -27,34 +29,14 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
     kube_control_plane_first: "{{ inventory_hostname == __upgrade.plan.first }}"
     kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
-    kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
     kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Control planes | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addons/gates.yml
-      vars:
-        gates_resume: true
-
-    - name: Control planes | Silence the host's alerts
-      ansible.builtin.include_tasks: tasks/service/silence.yml
-      when: __cluster.monitors is truthy
-
-    - name: Control planes | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll/before.yml
-
     - name: Control planes | Update the control plane
       ansible.builtin.include_tasks: tasks/roll/node.yml
-
-    - name: Control planes | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
-
-    - name: Control planes | Expire the silence
-      ansible.builtin.include_tasks: tasks/service/silence_end.yml
-      when: __cluster.monitors is truthy
 
 - name: Workers | Update in batches
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"
@@ -68,24 +50,5 @@
     kubelet_stable_seconds: "{{ lookup('quorum.kubeadm.option', 'upgrade_worker_stable_seconds') }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Workers | Wait for the add-ons
-      ansible.builtin.import_tasks: tasks/addons/gates.yml
-      vars:
-        gates_resume: true
-
-    - name: Workers | Silence the hosts' alerts
-      ansible.builtin.include_tasks: tasks/service/silence.yml
-      when: __cluster.monitors is truthy
-
-    - name: Workers | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll/before.yml
-
     - name: Workers | Update the workers of this batch
       ansible.builtin.include_tasks: tasks/roll/node.yml
-
-    - name: Workers | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
-
-    - name: Workers | Expire the silence
-      ansible.builtin.include_tasks: tasks/service/silence_end.yml
-      when: __cluster.monitors is truthy

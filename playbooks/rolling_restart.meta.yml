@@ -14,7 +14,7 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.rolling_restart -i INVENTORY
-    option_sets: [roll, drain, drain_aliases, gates, upgrade, serving]
+    option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade, serving]
     options:
       nodes:
         description: Restart only these nodes, separated by commas.

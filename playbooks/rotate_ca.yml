@@ -65,28 +65,14 @@
       run_once: true
 
     - name: Plan | Undo an interrupted run's drain in HAProxy
-      quorum.kubeadm.lb_backend:
-        state: ready
-        server: "{{ inventory_hostname }}"
-        wait_seconds: 0
-      loop: "{{ __cluster.load_balancers if inventory_hostname in __rotation.plan.undrained else [] }}"
-      loop_control:
-        loop_var: __rotation_balancer
-      delegate_to: "{{ __rotation_balancer }}"
+      ansible.builtin.include_tasks: tasks/service/undo_drain.yml
+      when: inventory_hostname in __rotation.plan.undrained
 
-    - name: Plan | Check that it is safe to stop each control plane
-      ansible.builtin.include_tasks: tasks/ca_rotation/safety_check.yml
-      when: inventory_hostname in __rotation.plan.checked_planes
-
-    - name: Plan | Check that it is safe to restart each external etcd member
-      quorum.kubeadm.etcd_gate:
-        action: restart
-        name: "{{ inventory_hostname }}"
-        endpoints: "{{ __cluster.etcd_urls }}"
-        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
-        moves_leader: true
-        wait_seconds: 30
-      when: inventory_hostname in __rotation.plan.checked_members
+    - name: Plan | Check that it is safe to restart each control plane and etcd member
+      ansible.builtin.include_tasks: tasks/service/check.yml
+      vars:
+        service_stops: [api_server, etcd]
+      when: inventory_hostname in __rotation.plan.checked_planes + __rotation.plan.checked_members
 
     - name: Plan | Read the private keys
       quorum.kubeadm.ca_rotation_info:

@@ -36,15 +36,19 @@
   serial: &pace "{{ '100%' if 'kube_rotate_outage' in groups else 1 }}"
   any_errors_fatal: true
   module_defaults: *host
+  vars:
+    service_stops: "{{ [] if __rotation.plan.outage else ['etcd'] }}"
   tasks:
-    - name: Etcd | Prepare the restart
-      ansible.builtin.include_tasks: tasks/ca_rotation/etcd.yml
-      when: not __rotation.plan.outage
+    - name: Etcd | Take the member out of service
+      ansible.builtin.include_tasks: tasks/service/leave.yml
 
     - name: Etcd | Replace the files, and restart the member
       quorum.kubeadm.ca_rotation_host:
         step: apply
         part: etcd
+
+    - name: Etcd | Return the member to service
+      ansible.builtin.include_tasks: tasks/service/return.yml
 
 - name: Control planes | Restart one at a time
   hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_control_plane'] | default([]) }}"
@@ -53,45 +57,21 @@
   any_errors_fatal: true
   module_defaults: *host
   vars:
-    kube_lb_server: "{{ inventory_hostname }}"
+    __is_serving: "{{ inventory_hostname not in __rotation.plan.down[rotate_ca_pass] }}"
+    service_stops: "{{ ['api_server', 'etcd'] if __is_serving and __rotation.plan.restarts_etcd else ['api_server'] }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Control planes | Take the control plane out of service
-      when: inventory_hostname not in __rotation.plan.down[rotate_ca_pass]
-      block:
-        - name: Control planes | Check that it is safe to stop the control plane
-          ansible.builtin.include_tasks: tasks/ca_rotation/safety_check.yml
-
-        - name: Control planes | Drain the control plane in HAProxy
-          ansible.builtin.include_role:
-            name: quorum.kubeadm.kube_lb
-            tasks_from: drain
-            apply:
-              delegate_to: "{{ __rotation_balancer }}"
-            rolespec_validate: false
-          loop: "{{ __cluster.load_balancers }}"
-          loop_control:
-            loop_var: __rotation_balancer
-
-        - name: Control planes | Prepare the restart of its etcd member
-          ansible.builtin.include_tasks: tasks/ca_rotation/etcd.yml
-          when: __rotation.plan.restarts_etcd
+      ansible.builtin.include_tasks: tasks/service/leave.yml
+      when: __is_serving
 
     - name: Control planes | Replace the files, and restart the static pods
       quorum.kubeadm.ca_rotation_host:
         step: apply
         part: control_plane
 
-    - name: Control planes | Re-enable the control plane in HAProxy
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        tasks_from: restore
-        apply:
-          delegate_to: "{{ __rotation_balancer }}"
-        rolespec_validate: false
-      loop: "{{ __cluster.load_balancers }}"
-      loop_control:
-        loop_var: __rotation_balancer
+    - name: Control planes | Return the control plane to service
+      ansible.builtin.include_tasks: tasks/service/return.yml
 
 # The kubelets come after all control planes, so that the tokens that they request for their pods have the right signer.
 - name: Kubelets | Restart the kubelets

@@ -49,16 +49,9 @@
 
     # This is skipped after an interruption, because check mode does not restart the stopped API server.
     - name: Check | Check that it is safe to stop each API server
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_control_plane
-        tasks_from: gate
-        rolespec_validate: false
-      vars: &safety_check
-        kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
-        kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
-        kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
-        kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
-        kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+      ansible.builtin.include_tasks: tasks/service/check.yml
+      vars:
+        service_stops: [api_server]
       when: not __rotate.interrupted
 
     - name: Check | Check that no admission policy denies the rewrite
@@ -90,7 +83,6 @@
     kube_control_plane_keys: "{{ __rotate.plan['keys'][inventory_hostname] }}"
     kube_control_plane_keys_make: "{{ __rotate.plan.new if inventory_hostname == __rotate.plan.donor else '' }}"
     kube_control_plane_keys_source_host: "{{ __rotate.plan.donor }}"
-    <<: *safety_check
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Add | Add the key on one control plane
@@ -120,7 +112,6 @@
   any_errors_fatal: true
   vars:
     kube_control_plane_keys: "{{ __rotate.plan.promoted[inventory_hostname] }}"
-    <<: *safety_check
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Promote | Promote the key on one control plane
@@ -183,7 +174,6 @@
   vars:
     kube_control_plane_keys: ["{{ __rotate.plan.new }}"]
     kube_control_plane_keys_unused: "{{ __rotate.plan.old }}"
-    <<: *safety_check
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Drop | Remove the key on one control plane

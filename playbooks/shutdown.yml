@@ -64,6 +64,8 @@
   tasks:
     - name: Add-ons | Wait for the add-ons
       ansible.builtin.import_tasks: tasks/addons/gates.yml
+      vars:
+        gates_resume: false
 
 - name: Backup
   ansible.builtin.import_playbook: backup_etcd.yml

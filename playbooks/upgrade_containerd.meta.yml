@@ -14,7 +14,7 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_containerd -i INVENTORY
-    option_sets: [roll, drain, drain_aliases, gates, upgrade]
+    option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade]
     unused_options: [nodes, restart_pods]
     options:
       kube_bundle_containerd_version:

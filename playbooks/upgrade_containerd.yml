@@ -18,6 +18,7 @@
 #   -e drain_unmanaged=delete                  What to do with pods that no controller would recreate: fail or delete (fail)
 #   -e addon_gate_seconds=SECONDS              How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph              Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS              How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e upgrade_worker_stable_seconds=SECONDS   How long a worker must stay healthy before the next one starts (5)
 #   -e upgrade_allow_deprecated_apis=true      Continue even if clients still use APIs that the target version removes (false)
 #   -e upgrade_record_directory=DIR            Directory on the controller for the record of the run (.upgrades next to the inventory)

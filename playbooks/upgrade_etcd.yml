@@ -106,7 +106,7 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Etcd | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
+      ansible.builtin.include_tasks: tasks/service/after_tasks.yml
 
 - name: Etcd | Upgrade one member at a time, the leader last
   hosts: "{{ groups['kube_upgrade_etcd'] | default([]) }}"
@@ -115,13 +115,10 @@
   any_errors_fatal: true
   vars:
     etcd_member_urls: "{{ __cluster.etcd_urls }}"
+    service_stops: [] # the etcd role checks the quorum and moves the leader, if the member has to restart
   tasks:
-    - name: Etcd | Silence the host's alerts
-      ansible.builtin.include_tasks: tasks/service/silence.yml
-      when: __cluster.monitors is truthy
-
-    - name: Etcd | Run the user's tasks before the change
-      ansible.builtin.import_tasks: tasks/roll/before.yml
+    - name: Etcd | Take the machine out of service
+      ansible.builtin.include_tasks: tasks/service/leave.yml
 
     - name: Etcd | Install the new binaries
       quorum.kubeadm.bundle_files:
@@ -135,12 +132,8 @@
         tasks_from: restart
         rolespec_validate: false
 
-    - name: Etcd | Run the user's tasks after the change
-      ansible.builtin.import_tasks: tasks/roll/after.yml
-
-    - name: Etcd | Expire the silence
-      ansible.builtin.include_tasks: tasks/service/silence_end.yml
-      when: __cluster.monitors is truthy
+    - name: Etcd | Return the machine to service
+      ansible.builtin.include_tasks: tasks/service/return.yml
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

@@ -71,6 +71,26 @@ options:
     type: str
     choices: [fail, delete]
     default: fail
+  record_daemon_sets:
+    description:
+      - For V(drained) and V(cordoned), record which DaemonSet pods on the node are Ready, in the Node's
+        C(quorum.kubeadm/ready-daemon-sets) annotation. V(uncordoned) removes it.
+    type: bool
+    default: false
+  daemon_set_seconds:
+    description:
+      - For V(uncordoned), first wait up to this many seconds until the pods of O(record_daemon_sets) are Ready again.
+        If they are not, fail and leave the node cordoned. V(0) skips the check.
+      - A pod whose containers have restarted must stay Ready for ten seconds. If no other node accepts pods, the node
+        is uncordoned during the wait.
+    type: int
+    default: 0
+  rebooted:
+    description:
+      - With O(daemon_set_seconds), whether the node has rebooted since the drain. The pods' status is then trusted only
+        once it shows new containers.
+    type: bool
+    default: false
   variable_prefix:
     description:
       - For playbooks that set the options from variables. With V(drain_), messages name C(drain_policy),
@@ -184,7 +204,13 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import SYSTEM_CLOCK, Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import drain_node, find_blocked, set_cordon
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import (
+    await_daemon_sets,
+    drain_node,
+    find_blocked,
+    record_daemon_sets,
+    set_cordon,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
 
 SPEC: dict[str, Any] = dict(
@@ -197,6 +223,9 @@ SPEC: dict[str, Any] = dict(
     drain_wait_seconds={"type": "int", "default": 3600},
     grace_period={"type": "int"},
     unmanaged={"type": "str", "choices": ["fail", "delete"], "default": "fail"},
+    record_daemon_sets={"type": "bool", "default": False},
+    daemon_set_seconds={"type": "int", "default": 0},
+    rebooted={"type": "bool", "default": False},
     variable_prefix={"type": "str"},
 )
 RULES: dict[str, Any] = {
@@ -207,7 +236,7 @@ RULES: dict[str, Any] = {
 def options(params: dict[str, Any]) -> DrainOptions:
     seconds = params["drain_wait_seconds"] if params["policy"] == "wait" else params["drain_seconds"]
     others = (params[name] for name in ("grace_period", "unmanaged", "drain_wait_seconds", "variable_prefix"))
-    return DrainOptions(params["policy"], seconds, *others)
+    return DrainOptions(params["policy"], seconds, *others, records_daemon_sets=params["record_daemon_sets"])
 
 
 def run(api: KubeApi, params: dict[str, Any], clock: Clock) -> dict[str, Any]:
@@ -218,6 +247,10 @@ def run(api: KubeApi, params: dict[str, Any], clock: Clock) -> dict[str, Any]:
     elif params["state"] == "drained":
         result = drain_node(api, params["node"], options(params), clock)
     else:
+        if params["state"] == "cordoned" and params["record_daemon_sets"]:
+            record_daemon_sets(api, params["node"])
+        if params["state"] == "uncordoned" and params["daemon_set_seconds"]:
+            await_daemon_sets(api, params["node"], params["daemon_set_seconds"], clock, rebooted=params["rebooted"])
         result = set_cordon(api, params["node"], params["state"])
     return {**result, "seconds": round(clock.now() - began, 1)}
 

@@ -62,6 +62,17 @@ def looked_up(name: str) -> set[str]:
     return {option for option, _playbook, _default in LOOKUP.findall(source(name))}
 
 
+def inapplicable(name: str) -> set[str]:
+    """Return the options that the shared procedure reads only for parts that this playbook never stops."""
+    stops = " ".join(re.findall(r"service_stops: (.*)", source(name)))
+    drains = {option for title in ("drain", "gates", "daemon_sets") for option in specs.option_sets()[title]["options"]}
+    unused = set() if re.search("pods|machine", stops) else drains
+    # A machine that leaves the cluster is checked by the rules of its removal.
+    if not re.search("api_server|etcd|machine", stops) or "removal_nodes" in source(name):
+        unused.add("allow_downtime")
+    return unused if stops else set()
+
+
 def variables_in(path: Path) -> set[str]:
     """Return the variables that the file's templates and conditions read."""
     trees = [Environment(autoescape=True).parse(text) for text in templates(load(path)) if "{" in text]
@@ -102,7 +113,7 @@ def test_a_common_option_names_its_playbook_where_the_running_one_is_unknown_or_
 @pytest.mark.parametrize("name", NAMES)
 def test_every_variable_that_a_playbook_reads_is_specified(name: str) -> None:
     declared = {*specs.accepted_options(name), *specs.entry(name).get("unused_options", ())}
-    assert not looked_up(name) - declared, f"add them to playbooks/{name}.meta.yml"
+    assert not looked_up(name) - inapplicable(name) - declared, f"add them to playbooks/{name}.meta.yml"
     assert not set(READ.findall(source(name))) - {*ROLE_VARIABLES, *set_by_plays(), *MAGIC}
 
 

@@ -38,7 +38,7 @@ REST = 180.0
 # run. A node that was interrupted while settling is only returned to service. The stopped upgrade reuses the second
 # half of the points.
 SETTLE, PODS = r"TASK .*settle \| Restart the kubelet", r"TASK .*restart \| Start the static pods"
-DRAIN = r"TASK .*roll \| node \| Cordon and drain"
+DRAIN = r"TASK .*service \| leave \| Cordon and drain"
 POINTS = (
     Point("images are imported", r"TASK .*images \| Import", 2),
     Point("the snapshot is taken", r"TASK .*snapshot \| Take", 0.5),
@@ -53,7 +53,7 @@ POINTS = (
     Point("kubeadm upgrade apply runs", r"TASK .*upgrade \| Run kubeadm upgrade apply", 2),
     Point("its kubelet is brought", r"TASK .*upgrade \| kubelet \| Record", 1.5),
     Point("it settles", SETTLE, 6),
-    Point("it is about to come back into HAProxy", r"TASK .*return_to_service \| Re-enable the control plane", 0.2),
+    Point("it is about to come back into HAProxy", r"TASK .*service \| return \| Re-enable the API server", 0.2),
     Point("the second control plane's static pods are stopped", PODS, 3),
 )
 LAST_CONTROL_PLANE = Point("the last control plane's static pods start", PODS, 7, 2)

@@ -19,26 +19,7 @@
     components: [kube-apiserver]
   when: __rotate_pods.held | default([]) == ['kube-apiserver']
 
-- name: encryption | resume | Read the state of the load balancers
-  quorum.kubeadm.lb_backend:
-    state: queried
-  loop: "{{ __cluster.load_balancers }}"
-  loop_control:
-    loop_var: __rotate_balancer
-  register: __rotate_balancers
-  delegate_to: "{{ __rotate_balancer }}"
-  run_once: true
-  ignore_unreachable: true
-  ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play
-
-- name: encryption | resume | Re-enable HAProxy backends that an interrupted run drained
-  quorum.kubeadm.lb_backend:
-    state: ready
-    server: "{{ inventory_hostname }}"
-    wait_seconds: 60
-  loop: "{{ __rotate_balancers.results }}"
-  loop_control:
-    loop_var: __rotate_balancer_state
-    label: "{{ __rotate_balancer_state.__rotate_balancer }}"
-  delegate_to: "{{ __rotate_balancer_state.__rotate_balancer }}"
-  when: __rotate_balancer_state.servers[inventory_hostname].admin | default('') == 'drain'
+- name: encryption | resume | Undo an interrupted run's drain in HAProxy
+  ansible.builtin.import_tasks: ../service/undo_drain.yml
+  vars:
+    service_undo_seconds: 60

@@ -6,32 +6,16 @@
     group/quorum.kubeadm.api:
       kubeconfig: "{{ __kube_api_kubeconfig }}"
       endpoints: "{{ __cluster.api_urls }}"
+  vars:
+    service_stops: [pods]
+    # In a single-node cluster the pods cannot be rescheduled, so they are restarted in place.
+    service_evicts: "{{ kube_cni_nodes | int > 1 }}"
+    service_before_drain: pod_network/start_probe
+    # A half-migrated node must stay cordoned.
+    gates_resume: false
   block:
-    - name: pod_network | migrate_node | Start the client probe
-      quorum.kubeadm.drill_probe:
-        state: started
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        server: "{{ __cluster.vip_url }}"
-        workload: "{{ kube_cni_workload_image }}"
-        rate: "{{ kube_cni_client_rate }}"
-        # A slow drain can take hours.
-        lasts: 21600
-        program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"
-      register: __migration_prober
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
-
-    - name: pod_network | migrate_node | Cordon and drain
-      quorum.kubeadm.kube_drain:
-        node: "{{ inventory_hostname }}"
-        # In a single-node cluster the pods cannot be rescheduled, so they are restarted in place.
-        state: "{{ 'drained' if kube_cni_nodes | int > 1 else 'cordoned' }}"
-        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-        variable_prefix: drain_
-      delegate_to: "{{ kube_api_via }}"
+    - name: pod_network | migrate_node | Take the node out of service
+      ansible.builtin.import_tasks: ../service/leave.yml
 
     - name: pod_network | migrate_node | Switch the agents
       quorum.kubeadm.pod_network_node: &node
@@ -77,10 +61,7 @@
           rows: "{{ __migration_tested.rows }}"
 
     - name: pod_network | migrate_node | Return the node to service
-      quorum.kubeadm.kube_drain:
-        node: "{{ inventory_hostname }}"
-        state: uncordoned
-      delegate_to: "{{ kube_api_via }}"
+      ansible.builtin.import_tasks: ../service/return.yml
   always:
     - name: pod_network | migrate_node | Stop the client probe
       quorum.kubeadm.drill_probe:

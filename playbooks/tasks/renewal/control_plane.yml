@@ -7,25 +7,12 @@
     tasks_from: inputs
     rolespec_validate: false
 
-- name: renewal | control_plane | Check that it is safe to stop the control plane
-  ansible.builtin.include_role:
-    name: quorum.kubeadm.kube_control_plane
-    tasks_from: gate
-    rolespec_validate: false
-  when: renew_drained
-
-- name: renewal | control_plane | Drain the control plane in HAProxy
-  ansible.builtin.include_role:
-    name: quorum.kubeadm.kube_lb
-    tasks_from: drain
-    apply:
-      delegate_to: "{{ __renewal_balancer }}"
-    rolespec_validate: false
+- name: renewal | control_plane | Take the control plane out of service
+  ansible.builtin.include_tasks: ../service/leave.yml
   vars:
-    kube_lb_server: "{{ inventory_hostname }}"
-  loop: "{{ __cluster.load_balancers if renew_drained else [] }}"
-  loop_control:
-    loop_var: __renewal_balancer
+    # The kube_control_plane role prepares etcd for a restart if its certificates change.
+    service_stops: [api_server]
+  when: renew_drained
 
 - name: renewal | control_plane | Renew, restart, and check the served certificates
   ansible.builtin.include_role:
@@ -33,29 +20,13 @@
     tasks_from: renew
     rolespec_validate: false
 
-- name: renewal | control_plane | Wait until the node is stable
-  ansible.builtin.include_role:
-    name: quorum.kubeadm.kubelet
-    tasks_from: settle
-    rolespec_validate: false
-  vars:
-    # A renewal upgrades nothing, so it expects the running version even if kube_version differs.
-    kubelet_settle_version: "{{ __renewal.kubelet_versions[inventory_hostname] | default(kube_version) }}"
-  when: renew_drained
-
 # This always runs, because an interrupted run may have left the control plane drained.
-- name: renewal | control_plane | Re-enable the control plane in HAProxy
-  ansible.builtin.include_role:
-    name: quorum.kubeadm.kube_lb
-    tasks_from: restore
-    apply:
-      delegate_to: "{{ __renewal_balancer }}"
-    rolespec_validate: false
+- name: renewal | control_plane | Return the control plane to service
+  ansible.builtin.include_tasks: ../service/return.yml
   vars:
-    kube_lb_server: "{{ inventory_hostname }}"
-  loop: "{{ __cluster.load_balancers }}"
-  loop_control:
-    loop_var: __renewal_balancer
+    service_stops: "{{ ['api_server', 'kubelet'] if renew_drained else ['api_server'] }}"
+    # A renewal upgrades nothing, so it expects the running version even if kube_version differs.
+    service_version: "{{ __renewal.kubelet_versions[inventory_hostname] | default(kube_version) }}"
 
 - name: renewal | control_plane | Copy the kubeconfig to the controller
   quorum.kubeadm.kubeconfig:

@@ -1,4 +1,9 @@
 ---
+- name: renewal | etcd | Take the machine out of service
+  ansible.builtin.include_tasks: ../service/leave.yml
+  vars:
+    service_stops: [] # the etcd role checks the quorum and moves the leader, if the member has to restart
+
 - name: renewal | etcd | Renew the certificates, unless an earlier play already did
   ansible.builtin.include_tasks: etcd_files.yml
   when: __renewal.plan.mode != 'expired'
@@ -17,3 +22,8 @@
   ansible.builtin.include_tasks: etcd_files.yml
   vars:
     renew_etcd_stages: [proof]
+
+- name: renewal | etcd | Return the machine to service
+  ansible.builtin.include_tasks: ../service/return.yml
+  vars:
+    service_stops: []

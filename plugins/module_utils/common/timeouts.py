@@ -54,7 +54,7 @@ WAITS: dict[str, dict[str, int]] = {
     "etcd_restore": {"wait_seconds": 600},
     "etcd_snapshot": {**ETCD_API, "wait_seconds": 600},
     "kube_apply": KUBE_API,
-    "kube_drain": KUBE_API,
+    "kube_drain": {**KUBE_API, "daemon_set_seconds": 0},
     "kube_node": {**KUBE_API, "wait_seconds": 0},
     "kube_node_absent": KUBE_API,
     "kube_spread": {**KUBE_API, "wait": 30},

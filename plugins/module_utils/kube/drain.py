@@ -11,6 +11,7 @@ from typing import Any
 
 from ..common.polling import Clock
 from ..errors import ApiError, KubeadmError, RefusedError
+from . import daemon_sets
 from . import drain_plan as drain
 from .bootstrap_tokens import format_time
 from .client import KubeApi, node_path
@@ -19,6 +20,7 @@ from .drain_obstacles import blocked_eviction, known_obstacles, still_terminatin
 from .drain_plan import BlockedPod, DrainError, NodePods, Pod
 from .drain_policy import Action, DrainOptions
 from .eviction import DrainContext, NodeEviction, delete_pod, evict_pod
+from .node import is_ready
 
 TRIES = 5
 # A pod that outlives its grace period by this much is stuck and would fail the drain.
@@ -74,6 +76,8 @@ def drain_node(api: KubeApi, name: str, options: DrainOptions, clock: Clock) -> 
         refuse_blocked(name, context.pods_of(api, name), context, options)
         # This is set first, because the cordon may be stored even if the response is lost.
         maybe_cordoned = True
+        if options.records_daemon_sets:
+            record_daemon_sets(api, name)
         node, cordoned = patch_node(api, name, drain.cordon_patch)
         steps += [f"cordon {name}"] if cordoned else []
         moved, kept = move_addresses(api, node, clock)
@@ -114,8 +118,38 @@ def set_cordon(api: KubeApi, name: str, state: str) -> Object:
     steps = [f"{state[:-2]} {name}"] if changed else []
     if state == "uncordoned" and include_patch(node) and patch_node(api, name, include_patch)[1]:
         steps.append(f"return {name} to load balancers")
+    if state == "uncordoned" and daemon_sets.forget_patch(node):
+        patch_node(api, name, daemon_sets.forget_patch)
     kept = drain.is_cordoned(node) and not drain.is_cordon_owned(node)
     return {"changed": bool(steps), "steps": steps, "kept_cordoned": kept}
+
+
+def record_daemon_sets(api: KubeApi, name: str) -> None:
+    """Note on the Node which of its DaemonSet pods work. This must precede the cordon."""
+    pods = daemon_sets.read_daemon_pods(api, name)
+    patch_node(api, name, lambda node: daemon_sets.record_patch(node, pods, api.now()))
+
+
+def _takes_pods(node: Mapping[str, Any]) -> bool:
+    taints = (node.get("spec") or {}).get("taints") or []
+    is_tainted = any(taint.get("effect") != "PreferNoSchedule" for taint in taints)
+    return is_ready(node) and not drain.is_cordoned(node) and not is_tainted
+
+
+def await_daemon_sets(api: KubeApi, name: str, seconds: float, clock: Clock, *, rebooted: bool) -> None:
+    """Wait until the recorded DaemonSet pods work again. If they do not, the node is left cordoned."""
+    baseline = daemon_sets.recorded(get_node(api, name))
+    if not baseline or api.dry_run:
+        return
+    # The agents may depend on evicted pods, such as CoreDNS. If those fit nowhere else, the cordon would be a deadlock.
+    is_needed = not any(map(_takes_pods, api.list(node_path())))
+    if is_needed:
+        patch_node(api, name, drain.uncordon_patch)
+    try:
+        daemon_sets.DaemonSetWait(api, name, baseline, clock, rebooted=rebooted).run(seconds)
+    except RefusedError:
+        patch_node(api, name, drain.cordon_patch)
+        raise
 
 
 def uncordon_after_failure(api: KubeApi, node: str, error: KubeadmError) -> bool:

@@ -61,6 +61,7 @@ class DrainOptions:
     wait_seconds: float = 3600.0
     # The prefix of the playbook's drain variables. None if the module is called directly, "" if no option can be set.
     variable_prefix: str | None = None
+    records_daemon_sets: bool = False
 
     def patience(self, action: Action) -> float:
         """Seconds from the start of the drain until it gives up on a blocked pod, or deletes it."""

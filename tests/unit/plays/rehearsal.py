@@ -213,6 +213,7 @@ class Rehearsal:
         self.answers |= {
             "node_info": {name: {"node": {"receipts": {}, **node}} for name, node in self.world.nodes.items()},
             "cluster_info": {"*": {"cluster": cluster}},
+            "control_plane_info": {name: {"control_plane": {"name": name, "api": name != sick}} for name in planes},
             "kube_drain": {"*": {"blocked": []}},
             "node_reset": {"*": {"leftovers": []}},
             "host_config": {"*": {"stale_units": [], "steps": []}},

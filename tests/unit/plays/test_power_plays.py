@@ -50,7 +50,7 @@ def test_a_resumed_reboot_finishes_one_machine_and_takes_the_others_through_ever
     assert seen[2:-3] == [
         *("healthy w1", "uncordoned w1", "done w1"),
         *("take_down cp1", "started cp1", "drained cp1", "upgrade_packages cp1", "take_down cp1"),
-        *("drained cp1", "drained cp1", "move_leader cp1", "reboot cp1", "healthy cp1"),
+        *("drained cp1", "drained cp1", "move_leader cp1", "restart cp1", "reboot cp1", "healthy cp1"),
         *("ready cp1", "ready cp1", "uncordoned cp1", "done cp1"),
         *("check_peers lb1", "started lb1", "release_vip lb1", "upgrade_packages lb1", "check_peers lb1"),
         *("release_vip lb1", "reboot lb1", "healthy lb1", "done lb1"),

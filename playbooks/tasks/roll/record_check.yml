@@ -1,11 +1,5 @@
 ---
-- name: roll | safety_check | Check that it is safe to stop the control plane
-  ansible.builtin.import_role:
-    name: quorum.kubeadm.kube_control_plane
-    tasks_from: gate
-    rolespec_validate: false
-
-- name: roll | safety_check | Record the result
+- name: roll | record_check | Record the safety check
   quorum.kubeadm.step:
     name: upgrade_record
     args:
@@ -15,3 +9,4 @@
       step: gate
       summary: "{{ __kube_control_plane_gate.arithmetic | default('') }}"
       results: ["{{ __kube_control_plane_gate }}"]
+  when: __service.checks_control_plane

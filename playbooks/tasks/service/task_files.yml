@@ -1,14 +1,14 @@
 ---
 #   __roll_stage   before_tasks or after_tasks
-- name: roll | task_files | Run the task files
+- name: service | task_files | Run the task files
   block:
-    - name: roll | task_files | Include the task file
+    - name: service | task_files | Include the task file
       ansible.builtin.include_tasks: "{{ __roll_task_file }}"
       loop: "{{ __roll_options[__roll_stage] }}"
       loop_control:
         loop_var: __roll_task_file
   rescue:
-    - name: roll | task_files | Stop because a task failed
+    - name: service | task_files | Stop because a task failed
       ansible.builtin.fail:
         msg: >-
           roll_{{ __roll_stage }} failed on {{ inventory_hostname }}, so no further node was taken out of service.

@@ -1,0 +1,14 @@
+---
+- name: pod_network | start_probe | Start the client probe
+  quorum.kubeadm.drill_probe:
+    state: started
+    kubeconfig: "{{ __kube_api_kubeconfig }}"
+    server: "{{ __cluster.vip_url }}"
+    workload: "{{ kube_cni_workload_image }}"
+    rate: "{{ kube_cni_client_rate }}"
+    # A slow drain can take hours.
+    lasts: 21600
+    program: "{{ lookup('quorum.kubeadm.host_program', 'drills.probe_main') }}"
+  register: __migration_prober
+  delegate_to: "{{ kube_api_via }}"
+  run_once: true

@@ -1,0 +1,6 @@
+---
+- name: reboot | record_start | Record the start
+  quorum.kubeadm.machine_step:
+    step: record
+    stage: started
+    selection: "{{ __power.plan.selection }}"

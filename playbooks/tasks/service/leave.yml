@@ -1,0 +1,94 @@
+---
+# Takes this machine out of service, if that is safe. Every operation uses this file, and return.yml afterwards.
+#   service_stops         what the operation stops: a list of pods, kubelet, api_server and etcd, or [machine]
+#   service_evicts        false to only cordon a node whose kubelet cannot stop its pods
+#   service_gated         false not to wait for the add-ons' gates
+#   service_before_drain  a task file, relative to tasks/, to run once the first safety check has passed
+#   service_after_drain   a task file to run after the drain, while the API server and etcd still serve
+#   service_etcd_urls     etcd's endpoints, if they differ from the inventory's
+#   service_balancers     the load balancers to drain the API server on, if some are known to be down
+- name: service | leave | Plan the maintenance
+  ansible.builtin.import_tasks: plan.yml
+
+- name: service | leave | Wait for the add-ons
+  ansible.builtin.import_tasks: ../addons/gates.yml
+  when: __service.drains and service_gated | default(true)
+
+# A removal silences its machines earlier, together with the dead ones.
+- name: service | leave | Silence the machine's alerts
+  ansible.builtin.include_tasks: silence.yml
+  when: __cluster.monitors is truthy and inventory_hostname not in __cluster.leaving
+
+- name: service | leave | Run roll_before_tasks
+  ansible.builtin.include_tasks: before_tasks.yml
+  when: __roll_options.before_tasks | default([]) + __roll_options.after_tasks | default([]) != []
+
+- name: service | leave | Undo an interrupted run's drain in HAProxy
+  ansible.builtin.include_tasks: undo_drain.yml
+  when: __service.drain_on is truthy and inventory_hostname not in __cluster.leaving
+
+- name: service | leave | Check that it is safe to stop the machine
+  ansible.builtin.include_tasks: safety_checks.yml
+  when: __service.has_checks
+
+- name: service | leave | Run the operation's tasks before the drain
+  ansible.builtin.include_tasks: "../{{ service_before_drain }}.yml"
+  when: service_before_drain is defined
+
+# This comes before HAProxy, so that the API server stays in service if a PodDisruptionBudget blocks the drain.
+- name: service | leave | Cordon and drain
+  quorum.kubeadm.kube_drain:
+    kubeconfig: "{{ __kube_api_kubeconfig }}"
+    endpoints: "{{ __cluster.api_urls }}"
+    node: "{{ inventory_hostname }}"
+    state: "{{ 'drained' if service_evicts | default(true) else 'cordoned' }}"
+    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
+    record_daemon_sets: true
+    variable_prefix: drain_
+  register: __service_drain
+  delegate_to: "{{ kube_api_via }}"
+  when: __service.drains
+
+- name: service | leave | Run the operation's tasks after the drain
+  ansible.builtin.include_tasks: "../{{ service_after_drain }}.yml"
+  when: service_after_drain | default('') is truthy
+
+# A drain can take an hour, during which another machine may have failed.
+- name: service | leave | Check again that it is safe to stop the machine
+  ansible.builtin.include_tasks: safety_checks.yml
+  when: __service.has_checks and (__service.drains or service_after_drain | default('') is truthy)
+
+- name: service | leave | Drain the API server in HAProxy
+  ansible.builtin.include_role:
+    name: quorum.kubeadm.kube_lb
+    tasks_from: drain
+    apply:
+      delegate_to: "{{ __service_balancer }}"
+    rolespec_validate: false
+  vars:
+    kube_lb_server: "{{ inventory_hostname }}"
+  loop: "{{ __service.drain_on }}"
+  loop_control:
+    loop_var: __service_balancer
+
+- name: service | leave | Transfer etcd leadership to another member
+  quorum.kubeadm.etcd_maintenance:
+    action: move_leader
+    away_from: "{{ inventory_hostname }}"
+    endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
+  when: __service.moves_leader
+
+- name: service | leave | Check that etcd is ready to lose the member
+  quorum.kubeadm.etcd_gate:
+    action: restart
+    name: "{{ inventory_hostname }}"
+    endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
+    allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+    wait_seconds: 60
+  when: __service.moves_leader
+
+- name: service | leave | Move the VIP away
+  ansible.builtin.import_tasks: release_vip.yml

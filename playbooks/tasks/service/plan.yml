@@ -1,0 +1,11 @@
+---
+# Registers as __service what it takes to stop these parts of the host. Changes nothing.
+#   service_stops, service_balancers   as for leave.yml
+- name: service | plan | Find out what the machine's roles require
+  quorum.kubeadm.step:
+    name: maintenance_plan
+    args:
+      cluster: "{{ __cluster.layout }}"
+      stops: "{{ service_stops }}"
+      balancers: "{{ service_balancers | default(omit) }}"
+  register: __service

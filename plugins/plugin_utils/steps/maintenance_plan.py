@@ -1,0 +1,34 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find out what it takes to put this host out of service. The results are the fields of `Maintenance`.
+
+Options:
+    cluster: The cluster's layout.
+    stops: What the operation stops.
+    balancers: The load balancers on which the API server is drained. Defaults to all.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import PARTS, plan_maintenance
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+
+SPEC: dict[str, Any] = {
+    "cluster": {"type": "dict", "required": True},
+    "stops": {"type": "list", "elements": "str", "choices": list(PARTS), "required": True},
+    "balancers": {"type": "list", "elements": "str"},
+}
+
+
+class Step(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        layout = ClusterLayout(**options["cluster"])
+        balancers = layout.load_balancers if options["balancers"] is None else options["balancers"]
+        return plan_maintenance(layout, str(task_vars["inventory_hostname"]), options["stops"], balancers).as_dict()
