@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.modules.machine_wait import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
@@ -35,21 +36,19 @@ def wait(
 ) -> dict[str, Any]:
     """`attempt` runs the module once, and is told how many seconds are left."""
     began = clock()
-    while True:
+    for _number in polling.attempts_until(began + seconds, PAUSE_SECONDS, polling.Clock(clock, sleep)):
         result = attempt(max(int(began + seconds - clock()), 1))
         # Any other failure comes from a machine that is going down or still booting.
         if "error" in result:
             return result
         if result.get("unreachable") if state == "stopped" else not (result.get("failed") or result.get("waiting")):
             return {"changed": False, "seconds": round(clock() - began, 1)}
-        if clock() - began >= seconds:
-            what, step = TIMED_OUT[state]
-            raise UnreachableError(
-                f"{what} within {seconds:g} s",
-                found=result.get("waiting") or problem_of(result)[1],
-                next_step=f"{step}, then run the same playbook again",
-            )
-        sleep(PAUSE_SECONDS)
+    what, step = TIMED_OUT[state]
+    raise UnreachableError(
+        f"{what} within {seconds:g} s",
+        found=result.get("waiting") or problem_of(result)[1],
+        next_step=f"{step}, then run the same playbook again",
+    )
 
 
 class ActionModule(CollectionAction):

@@ -10,7 +10,6 @@ import contextlib
 import os
 import shutil
 import signal
-import time
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
@@ -19,6 +18,7 @@ from ansible import constants, context
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import rotation_error
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
@@ -142,9 +142,7 @@ def release() -> dict[str, Any]:
     if run_state.is_alive(*process):
         with contextlib.suppress(ProcessLookupError):
             os.kill(held["pid"], signal.SIGTERM)
-    deadline = time.monotonic() + RELEASE_SECONDS
-    while run_state.is_alive(*process) and time.monotonic() < deadline:
-        time.sleep(POLL_SECONDS)
+    polling.wait(lambda: run_state.is_alive(*process), RELEASE_SECONDS, POLL_SECONDS)
     shutil.rmtree(directory, ignore_errors=True)
     return {"changed": False, "held": False}
 

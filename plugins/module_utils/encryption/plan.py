@@ -44,7 +44,7 @@ class ApiServerKeys:
 
 
 @dataclass(frozen=True)
-class RotationPlan:
+class KeyRotationPlan:
     """The remaining steps of a rotation."""
 
     new: str
@@ -91,7 +91,7 @@ def key_number(name: str) -> int:
     return int(found.group(1)) if found else 0
 
 
-def plan_rotation(servers: Sequence[ApiServerKeys]) -> RotationPlan:
+def plan_rotation(servers: Sequence[ApiServerKeys]) -> KeyRotationPlan:
     """Plan a new rotation, or the rest of an interrupted one. Raises RefusedError when that is not possible."""
     _require_comparable(servers)
     known = {key for server in servers for key in (*server.file, *(server.loaded or ()))}
@@ -113,7 +113,7 @@ def plan_rotation(servers: Sequence[ApiServerKeys]) -> RotationPlan:
         if own[0] != new or (written and not server.is_current):
             promote.append(server.name)
     donor = _find_donor(order, add, needed, makes=makes)
-    return RotationPlan(
+    return KeyRotationPlan(
         new=new,
         makes=makes,
         old=tuple(name for name in names if name != new),

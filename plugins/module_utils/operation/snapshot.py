@@ -12,6 +12,7 @@ from functools import cached_property
 from typing import Any, Generic, TypeVar, cast
 
 from ..common.findings import Finding
+from ..common.host_choice import best_host
 from ..etcd.quorum import Cluster
 from ..site.facts import NodeInfo, parse_node_info
 
@@ -184,21 +185,18 @@ class ClusterSnapshot(Generic[MachineT_co]):
 
     def healthy_control_plane(self) -> str:
         """The best control plane for a cluster-wide step, or "" if there is none."""
-        machines = self.having(CONTROL_PLANE)
-        machines.sort(key=lambda machine: (bool(machine.problem), not self.api.versions.get(machine.name)))
-        return machines[0].name if machines else ""
+        responding = {machine.name for machine in self.responding}
+        serving = {name for name, version in self.api.versions.items() if version}
+        return best_host(self.names(CONTROL_PLANE), responding, serving)
 
     def healthy_etcd_host(self) -> str:
         """The best etcd host for a query or a snapshot, or "" if there is none.
 
         A follower is preferred, because every write goes through the leader.
         """
-        healthy = {member.name: member for member in self.etcd.voters if member.healthy}
+        healthy = {member.name for member in self.etcd.voters if member.healthy}
+        followers = healthy - {member.name for member in self.etcd.voters if member.leader}
         responding = {machine.name for machine in self.responding}
-        unreachable = {machine.name for machine in self.unreachable}
-
-        def rank(name: str) -> tuple[bool, bool, bool, bool]:
-            is_leader = name in healthy and healthy[name].leader
-            return name in unreachable, name not in healthy, is_leader, name not in responding
-
-        return min(self.etcd_hosts, key=rank, default="")
+        # The playbook may not have inspected every etcd host.
+        not_unreachable = set(self.etcd_hosts) - {machine.name for machine in self.unreachable}
+        return best_host(self.etcd_hosts, not_unreachable, healthy, followers, responding)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from ..common.host_choice import best_host
 from ..etcd.cluster_status import peer_url
 from ..etcd.membership_plan import MembershipPlan, plan_steps, refused_plan, removal_steps
 from ..etcd.quorum import Cluster, Member, check_add_learner
@@ -102,13 +103,10 @@ def etcd_reader(request: RemovalRequest) -> str:
     If there is no such host, the replacement is used, provided that it has joined by then.
     """
     role = ETCD if request.cluster.has_external_etcd else CONTROL_PLANE
-    responding = [
-        (not facts.etcd.linearizable, name)
-        for name in request.staying(role)
-        if (facts := request.host(name).facts) and facts.etcd
-    ]
+    views = {name: facts.etcd for name in request.staying(role) if (facts := request.host(name).facts) and facts.etcd}
+    with_quorum = {name for name, view in views.items() if view.linearizable}
     joined = request.replacement if joins_first(request) else ""
-    return min(responding)[1] if responding else joined
+    return best_host(sorted(views), with_quorum) or joined
 
 
 def reachable_hosts(request: RemovalRequest) -> list[str]:

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ..common.findings import Finding, fatal
+from ..common.host_choice import best_host
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus, client_url, peer_url
 from ..etcd.split_brain import split_findings
@@ -161,11 +162,9 @@ def _check_same_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> li
 def _ca_host(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> str:
     """A machine that has the CA, preferably with a running etcd. Without one, the machine that will create it."""
     names = [name for name in inputs.names(ETCD) if name in nodes and name not in inputs.etcd_remove]
-
-    def order(name: str) -> tuple[bool, bool, str]:
-        return not nodes[name].kubernetes.etcd_ca_pem, nodes[name].etcd is None, name
-
-    return min(names, key=order, default="")
+    with_ca = {name for name in names if nodes[name].kubernetes.etcd_ca_pem}
+    running = {name for name in names if nodes[name].etcd is not None}
+    return best_host(sorted(names), with_ca, running)
 
 
 def _check_cas(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], ca_host: str) -> list[Finding]:
@@ -294,4 +293,4 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
 def _reader(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], preferred: str) -> str:
     """A machine that stays and whose etcd responds."""
     staying = [name for name in sorted(inputs.names(ETCD)) if name in nodes and name not in inputs.etcd_remove]
-    return preferred if preferred in staying else next((name for name in staying if nodes[name].etcd), "")
+    return best_host((name for name in staying if name == preferred or nodes[name].etcd), [preferred])

@@ -11,6 +11,7 @@ from typing import Any
 
 from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.host_choice import best_host
 from ..common.urls import host_port
 from ..common.x509 import same_ca
 from ..load_balancer.endpoint_change import second_endpoint
@@ -174,11 +175,9 @@ def _new_cluster_action(host: HostInputs, first: str, nodes: Mapping[str, NodeIn
 
 def _running_control_plane(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], live: frozenset[str]) -> str:
     """Preferably one in the play, without an unfinished operation. Then the first by name."""
-
-    def order(name: str) -> tuple[bool, bool, str]:
-        return name not in nodes, bool(name in nodes and nodes[name].kubernetes.marker), name
-
-    return min((name for name in inputs.names(CONTROL_PLANE) if name in live), key=order, default="")
+    running = sorted(name for name in inputs.names(CONTROL_PLANE) if name in live)
+    idle = {name for name in running if name in nodes and not nodes[name].kubernetes.marker}
+    return best_host(running, nodes, idle)
 
 
 def _existing_cluster_action(

@@ -19,6 +19,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_choice import best_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
@@ -39,7 +40,7 @@ def backup_hosts(layout: Mapping[str, Any], hosts: Sequence[str], followers: Seq
             found=f"none of {', '.join(layout['etcd_hosts'])} responds within this run",
             next_step="Make one of them reachable, or add it to --limit, then run the playbook again",
         )
-    chosen = [*(name for name in followers if name in members), *members][0]
+    chosen = best_host(members, followers)
     return [chosen, *(name for name in hosts if layout["external_etcd"] and name in layout["control_planes"])]
 
 

@@ -28,6 +28,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_choice import best_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version, parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import containerd_for
@@ -74,7 +75,7 @@ def _nodes_to_restart(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -
 def roll_scope(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
     members, registered = options["cluster"]["etcd_hosts"], {node["name"] for node in options["nodes"]}
     return {
-        "etcd_host": next((name for name in members if _facts(name, hostvars)), next(iter(members), "localhost")),
+        "etcd_host": best_host(members, [name for name in members if _facts(name, hostvars)]) or "localhost",
         "nodes": [name for name in options["cluster"]["nodes"] if name in registered],
         "settings_only": options["operation"] != "upgrade",
         "runs_kubeadm": options["operation"] != "containerd",
