@@ -71,6 +71,7 @@ nav:
       - pools.md
       - drains.md
       - checks.md
+      - unfinished.md
       - drift.md
       - certificates.md
       - own-ca.md

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from docs.reference import addons, figures, modules, playbooks, support, variables
+from docs.reference import addons, figures, modules, playbooks, support, unfinished, variables
 from docs.reference.source import ROOT
 
 DOCS, README = ROOT / "docs", ROOT / "README.md"
@@ -15,6 +15,7 @@ PAGES: dict[str, Callable[[], str]] = {
     "measurements.md": figures.render,
     "modules.md": modules.render,
     "playbooks.md": playbooks.render,
+    "unfinished.md": unfinished.render,
     "variables-roles.md": variables.render_roles,
     "variables.md": variables.render_variables,
 }

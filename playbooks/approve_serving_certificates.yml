@@ -18,8 +18,6 @@
   tasks:
     - name: Serving certificates | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Serving certificates | Approve requests that match the inventory
       ansible.builtin.import_tasks: tasks/cluster/approve_serving.yml

@@ -19,8 +19,6 @@
   tasks:
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Check | Read the host's facts
       quorum.kubeadm.node_info:

@@ -25,6 +25,9 @@
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
+    - name: Plan | Check for unfinished operations
+      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+
     - name: Plan | Load the control plane settings
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane

@@ -32,6 +32,9 @@
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
+    - name: Plan | Check for unfinished operations
+      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+
     - name: Plan | Check the options
       quorum.kubeadm.step:
         name: drill_plan

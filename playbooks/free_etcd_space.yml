@@ -20,8 +20,6 @@
     # While etcd refuses writes, the lock is only valid on this controller.
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Check | Read the state of etcd
       quorum.kubeadm.etcd_info:

@@ -23,8 +23,6 @@
   tasks:
     - name: Monitoring | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Monitoring | Read the host's facts
       quorum.kubeadm.node_info:

@@ -71,6 +71,11 @@
         name: quorum.kubeadm.kube_preflight
         rolespec_validate: false
 
+    - name: Plan | Check for unfinished operations
+      ansible.builtin.import_tasks: tasks/cluster/check_unfinished.yml
+      vars:
+        unfinished_targets: "{{ __moved_node | quorum.kubeadm.as_list }}"
+
     - name: Plan | Run the checks of site
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_preflight

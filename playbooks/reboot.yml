@@ -47,8 +47,6 @@
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Plan | Read the pools and task files
       ansible.builtin.import_tasks: tasks/roll/options.yml

@@ -27,8 +27,6 @@
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Plan | Examine the etcd data and services, and verify the snapshot
       quorum.kubeadm.etcd_restore:

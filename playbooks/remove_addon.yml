@@ -23,8 +23,6 @@
   tasks:
     - name: Add-on | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Add-on | Remove the add-on
       quorum.kubeadm.addon_remove:

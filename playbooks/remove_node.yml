@@ -33,8 +33,6 @@
   tasks:
     - name: Plan | Plan the run and group the hosts
       ansible.builtin.import_tasks: tasks/removal/plan.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Plan | Check the monitors, which are reconfigured at the end
       ansible.builtin.import_tasks: tasks/cluster/check_stages.yml

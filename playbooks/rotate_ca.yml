@@ -37,8 +37,6 @@
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Plan | Read the hosts and the cluster
       quorum.kubeadm.ca_rotation_info:
@@ -63,6 +61,11 @@
           reissue_secrets: "{{ lookup('quorum.kubeadm.option', 'rotate_token_secrets') }}"
       register: __rotation
       run_once: true
+
+    # With an expired CA the API is down, so no other operation could be finished first.
+    - name: Plan | Check for unfinished operations
+      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+      when: __rotation.plan.stages is truthy and not __rotation.plan.outage
 
     - name: Plan | Undo an interrupted run's drain in HAProxy
       ansible.builtin.include_tasks: tasks/service/undo_drain.yml

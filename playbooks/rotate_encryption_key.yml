@@ -26,6 +26,9 @@
     - name: Check | Return the API server of an interrupted run to service
       ansible.builtin.import_tasks: tasks/encryption/resume.yml
 
+    - name: Check | Check for unfinished operations
+      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+
     - name: Check | Read the keys
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
 

@@ -65,8 +65,6 @@
   tasks:
     - name: Service | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-      vars:
-        __during_ca_rotation: true
 
     - name: Service | Remove the shutdown's cordon
       quorum.kubeadm.kube_drain:

@@ -50,6 +50,11 @@
         name: quorum.kubeadm.kube_preflight
         rolespec_validate: false
 
+    - name: Plan | Check for unfinished operations
+      ansible.builtin.import_tasks: ../tasks/cluster/check_unfinished.yml
+      vars:
+        unfinished_leaving: "{{ kube_preflight_replaced }}"
+
     - name: Plan | Plan the run
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_preflight

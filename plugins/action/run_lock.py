@@ -17,10 +17,11 @@ from typing import Any
 from ansible import constants, context
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import rotation_error
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import config_map_refusal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
@@ -93,18 +94,24 @@ def acquire(given: dict[str, Any]) -> dict[str, Any]:
     if "error" in response:
         return {"failed": True, **response}
     # Without the Lease there is no API to ask. With it, no rotation can start between this check and the run's changes.
-    if not given["during_ca_rotation"] and response["level"] == run_lock.LEASE:
+    if not may_run_during_rotation(given) and response["level"] == run_lock.LEASE:
         try:
-            refuse_rotation(open_client(given, ROTATION_READ_SECONDS).find(ROTATION_CONFIG_MAP))
+            refuse_rotation(given, open_client(given, ROTATION_READ_SECONDS).find(ROTATION_CONFIG_MAP))
         except KubeadmError:
             release()
             raise
     return held_result(response) | ({"warnings": [response["warning"]]} if response["warning"] else {})
 
 
-def refuse_rotation(config_map: dict[str, Any] | None) -> None:
+def may_run_during_rotation(given: dict[str, Any]) -> bool:
+    if given["playbook"] is None:
+        return bool(given["during_ca_rotation"])
+    return CA_ROTATION.allows(given["playbook"])
+
+
+def refuse_rotation(given: dict[str, Any], config_map: dict[str, Any] | None) -> None:
     if config_map is not None:
-        raise rotation_error(config_map)
+        raise config_map_refusal(given["playbook"] or "", CA_ROTATION, config_map)
 
 
 def read_holder(given: dict[str, Any]) -> dict[str, Any]:
@@ -112,7 +119,7 @@ def read_holder(given: dict[str, Any]) -> dict[str, Any]:
     holder, warning = controller_lock.read_holder(locks_directory(), given["endpoints"][0]), ""
     path = given["kubeconfig"] and run_kubeconfig.in_use(given["kubeconfig"])
     marker = Path(state_directory(), CHECK_MODE_MARKER)
-    checks_rotation = not (given["during_ca_rotation"] or marker.exists() or run_state.read(state_directory()))
+    checks_rotation = not (may_run_during_rotation(given) or marker.exists() or run_state.read(state_directory()))
     rotation = None
     if (checks_rotation or not holder) and (given["relays"] or os.path.exists(path)):
         try:
@@ -123,7 +130,7 @@ def read_holder(given: dict[str, Any]) -> dict[str, Any]:
             pass
         except KubeadmError as exc:
             warning = f"It is not known whether another run is changing this cluster. {exc}"
-    refuse_rotation(rotation)
+    refuse_rotation(given, rotation)
     marker.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     marker.touch()
     if holder:

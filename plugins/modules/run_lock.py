@@ -61,6 +61,11 @@ options:
       - Only the first task of a run checks this, and only if an API server responds.
     type: bool
     default: true
+  playbook:
+    description:
+      - The public playbook that takes the lock. If it is set, the collection decides whether that playbook may start
+        during a CA rotation, and O(during_ca_rotation) is ignored.
+    type: str
   claim:
     description: The run that locks the host. Set by the action plugin.
     type: dict
@@ -128,6 +133,7 @@ SPEC = {
     "kubeconfig": {"type": "path", "default": ""},
     "via": {"type": "list", "elements": "str", "default": []},
     "during_ca_rotation": {"type": "bool", "default": True},
+    "playbook": {"type": "str"},
     "claim": {"type": "dict", "default": {}},
 }
 

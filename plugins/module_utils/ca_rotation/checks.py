@@ -96,13 +96,8 @@ def _problems(
             f"Remove it from the inventory, or set it up: {playbook_command('site', inventory=request.inventory)}",
         )
         return
-    if machine.marker not in ("", MARKER_ACTION) or (machine.stopped and not machine.marker):
-        yield f"an interrupted {machine.marker or 'recovery'} is unfinished", "Run its playbook again"
-    if machine.changes_endpoint:
-        yield (
-            "an endpoint change is unfinished",
-            playbook_command("change_endpoint", inventory=request.inventory, endpoint_retire=True),
-        )
+    if machine.stopped and machine.marker != MARKER_ACTION:
+        yield f"an interrupted {machine.marker or 'recovery'} has stopped its static pods", "Run its playbook again"
     for subject in set(machine.missing_keys).intersection(subjects):
         yield f"the private key of {AUTHORITIES[subject]} is missing", "Copy it from another host with the same role"
     for flag in machine.custom_flags:

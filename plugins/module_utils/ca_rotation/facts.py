@@ -29,7 +29,6 @@ class RotationMachine:
     stored_keys: Collection[str] = ()
     custom_flags: Sequence[str] = ()
     marker: str = ""
-    changes_endpoint: bool = False
     stopped: bool = False  # an interrupted run has moved static pod manifests aside
     pod_tokens: Mapping[str, str] = field(default_factory=dict)
     has_audit_log: bool = False

@@ -18,7 +18,7 @@ from ..common.urls import https_url
 from ..common.x509 import is_issued_by
 from ..errors import CommandError, KubeadmError, RefusedError
 from ..host.host import Host
-from ..host.kubernetes import read_endpoint_change, read_marker
+from ..host.kubernetes import read_marker
 from ..host.manifest_flags import flag
 from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load
@@ -87,7 +87,6 @@ class RotationHost:
             "stored_keys": sorted(self.files.stored_keys()),
             "custom_flags": self._custom_flags(),
             "marker": (read_marker(self.host) or {}).get("action", ""),
-            "changes_endpoint": read_endpoint_change(self.host) is not None,
             "stopped": bool(self.pods.saved_manifests()),
             "pod_tokens": usage.pod_tokens(self.host),
             "has_audit_log": has_audit_log,

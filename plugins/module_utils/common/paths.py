@@ -10,6 +10,15 @@ STATIC_PODS = "/etc/kubernetes/manifests"
 STATIC_PODS_KEPT = "/var/lib/quorum-kubeadm/manifests"
 # Every machine has this record until a CA rotation is finished.
 CA_ROTATION = "/etc/kubernetes/ca-rotation.json"
+# The other records of unfinished operations, which host/operations.py describes.
+MARKER = "/etc/kubernetes/quorum-kubeadm.json"
+ENCRYPTION_MARKER = "/etc/kubernetes/encryption/enabling"
+UNFINISHED_ADOPTION = "/var/lib/quorum-kubeadm/adopted/unfinished"
+ENDPOINT_RESTART_DUE = "/var/lib/quorum-kubeadm/endpoint-restart"
+MOVE_RECORD = "/var/lib/quorum-kubeadm/move.json"
+POWER_RECORD = "/var/lib/quorum-kubeadm/power.json"
+DRILL_RECORD = "/var/lib/quorum-kubeadm/drill.json"
+AFTER_TASKS_DUE = "/var/lib/quorum-kubeadm-after-tasks"
 # These are relative to etcd's data directory: the member's data, and the record of a restore.
 ETCD_MEMBER = "member"
 ETCD_RESTORED = "quorum-restore.json"

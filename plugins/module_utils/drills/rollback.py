@@ -13,11 +13,12 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from ..common import paths
 from ..errors import InputError
 from .catalog import DRILLS, Drill
 
 # This file exists while a drill is in progress.
-STATE = "/var/lib/quorum-kubeadm/drill.json"
+STATE = paths.DRILL_RECORD
 PROGRAM = "/usr/local/lib/quorum-kubeadm/drill.pyz"
 UNITS = "/etc/systemd/system"
 SERVICE, TIMER = "quorum-kubeadm-drill.service", "quorum-kubeadm-drill.timer"

@@ -16,7 +16,7 @@ from functools import partial
 from typing import Any
 
 from ..certificates.read import NoCertificateError, handshake
-from ..common import x509
+from ..common import paths, x509
 from ..common.http_client import Connection, answered, client_context
 from ..common.polling import Clock, wait
 from ..common.timeouts import scaled
@@ -35,7 +35,7 @@ from .facts import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 
 KUBERNETES = "/etc/kubernetes"
 # Exists from the edit of kubelet.conf until the restarted kubelet has renewed its Lease.
-RESTART_DUE = "/var/lib/quorum-kubeadm/endpoint-restart"
+RESTART_DUE = paths.ENDPOINT_RESTART_DUE
 PROBE_SECONDS = scaled(2.0)
 # OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH and X509_V_ERR_IP_ADDRESS_MISMATCH.
 WRONG_NAME = (62, 64)

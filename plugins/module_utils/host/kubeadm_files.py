@@ -12,6 +12,7 @@ import json
 import re
 from typing import Any
 
+from ..common import paths
 from ..common import yaml_subset as block_yaml
 from .host import Host
 from .kubernetes import manifest_image
@@ -20,7 +21,7 @@ MANIFESTS = "/etc/kubernetes/manifests"
 COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
 # Exists from the first step of enable_encryption until no Secret in etcd is plaintext.
-ENCRYPTION_MARKER = "/etc/kubernetes/encryption/enabling"
+ENCRYPTION_MARKER = paths.ENCRYPTION_MARKER
 # HTTP headers for the static pod URL, which may contain credentials.
 SECRET_FIELDS = ("staticPodURLHeader",)
 # Matches secret-looking flags. The kubelet has some through its embedded cAdvisor.

@@ -9,6 +9,7 @@ import json
 import re
 from typing import Any
 
+from ..common import paths
 from ..common.paths import CA_ROTATION
 from ..common.pem import only_certificates
 from ..common.x509 import certificates, common_name
@@ -19,8 +20,9 @@ from .etcd_start import read_etcd_start
 from .file_cache import FileCache, json_object
 from .host import Host
 from .kubelet_facts import read_kubelet_facts
+from .operations import read_unfinished
 
-MARKER = "/etc/kubernetes/quorum-kubeadm.json"
+MARKER = paths.MARKER
 BUNDLE_STATE = "/var/lib/quorum-kubeadm/bundle.json"
 # The kubelet rotates this certificate, so it takes precedence over one embedded in kubelet.conf.
 KUBELET_CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
@@ -197,6 +199,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "marker": marker,
         "endpoint_change": read_endpoint_change(host),
         "ca_rotation": read_ca_rotation(host),
+        "unfinished": read_unfinished(host),
         "etcd_data": directory_state(host, "/var/lib/etcd"),
         "etcd_initial": initial,
         "etcd_start": read_etcd_start(host, marker["action"] if marker else "", initial),

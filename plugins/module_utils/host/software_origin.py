@@ -9,13 +9,14 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common import paths
 from .systemd import RUNNING
 
 ETC = "/etc/kubernetes"
 KUBELET_UNIT, ETCD_UNIT = "/etc/systemd/system/kubelet.service", "/etc/systemd/system/etcd.service"
 # The record of the adopt playbook, and the file that exists until an adoption or its rollback has finished.
 ADOPTION = "/var/lib/quorum-kubeadm/adopted"
-UNFINISHED_ADOPTION = f"{ADOPTION}/unfinished"
+UNFINISHED_ADOPTION = paths.UNFINISHED_ADOPTION
 
 
 @dataclass(frozen=True)

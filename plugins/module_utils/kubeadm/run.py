@@ -17,6 +17,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
+from ..common import paths
 from ..common.commands import playbook_command
 from ..common.paths import ETCD_MEMBER as MEMBER_DIR
 from ..common.paths import ETCD_RESTORED as RESTORE_RECORD
@@ -25,7 +26,7 @@ from ..host.kubernetes import is_kept
 from . import api_server
 from .advice import repair_step
 
-MARKER = "/etc/kubernetes/quorum-kubeadm.json"
+MARKER = paths.MARKER
 KUBERNETES_DIR = "/etc/kubernetes"
 MANIFESTS = ("kube-apiserver.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml")
 # kubeadm leaves these world-readable; the CIS benchmark (4.1.9) requires 0600.

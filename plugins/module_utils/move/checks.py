@@ -11,7 +11,7 @@ from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..etcd.quorum import check_restart
 from ..site import node_address
-from ..site.facts import NodeInfo, endpoint_change
+from ..site.facts import NodeInfo
 from .facts import MoveFacts, MoveRequest, MoveStatus
 from .rewrite import canonical, family
 
@@ -40,8 +40,8 @@ def check_target(request: MoveRequest, facts: MoveFacts) -> Iterator[Finding]:
 
 def check_kubelet(request: MoveRequest, node: NodeInfo, status: MoveStatus) -> Iterator[Finding]:
     name, kubernetes = request.name, node.kubernetes
-    if kubernetes.marker or (status.stopped and not status.recorded):
-        found = f"it has an unfinished {kubernetes.marker or 'restart of its static pods'}"
+    if status.stopped and not status.recorded:
+        found = "it has an unfinished restart of its static pods"
         yield fatal(name, CHECK, found, "Finish that run with the node's old address in the inventory")
     elif not kubernetes.has_kubelet_conf:
         step = f"Join it: {playbook_command('add_nodes', inventory=request.inventory, nodes=name)}"
@@ -98,14 +98,6 @@ def check_cluster(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> I
     for other in (one for one in facts.joining if one != name):
         step = "Leave it out of the inventory until the move has finished"
         yield fatal(other, CHECK, "it has not joined the cluster, and this run joins no machine", step)
-
-
-def check_endpoint_change(request: MoveRequest, facts: MoveFacts) -> Iterator[Finding]:
-    """The move configures the load balancers for one endpoint, which would cut off the clients of the other."""
-    if endpoint_change(facts.hosts.values()):
-        command = playbook_command("change_endpoint", inventory=request.inventory)
-        step = f"Finish it, and retire the old endpoint, with the node's old address in the inventory: {command}"
-        yield fatal("", CHECK, "a change of the API endpoint is unfinished", step)
 
 
 def check_control_plane(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> Iterator[Finding]:

@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 from ..certificates.chain import append_chain
 from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
-from ..common import polling
+from ..common import paths, polling
 from ..common.unchecked import items
 from ..common.x509 import names_of
 from ..errors import CommandError, KubeadmError, RefusedError
@@ -41,7 +41,7 @@ from .switch import API_CERTIFICATE, PEER_CERTIFICATE, SERVER_CERTIFICATE, Addre
 
 # Lists the old and the new addresses until the node is back in service and the other hosts know about the move.
 # Under `pods`, it has the addresses for which the host-network pods have been recreated.
-RECORD = "/var/lib/quorum-kubeadm/move.json"
+RECORD = paths.MOVE_RECORD
 # The files of each certificate and of its CA in the PKI directory, without their extensions.
 FILES = {
     API_CERTIFICATE: ("apiserver", "ca"),

@@ -95,7 +95,6 @@ def plan_move(request: MoveRequest, facts: MoveFacts) -> MovePlan:
     plan = _schedule(request, facts, status, is_down=is_down)
     findings = (
         *checks.check_old_address(request, status),
-        *checks.check_endpoint_change(request, facts),
         *checks.check_cluster(request, facts, is_down=is_down),
         *(checks.check_control_plane(request, facts, is_down=is_down) if plan.restarts else ()),
         *blocked(facts.blocked, [name] if plan.drain == DRAINED else [], request.drain_policy),

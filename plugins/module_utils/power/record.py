@@ -12,10 +12,11 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from ..common import paths
 from ..host.atomic_write import sync_path, write_file
 from ..host.host import Host
 
-PATH = "/var/lib/quorum-kubeadm/power.json"
+PATH = paths.POWER_RECORD
 # A reboot passes through these stages. REQUESTED is skipped if the machine turns out not to need one.
 QUEUED, STARTED, REQUESTED, DONE = "queued", "started", "requested", "done"
 SHUTDOWN = "shutdown"

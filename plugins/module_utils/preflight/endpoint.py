@@ -12,6 +12,7 @@ from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.unchecked import mapping
 from ..common.urls import host_port
+from ..host.operations import OLD_ENDPOINT
 from ..site.facts import endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB, SiteInputs
 from ..site.node_actions import JOIN_CONTROL_PLANE
@@ -90,7 +91,7 @@ def previous_endpoint(context: PreflightContext) -> Iterator[Finding]:
     change, inventory = endpoint_change(context.nodes.values()), context.inputs.inventory
     if not change or context.inputs.rules.changes_endpoint:
         return
-    retire = playbook_command("change_endpoint", inventory=inventory, endpoint_retire=True)
+    retire = OLD_ENDPOINT.command(inventory=inventory)
     found = f"the previous API endpoint {change.previous.server} has not been retired"
     yield warning("", "endpoint", found, f"When no client needs it: {retire}")
     second = context.plan.second_endpoint.get("vip")

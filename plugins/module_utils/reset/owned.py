@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import re
 
-from ..common.paths import CA_ROTATION
+from ..common.paths import MARKER
 from ..firewall.nftables import DROP_IN, RULES_FILE
+from ..host.operations import RECORD_PATHS
 
 # The roles write this marker into the first lines of every file that could also have existed before.
 MARK = re.compile(r"kept by quorum\.kubeadm\.", re.IGNORECASE)
@@ -76,17 +77,11 @@ MARKED = (
     *LAST_FILES,
 )
 # These need no marker, because their name or the binary that reads them identifies them.
-UNMARKED = (
-    CA_ROTATION,
+_UNMARKED_FILES = (
     "/etc/quorum-kubeadm/certificate-renewal.json",
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
     EVICTION_GUARD_PROGRAM,
-    "/var/lib/quorum-kubeadm/drill.json",
-    "/var/lib/quorum-kubeadm/endpoint.json",
-    "/var/lib/quorum-kubeadm/endpoint-restart",
-    "/var/lib/quorum-kubeadm/move.json",
-    "/var/lib/quorum-kubeadm/power.json",
     "/etc/haproxy/kube-ca.crt",
     "/etc/etcd/initial.env",
     "/etc/default/kubelet",
@@ -110,7 +105,7 @@ CONFIGS = (
     f"{ETC}/scheduler.conf",
     f"{ETC}/bootstrap-kubelet.conf",
     KUBELET_CONF,
-    f"{ETC}/quorum-kubeadm.json",
+    MARKER,
 )
 # The static pods are removed first, so that a restarted kubelet cannot run them. The certificates are
 # removed last, because the next run recognizes the cluster by them.
@@ -138,6 +133,11 @@ TREES = (
     # This includes pki/rotation.json, the private keys of an unfinished CA rotation.
     PKI,
 )
+# The records of unfinished operations, except those that are removed with the files above.
+_OPERATION_RECORDS = tuple(
+    path for path in RECORD_PATHS if path not in CONFIGS and path.rpartition("/")[0] not in TREES
+)
+UNMARKED = (*_OPERATION_RECORDS, *_UNMARKED_FILES)
 # These are removed if they are empty.
 REMOVED_IF_EMPTY = (
     "/etc/quorum-kubeadm",

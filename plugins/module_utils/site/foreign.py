@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..host.operations import ADOPTION
 from ..host.software_origin import (
     ETCD_UNIT,
     KUBEADM,
@@ -68,8 +69,7 @@ class ForeignHosts:
 
 def _finding(host: ForeignHost, operation: str, *, is_cluster: bool) -> Finding:
     if host.evidence == UNFINISHED:
-        step = f"Run {playbook_command('adopt')} again. To roll back, add -e adopt_rollback=true"
-        return fatal(host.name, CHECK, UNFINISHED, step)
+        return fatal(host.name, CHECK, UNFINISHED, ADOPTION.resume_step())
     # Hosts with the same text share a row of the report.
     found = f"Kubernetes there was set up with {host.tool.name}, not with quorum.kubeadm ({host.evidence}); "
     step = _cluster_step(host.tool) if is_cluster else _host_step(host)

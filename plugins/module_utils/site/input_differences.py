@@ -127,11 +127,6 @@ def unused_endpoint_name(settings: ControlPlaneSettings) -> Iterator[str]:
     return _name_difference(settings, works=True)
 
 
-def unfinished_endpoint(settings: ControlPlaneSettings) -> Iterator[str]:
-    if settings.running.switching_endpoint:
-        yield "a change of the API endpoint was interrupted"
-
-
 def is_local(server: str) -> bool:
     """Whether this URL points to the node itself."""
     return split_endpoint(server.removeprefix("https://"))[0] in (*LOOPBACKS, "localhost")

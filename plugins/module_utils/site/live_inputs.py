@@ -57,7 +57,6 @@ INPUTS = (
         fixed=True,
     ),
     LiveInput(("kube_vip", "kube_api_port"), differences.endpoint, (ENDPOINT,), stops_others=True),
-    LiveInput(("kube_vip", "kube_api_port"), differences.unfinished_endpoint, (ENDPOINT,), stops_others=True),
     LiveInput(("kube_vip", "kube_api_port"), differences.local_proxy, (ENDPOINT,)),
     LiveInput(("kube_control_plane_endpoint",), differences.endpoint_name, (ENDPOINT,), stops_others=True),
     LiveInput(("kube_control_plane_endpoint",), differences.unused_endpoint_name, (ENDPOINT,)),

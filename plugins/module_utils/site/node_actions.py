@@ -8,6 +8,7 @@ from __future__ import annotations
 from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.x509 import same_ca
+from ..host.operations import RESTARTS
 from . import evidence as ev
 from .facts import KubernetesFacts, NodeInfo
 from .inputs import HostInputs
@@ -42,6 +43,9 @@ def _unfinished(host: HostInputs, facts: KubernetesFacts) -> list[Finding]:
 
 def control_plane_action(host: HostInputs, node: NodeInfo, live: frozenset[str]) -> tuple[str, list[Finding]]:
     facts = node.kubernetes
+    restart = RESTARTS.get(facts.marker)
+    if restart and ev.is_control_plane(facts):
+        return KEEP, [warning(host.name, "unfinished", f"{restart.title} is unfinished", restart.resume_step())]
     if facts.marker:
         return JOIN_CONTROL_PLANE, _unfinished(host, facts)
     if ev.is_control_plane(facts):

@@ -12,7 +12,6 @@ from typing import Any
 from ..common.flag_values import by_name
 from ..common.unchecked import items, mapping, number, rows
 from ..host.kubeadm_files import SECRET_FIELDS, SECRET_FLAG
-from ..load_balancer.endpoint_change import SWITCHING
 
 API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
 ETCD = "etcd"
@@ -64,8 +63,6 @@ class RunningSettings:
     kubelet: Document = field(default_factory=dict)
     # Whether enable_encryption has started on this control plane, and has not finished.
     enabling_encryption: bool = False
-    # Whether change_endpoint was interrupted before every node had the new endpoint.
-    switching_endpoint: bool = False
     # The subject alternative names of the API server's certificate.
     certificate_names: frozenset[str] = frozenset()
     # kubeadm's ClusterConfiguration, from which control planes join and are upgraded.
@@ -168,7 +165,6 @@ def _parse_running(node: Document) -> RunningSettings:
         images={str(name): str(mapping(pod).get("image") or "") for name, pod in pods.items()},
         kubelet=mapping(raw.get("kubelet")),
         enabling_encryption=raw.get("enabling_encryption") is True,
-        switching_endpoint=mapping(mapping(node.get("kubernetes")).get("endpoint_change")).get("stage") == SWITCHING,
         certificate_names=frozenset(map(str, raw.get("certificate_names") or ())),
         cluster=mapping(stored.get("cluster")),
         kube_proxy=mapping(stored.get("kube_proxy")),

@@ -47,8 +47,8 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import check_rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import check_address, lost_addresses
@@ -66,6 +66,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers im
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     BACKUP_STATUS,
+    PLAYBOOK_OPTIONS,
     VERIFY_BALANCER,
     VERIFY_CERTIFICATES,
     VERIFY_FACTS,
@@ -133,7 +134,6 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
         rows.append(_failed_call("api", cluster, "Check the API servers and the load balancers"))
     if addons and "rows" not in addons and not addons.get("skipped"):
         rows.append(_failed_call("add-ons", addons, "Check kube_addons in the inventory"))
-    rows += check_rotation(hosts.results)
     rows += backup_status.check_backups(args.get("backups") or {}, time.time())
     listed = [row.result() for row in rows]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
@@ -178,6 +178,12 @@ def check_addresses(
     return rows
 
 
+def check_unfinished(results: Mapping[str, Any], task_vars: Mapping[str, Any]) -> list[dict[str, str]]:
+    playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
+    inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
+    return [row.result() for row in warning_rows(playbook, find_unfinished(results), inventory)]
+
+
 def registered(names: Iterable[str], hostvars: Mapping[str, Any], register: str) -> dict[str, Any]:
     """Return each host's registered result, skipping hosts that have none."""
     results = {name: hostvars[name].get(register) for name in names if name in hostvars}
@@ -203,6 +209,7 @@ class Step(StepAction):
         args["backups"] = registered(backup_hosts, values["hostvars"], args["backup_register"])
         rows, notes = check_cluster(args, HostResults(results, nodes, tuple(args["balancers"]), errors, machines))
         rows += check_addresses(nodes, results, values)
+        rows += check_unfinished(results, values)
         rows += judge_certificates(args, values["ansible_play_hosts_all"], values["hostvars"])
         seconds = {**(args["cluster"].get("seconds") or {}), **(args["addons"].get("seconds") or {})}
         document = verify_table.document(rows, notes, seconds)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from tests.unit.plays.rehearsal import Call, Rehearsal, watched
 from tests.unit.plugins.module_utils.certificates import self_signed
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
@@ -302,4 +303,4 @@ def test_a_closed_gate_stops_the_removal_of_a_running_node_only(make: Make, dead
 def test_only_a_removal_may_run_during_a_ca_rotation(make: Make, playbook: str, allowed: bool) -> None:
     plays = make()
     plays.play(playbook, "-e", "nodes=nobody")
-    assert plays.of("run_lock")[0].arguments["during_ca_rotation"] is allowed
+    assert CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"]) is allowed

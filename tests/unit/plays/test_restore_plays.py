@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import LEAST_BUMP, revision_bump
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
@@ -186,4 +187,4 @@ def test_snapshot_from_before_a_ca_rotation_is_restored_and_the_current_cas_are_
     plays.answers["ca_rotation_host"] = {"*": {}}
     plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS)
     assert [call.arguments["step"] for call in plays.of("ca_rotation_host")] == ["publish"], plays.output[-3000:]
-    assert [call.arguments["during_ca_rotation"] for call in plays.of("run_lock")[:1]] == [True]
+    assert CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"])

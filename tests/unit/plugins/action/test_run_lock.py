@@ -229,6 +229,17 @@ def test_playbooks_that_an_allowed_one_imports_are_not_refused(controller: Contr
     assert status == 0, text
 
 
+@pytest.mark.parametrize(("playbook", "expected"), [("remove_node", 0), ("site", 2), ("", 2)])
+def test_the_table_decides_which_playbook_runs_during_a_ca_rotation(
+    controller: Controller, playbook: str, expected: int
+) -> None:
+    with lease_server(controller.home) as server:
+        server.config_maps[ROTATION_CONFIG_MAP] = {"data": {}}
+        status, text = controller.run(lock_of(server, controller.home, playbook=playbook))
+    assert status == expected, text
+    assert (f"delete configmap {ROTATION_CONFIG_MAP.rpartition('/')[2]}" in text) is bool(expected)
+
+
 def test_a_run_passes_the_check_without_a_ca_rotation(controller: Controller) -> None:
     with lease_server(controller.home) as server:
         status, text = controller.run(lock_of(server, controller.home, during_ca_rotation=False), controller.change())

@@ -24,13 +24,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     FORMER_CAS,
     ROTATION_RECORD,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.unfinished_rotation import check_rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import has_several_cas
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference import EDITED, PENDING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_ca_rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import KubeadmSecrets, plan_kubeadm, run_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.host_status import rotation_metric
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned
@@ -208,15 +209,16 @@ def test_archive_of_a_rotation_restores_only_the_signing_keys(tmp_path: Path, pe
     [('{"started": 1700000000, "stage": "sign"}', "sign", 1700000000), ("[", "unknown", 0)],
 )
 def test_record_becomes_a_warning_and_a_metric(tmp_path: Path, text: str, stage: str, started: int) -> None:
-    record = read_ca_rotation(host_with(tmp_path, {ROTATION_RECORD: text}))
-    (row,) = check_rotation({"cp1": {"kubernetes": {"ca_rotation": record}}, "down": None})
+    host = host_with(tmp_path, {ROTATION_RECORD: text})
+    record, nodes = read_ca_rotation(host), {"cp1": {"kubernetes": {"unfinished": read_unfinished(host)}}, "down": None}
+    (row,) = warning_rows("verify", find_unfinished(nodes))
     assert (row.subject, row.status, row.found) == ("cp1", "warn", f"a CA rotation is unfinished, in stage {stage}")
     assert float(rotation_metric(record).split()[-1]) == started
 
 
 def test_nothing_is_reported_without_a_record(tmp_path: Path) -> None:
-    record = read_ca_rotation(host_with(tmp_path, {}))
-    assert (check_rotation({"cp1": {"kubernetes": {"ca_rotation": record}}}), rotation_metric(record)) == ([], "")
+    host = host_with(tmp_path, {})
+    assert (read_unfinished(host), rotation_metric(read_ca_rotation(host))) == ({}, "")
 
 
 @pytest.mark.parametrize(("is_rotating", "origin"), [(True, PENDING), (False, EDITED)])

@@ -49,9 +49,8 @@ def test_contradictory_options_are_refused(tmp_path, request_, words):
     [
         ({"msg": "no route", "unreachable": True}, "cp2 it would be cut off"),
         ({"pipelining": False}, "pipelining is off"),
-        ({"marker": "upgrade"}, "interrupted upgrade"),
+        ({"marker": "upgrade", "stopped": True}, "interrupted upgrade"),
         ({"stopped": True}, "interrupted recovery"),
-        ({"changes_endpoint": True}, "endpoint change"),
         ({"missing_keys": ["etcd"]}, "private key of /etc/kubernetes/pki/etcd/ca.crt"),
         ({"custom_flags": ["kube-apiserver --client-ca-file=/x"]}, "--client-ca-file=/x"),
         ({"files": {}}, "no certificates"),

@@ -38,7 +38,7 @@ def found(folder: Path, files: dict[str, str], name: str = "cp1", **units: dict[
 def test_an_interrupted_adoption_must_be_finished_first(tmp_path: Path) -> None:
     files = {**NODE, **PREPARED, "/var/lib/quorum-kubeadm/adopted/unfinished": ""}
     (finding,) = found(tmp_path, files, "w1", kubelet=RUNNING)
-    assert "quorum.kubeadm.adopt -i INVENTORY again" in finding.next_step
+    assert "quorum.kubeadm.adopt -i INVENTORY. To roll back, add -e adopt_rollback=true" in finding.next_step
 
 
 @pytest.mark.parametrize("tool", other.TOOLS)

@@ -293,13 +293,6 @@ def test_behind_a_name_the_address_counts_as_well() -> None:
     assert "kube_vip is 10.0.0.101, but the running cluster has another address" in finding.found
 
 
-def test_an_interrupted_endpoint_change_stops_every_other_playbook() -> None:
-    given = settings()
-    given = replace(given, running=replace(given.running, switching_endpoint=True))
-    assert [one.level for one in find(given, subject.UPGRADE)] == [FATAL]
-    assert find(given, subject.ENDPOINT) == []
-
-
 # Each pair is the running configuration and an equivalent as the user would write it.
 KUBELETS: list[tuple[dict[str, Any], dict[str, Any]]] = [
     ({"shutdownGracePeriod": "1m30s"}, {"shutdownGracePeriod": "90s"}),

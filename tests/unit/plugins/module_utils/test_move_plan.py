@@ -19,8 +19,6 @@ from tests.unit.plays.rehearsal import GROUPS
 from tests.unit.preflight_world import ADDRESSES, PLANES, VIP, WORKERS, World
 
 NEW = "10.0.0.121"
-ENDPOINT = {"vip": VIP, "port": 6443, "server": f"{VIP}:6443"}
-CHANGE = {"target": ENDPOINT, "previous": {**ENDPOINT, "vip": "10.0.0.99"}, "stage": "switched", "serial": 2}
 
 
 def cluster(*planes: str) -> World:
@@ -135,12 +133,6 @@ def test_every_host_that_has_the_address_must_respond(name: str) -> None:
     world = readdress(cluster(), "cp1")
     world.unreachable(name)
     assert f"{name}: it does not respond" in refusal(ask(world, "cp1"))
-
-
-def test_an_unfinished_endpoint_change_is_refused() -> None:
-    world = readdress(cluster(), "cp1")
-    world.kubernetes("cp2")["endpoint_change"] = CHANGE
-    assert "a change of the API endpoint is unfinished" in refusal(ask(world, "cp1"))
 
 
 def test_another_nodes_machine_is_never_moved() -> None:

@@ -207,6 +207,14 @@ def test_unfinished_join_is_joined_again(name: str, action: str) -> None:
     assert world.only_finding("unfinished", "warning").host == name
 
 
+@pytest.mark.parametrize("action", ["upgrade", "renew", "rotate_ca"])
+def test_a_control_plane_with_an_unfinished_restart_does_not_join_again(action: str) -> None:
+    world = existing()
+    world.kubernetes("cp1")["marker"] = {"action": action, "started": 1}
+    assert plan_of(world).hosts == plan_of(existing()).hosts
+    assert "Resume it: ansible-playbook" in world.only_finding("unfinished", "warning").next_step
+
+
 def test_seed_is_not_a_host_with_an_unfinished_join() -> None:
     world = existing()
     world.kubernetes("cp1")["marker"] = {"action": "join", "started": 1}

@@ -29,7 +29,7 @@ KUBERNETES = {
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
     "front_proxy_ca_pem",
     "bootstrap_conf", "manifests", "marker", "endpoint_change", "etcd_data", "etcd_initial", "etcd_start",
-    "etcd_servers", "pods_dir", "ca_rotation", "api", "busy",
+    "etcd_servers", "pods_dir", "ca_rotation", "unfinished", "api", "busy",
     "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet",
 }  # fmt: skip
 

@@ -1,0 +1,80 @@
+"""Builds docs/unfinished.md from the table of operations."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS, REPAIRS, Operation
+
+from .source import page, table
+
+CODE = re.compile(r"-e \w+=\w+|systemctl start [\w-]+|\b(?:upgrade|renew_certificates)\b")
+INTRO = """\
+# Unfinished operations
+
+An operation that is interrupted or paused leaves a record on its hosts, so any controller can resume it.
+`verify` warns about each one. A playbook that would conflict with it stops before its first change, and prints the
+command that resumes it.
+
+These playbooks are permitted unless the table refuses them: {repairs}.
+So are playbooks that change no host, such as `verify`.
+
+`make docs` generates this page.
+"""
+RULES = """\
+- A playbook that another one imports counts as that one. For example, `move_node` can run `site` at its end.
+- If several operations are unfinished, resume the first one in the table. The later ones never refuse its playbook.
+- `rotate_ca -e rotate_mode=extend` is never refused after a CA has expired, because the API is down.
+- A playbook reads the records of the hosts that it inspects, so a host that is down refuses nothing.
+- A permitted playbook still runs its own checks. It may refuse a node that the operation has left stopped or cordoned.
+
+## Stale records
+
+`reset`, `remove_node` and `replace_node` delete the records of the machine that they reset. If an operation cannot be
+resumed, the refusal says when it is safe to delete its record.
+"""
+
+
+def listed(playbooks: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in sorted(playbooks))
+
+
+def record(operation: Operation) -> str:
+    stages = f" with {' or '.join(f'`{stage}`' for stage in operation.stages)}" if operation.stages else ""
+    config_map = f", and the ConfigMap `kube-system/{operation.config_map}`" if operation.config_map else ""
+    return f"`{operation.path}`{stages}{config_map}"
+
+
+def resume(operation: Operation) -> str:
+    advice = CODE.sub(r"`\g<0>`", operation.advice)
+    if operation.ends_itself:
+        return advice
+    command = operation.command().removeprefix("ansible-playbook quorum.kubeadm.").replace(" -i INVENTORY", "")
+    return f"`{command}`. {advice}" if advice else f"`{command}`"
+
+
+def other_playbooks(operation: Operation) -> str:
+    refused = set(operation.refuses) - set(operation.resumed_by) - set(operation.permits_elsewhere)
+    parts = []
+    if operation.permits is not None:
+        parts.append(f"Permits only {listed(operation.permits)}")
+    if refused:
+        parts.append(f"Refuses {listed(refused)}")
+    if operation.permits_elsewhere:
+        parts.append(f"Refuses {listed(operation.permits_elsewhere)} for that host")
+    return ". ".join(parts) or "Permits all"
+
+
+def render() -> str:
+    rows = [
+        (
+            operation.title[0].upper() + operation.title[1:],
+            record(operation),
+            resume(operation),
+            other_playbooks(operation),
+        )
+        for operation in OPERATIONS
+    ]
+    head = ("Operation", "Record", "Resume with", "Other playbooks")
+    return page([INTRO.format(repairs=listed(REPAIRS)), *table(head, rows), RULES])

@@ -1,0 +1,241 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The operations that can be left unfinished: their records, how to resume them, and the playbooks that they permit.
+
+The run lock, the check before each plan, verify, reset and docs/unfinished.md all read this table.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ..common import paths
+from ..common.commands import playbook_command
+from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
+from ..load_balancer.endpoint_change import RETIRING, SWITCHED, SWITCHING
+from .file_cache import json_object
+from .host import Host
+
+# The stage of a damaged record, or of one that a newer release has written.
+UNKNOWN = "unknown"
+# These playbooks repair the cluster, or touch nothing that an operation changes.
+REPAIRS = (
+    "approve_serving_certificates",
+    "backup_etcd",
+    "free_etcd_space",
+    "monitoring",
+    "recover_quorum",
+    "remove_addon",
+    "remove_node",
+    "reset",
+    "restore_cluster",
+    "restore_etcd",
+    "startup",
+)
+JOINS = ("site", "add_nodes", "replace_node", "scale_etcd")
+# These would stop a machine, or replace its files, without finishing what its marker records.
+NEED_SETTLED_HOSTS = ("drill", "move_node", "reboot", "rotate_ca", "shutdown")
+
+
+@dataclass(frozen=True)
+class Operation:
+    name: str
+    # The subject of "... is unfinished".
+    title: str
+    path: str
+    # The first playbook is the one to recommend. None of them is refused by this operation.
+    resumed_by: tuple[str, ...]
+    # The options of that playbook. NODE stands for the host that has the record.
+    options: Mapping[str, object] = field(default_factory=dict)
+    advice: str = ""
+    # The host ends the operation without a playbook, so the advice is the only next step.
+    ends_itself: bool = False
+    # The values of the record's `stage` or `action` that mean this operation. Empty if the file is enough.
+    stages: tuple[str, ...] = ()
+    # Set one of these. With `permits`, every other playbook except REPAIRS is refused, including future ones.
+    permits: tuple[str, ...] | None = None
+    refuses: tuple[str, ...] = ()
+    # These playbooks are refused only if they act on the host that has the record.
+    permits_elsewhere: tuple[str, ...] = ()
+    # A ConfigMap in kube-system that the run lock checks. The hosts' records then refuse nothing.
+    config_map: str = ""
+    # Further files of the operation, which reset removes.
+    other_paths: tuple[str, ...] = ()
+    # What makes it safe to delete a record that cannot be resumed.
+    stale_if: str = ""
+
+    def allows(self, playbook: str) -> bool:
+        if playbook in self.resumed_by:
+            return True
+        if playbook in self.refuses:
+            return False
+        return self.permits is None or playbook in (*REPAIRS, *self.permits)
+
+    def command(self, host: str = "NODE", inventory: Sequence[str] = ()) -> str:
+        options = {name: host if value == "NODE" else value for name, value in self.options.items()}
+        return playbook_command(self.resumed_by[0], inventory=inventory, limit="", **options)
+
+    def resume_step(self, host: str = "NODE", inventory: Sequence[str] = ()) -> str:
+        if self.ends_itself:
+            return self.advice
+        step = f"Resume it: {self.command(host, inventory)}"
+        return f"{step}. {self.advice}" if self.advice else step
+
+
+def _marker(name: str, title: str, resumed_by: tuple[str, ...], stages: tuple[str, ...], advice: str = "") -> Operation:
+    return Operation(
+        name,
+        title,
+        paths.MARKER,
+        resumed_by,
+        advice=advice,
+        stages=stages,
+        refuses=NEED_SETTLED_HOSTS,
+        permits_elsewhere=("move_node",),
+        stale_if=f"the node is Ready and {paths.STATIC_PODS_KEPT} is empty",
+    )
+
+
+CA_ROTATION = Operation(
+    "ca-rotation",
+    "a CA rotation",
+    paths.CA_ROTATION,
+    ("rotate_ca",),
+    advice="Add -e rotate_drop=true to finish it, or -e rotate_rollback=true to roll it back",
+    permits=("reboot", "shutdown"),
+    config_map="quorum-kubeadm-ca-rotation",
+    stale_if=f"no host has {paths.CA_ROTATION}",
+)
+ADOPTION = Operation(
+    "adoption",
+    "an adoption or its rollback",
+    paths.UNFINISHED_ADOPTION,
+    ("adopt",),
+    advice="To roll back, add -e adopt_rollback=true",
+    permits=("renew_certificates",),
+    refuses=("remove_node",),
+    stale_if="adopt has finished on this node",
+)
+OLD_ENDPOINT = Operation(
+    "old-endpoint",
+    "the retirement of the previous API endpoint",
+    ENDPOINT_RECORD,
+    ("change_endpoint",),
+    options={"endpoint_retire": True},
+    advice="Wait until no client needs that endpoint",
+    stages=(SWITCHED,),
+    refuses=("move_node",),
+    stale_if="the other hosts have no such file",
+)
+# The markers of a control plane that has joined and is being restarted, by their action.
+RESTARTS = {
+    "upgrade": _marker(
+        "static-pods",
+        "an update of the static pods",
+        ("rolling_restart", "upgrade"),
+        ("upgrade",),
+        "If upgrade was interrupted, run that instead",
+    ),
+    "renew": _marker("renewal", "a certificate renewal", ("renew_certificates",), ("renew",)),
+    "rotate_ca": _marker("ca-restart", "a restart for a CA rotation", ("rotate_ca",), ("rotate_ca",)),
+}
+# The order decides between operations that refuse each other: one never refuses a playbook that resumes an earlier one.
+OPERATIONS = (
+    CA_ROTATION,
+    ADOPTION,
+    Operation(
+        "endpoint-switch",
+        "a change of the API endpoint",
+        ENDPOINT_RECORD,
+        ("change_endpoint",),
+        stages=(SWITCHING, UNKNOWN),
+        permits=("adopt", "reboot", "renew_certificates", "shutdown"),
+        other_paths=(paths.ENDPOINT_RESTART_DUE,),
+        stale_if="the other hosts have no such file",
+    ),
+    Operation(
+        "endpoint-removal",
+        "the removal of the previous API endpoint",
+        ENDPOINT_RECORD,
+        ("change_endpoint",),
+        options={"endpoint_retire": True},
+        stages=(RETIRING,),
+        refuses=("move_node", "rotate_ca"),
+        stale_if="the other hosts have no such file",
+    ),
+    OLD_ENDPOINT,
+    _marker(
+        "join",
+        "a join",
+        (*JOINS, "renew_certificates"),
+        ("init", "join", UNKNOWN),
+        "If renew_certificates was interrupted, run that instead",
+    ),
+    *RESTARTS.values(),
+    Operation(
+        "move",
+        "a move to a new address",
+        paths.MOVE_RECORD,
+        ("move_node",),
+        options={"nodes": "NODE"},
+        permits=(*JOINS, "adopt", "renew_certificates"),
+        stale_if="the node is Ready and verify passes",
+    ),
+    Operation(
+        "encryption",
+        "enabling encryption at rest",
+        paths.ENCRYPTION_MARKER,
+        ("enable_encryption",),
+        advice="Until then, Secrets may be stored in plaintext",
+    ),
+    Operation(
+        "reboot",
+        "a reboot",
+        paths.POWER_RECORD,
+        ("reboot",),
+        advice="Use the options of the interrupted run",
+        stages=("queued", "started", "requested"),
+    ),
+    Operation("shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",)),
+    Operation(
+        "after-tasks",
+        "a run of roll_after_tasks",
+        paths.AFTER_TASKS_DUE,
+        ("rolling_restart", "upgrade", "upgrade_containerd", "upgrade_etcd", "migrate_cni", "reboot"),
+        advice="Use the playbook and the options of the interrupted run",
+    ),
+    Operation(
+        "drill",
+        "a drill",
+        paths.DRILL_RECORD,
+        ("drill",),
+        advice="The machine recovers automatically. To recover now, run systemctl start quorum-kubeadm-drill there",
+        ends_itself=True,
+    ),
+)
+RECORD_PATHS = tuple(
+    dict.fromkeys(path for operation in OPERATIONS for path in (operation.path, *operation.other_paths))
+)
+
+
+def _stage(text: str, path: str) -> str:
+    record = json_object(text)
+    if text.startswith(("{", "[")) and not record:
+        return UNKNOWN
+    stage = str(record.get("stage") or record.get("action") or "")
+    known = [name for operation in OPERATIONS if operation.path == path for name in operation.stages]
+    return stage if not known or stage in known else UNKNOWN
+
+
+def read_unfinished(host: Host) -> dict[str, str]:
+    """The stage of each operation that has a record on this host, by the operation's name. It may be empty."""
+    stages = {}
+    for operation in OPERATIONS:
+        text = host.read_text(operation.path)
+        if text is not None:
+            stage = _stage(text, operation.path)
+            if not operation.stages or stage in operation.stages:
+                stages[operation.name] = stage
+    return stages

@@ -1,0 +1,47 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An unfinished operation stops the playbooks that conflict with it, before their first change."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.unit.plays.rehearsal import Rehearsal, serving
+from tests.unit.plays.test_validate_first_plays import changes, with_certificates
+
+SLOW = pytest.mark.slow
+
+
+def with_record(plays: Rehearsal, host: str, operation: str) -> Rehearsal:
+    plays.answers["node_info"][host]["node"]["kubernetes"]["unfinished"] = {operation: ""}
+    return plays
+
+
+@pytest.mark.parametrize(
+    ("command", "operation"),
+    [
+        ("rolling_restart", "move"),
+        ("site", "endpoint-switch"),
+        pytest.param("reboot", "static-pods", marks=SLOW),
+        pytest.param("move_node -e nodes=cp2", "join", marks=SLOW),
+        pytest.param("change_endpoint", "move", marks=SLOW),
+        pytest.param("rotate_ca --check", "endpoint-removal", marks=SLOW),
+    ],
+)
+def test_a_conflicting_playbook_changes_nothing(tmp_path: Path, command: str, operation: str) -> None:
+    playbook, *words = command.split()
+    plays = with_record((with_certificates if playbook == "rotate_ca" else serving)(tmp_path), "cp2", operation)
+    assert plays.play(playbook, *words) != 0, plays.output
+    assert f"{playbook} cannot run until another operation is finished" in " ".join(plays.output.split())
+    assert changes(plays) == []
+
+
+@SLOW
+def test_site_runs_during_a_move_and_its_verify_names_the_command(tmp_path: Path) -> None:
+    plays = with_record(serving(tmp_path), "w1", "move")
+    assert plays.play("site") == 0, plays.output
+    assert "a move to a new address is unfinished" in " ".join(plays.output.split())
+    assert "-e nodes=w1" in plays.output
