@@ -137,3 +137,66 @@ plugin_routing:
       deprecation:
         removal_version: 1.0.0
         warning_text: Use quorum.kubeadm.step with the step removal_plan instead.
+  modules:
+    # Not action redirects: Ansible would then treat these modules as one, and mix up their module_defaults.
+    adopt_node: &shared
+      action_plugin: quorum.kubeadm.run_module
+    bootstrap_token: *shared
+    bundle_files: *shared
+    bundle_images: *shared
+    certificate_key: *shared
+    certificate_renewal: *shared
+    cluster_info: *shared
+    cluster_verify: *shared
+    component_files_info: *shared
+    control_plane_info: *shared
+    encryption_config: *shared
+    encryption_enable: *shared
+    encryption_key: *shared
+    encryption_rewrite: *shared
+    encryption_stored: *shared
+    endpoint_check: *shared
+    endpoint_cluster: *shared
+    endpoint_info: *shared
+    endpoint_step: *shared
+    etcd_backup: *shared
+    etcd_bootstrap: *shared
+    etcd_gate: *shared
+    etcd_guard: *shared
+    etcd_info: *shared
+    etcd_maintenance: *shared
+    etcd_member: *shared
+    etcd_restore: *shared
+    etcd_snapshot: *shared
+    host_config: *shared
+    host_firewall: *shared
+    image_pins: *shared
+    kube_apply: *shared
+    kube_drain: *shared
+    kube_node: *shared
+    kube_node_absent: *shared
+    kube_request: *shared
+    kube_spread: *shared
+    kubeadm: *shared
+    kubelet_serving_csr: *shared
+    lb_backend: *shared
+    machine_info: *shared
+    machine_step: *shared
+    monitor_certificate: *shared
+    move_host: *shared
+    move_pods: *shared
+    node_reset: *shared
+    node_settled: *shared
+    pki_restore: *shared
+    pod_network_apply: *shared
+    pod_network_info: *shared
+    pod_network_node: *shared
+    pod_network_removal: *shared
+    release_files: *shared
+    release_images: *shared
+    release_packages: *shared
+    static_pods: *shared
+    static_pods_hold: *shared
+    thanos_bucket: *shared
+    thanos_info: *shared
+    web_request: *shared

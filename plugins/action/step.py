@@ -11,7 +11,10 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.dispatch import DispatchAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.preload import preload
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_class
+
+preload()
 
 
 def parse_call(action: str, arguments: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:

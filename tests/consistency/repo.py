@@ -15,6 +15,8 @@ SHARED, SHARED_DEFAULTS = "kube_inputs", "kube"
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir() and path.name != SHARED_DEFAULTS)
 MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py") if path.stem != "__init__")
 STEPS = sorted(path.stem for path in (ROOT / "plugins" / "plugin_utils" / "steps").glob("*.py"))
+# The modules whose action plugin is run_module.
+ROUTED = sorted(yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text())["plugin_routing"]["modules"])
 BLOCKS = ("block", "rescue", "always")
 # A default that also reads the variable's old name.
 RENAMED = re.compile(r"\{\{ lookup\('quorum\.kubeadm\.renamed', '(\w+)', default=(.*)\) \}\}")

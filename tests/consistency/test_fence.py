@@ -10,27 +10,33 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import module_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
-from tests.consistency.repo import MODULES, ROOT, entry_playbooks, imported_playbook, load, tasks
+from tests.consistency.repo import MODULES, ROOT, ROUTED, entry_playbooks, imported_playbook, load, tasks
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
     "addon_verify", "adopt_info", "ca_rotation_info", "certificate_info", "cluster_info", "cluster_verify",
     "component_files_info", "control_plane_info", "drift_info", "encryption_stored", "endpoint_check",
     "endpoint_info", "etcd_gate", "etcd_info", "kubeconfig", "machine_info", "machine_wait", "node_info",
-    "pod_network_info", "run_lock", "step", "thanos_bucket", "thanos_info", "web_request",
+    "pod_network_info", "run_lock", "run_module", "step", "thanos_bucket", "thanos_info", "web_request",
 }  # fmt: skip
 WITHOUT = {name for name in specs.public_playbooks() if specs.entry(name).get("without_run_lock")}
 PHASES = ROOT / "playbooks" / "phases"
 PLAYBOOKS = [path for path in (*entry_playbooks(), PHASES / "site_prepare.yml") if path.stem not in WITHOUT]
 TAKES = "tasks/cluster/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
-SHARED = "kubeadm"
+
+
+def action_class(module: str) -> type:
+    if module in ROUTED:
+        return module_table.action_of(module)
+    assert (ACTIONS / f"{module}.py").exists(), f"route {module} to run_module in meta/runtime.yml"
+    action: type = importlib.import_module(f"{module_table.PLUGINS}.action.{module}").ActionModule
+    return action
 
 
 @pytest.mark.parametrize("module", [module for module in MODULES if module not in LOOKS])
 def test_what_changes_something_is_fenced(module: str) -> None:
-    assert (ACTIONS / f"{module}.py").exists(), f"{module} needs an action like kubeadm.py, or a place in LOOKS"
-    action = importlib.import_module(f"ansible_collections.quorum.kubeadm.plugins.action.{module}").ActionModule
+    action = action_class(module)
     assert issubclass(action, FencedAction)
     assert action.CHANGES
 
@@ -39,9 +45,8 @@ def test_the_table_has_every_module_that_shares_the_action_once() -> None:
     """A missing module has no action and so no fence. A module with its own action file is checked by that alone."""
     kinds = (module_table.READS, module_table.CHANGES, module_table.API, module_table.RECEIPTS)
     listed = sorted(module for kind in kinds for module in kind)
-    same = (ACTIONS / f"{SHARED}.py").read_text()
-    assert listed == sorted(path.stem for path in ACTIONS.glob("*.py") if path.read_text() == same)
-    assert all("action_of" not in path.read_text() for path in ACTIONS.glob("*.py") if path.stem not in listed)
+    assert listed == ROUTED
+    assert sorted([*ROUTED, *(path.stem for path in ACTIONS.glob("*.py"))]) == MODULES
 
 
 @pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)

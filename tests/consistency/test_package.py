@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.consistency import pages
-from tests.consistency.repo import MODULES, ROLES, ROOT, load, playbook_files
+from tests.consistency.repo import MODULES, ROLES, ROOT, ROUTED, load, playbook_files
 
 RUNTIME = {"meta", "plugins", "roles", "playbooks"}
 METADATA = {"FILES.json", "MANIFEST.json", "LICENSE"}
@@ -117,7 +117,7 @@ def test_package_holds_every_role_and_module(names: list[str]) -> None:
         assert f"roles/{role}/meta/argument_specs.yml" in names
     for module in MODULES:
         assert f"plugins/modules/{module}.py" in names
-        assert f"plugins/action/{module}.py" in names
+        assert module in ROUTED or f"plugins/action/{module}.py" in names
     for path in playbook_files():
         assert str(path.relative_to(ROOT)) in names
 

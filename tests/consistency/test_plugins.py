@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.consistency.repo import MODULES, ROOT
+from tests.consistency.repo import MODULES, ROOT, ROUTED
 
 HEADER = (
     "# Copyright: quorum.kubeadm contributors\n"
@@ -102,12 +102,13 @@ def test_module_is_documented(module: str) -> None:
     assert documentation["author"]
     # The fragment declares check mode support, and the module's own tests verify it.
     assert "quorum.kubeadm.attributes" in documentation["extends_documentation_fragment"]
+    called = [f"quorum.kubeadm.{name}" for name in (ROUTED if module == "run_module" else [module])]
     examples = yaml.safe_load(parts["EXAMPLES"])
-    assert any(f"quorum.kubeadm.{module}" in task for task in examples), "an example that uses the module"
+    assert any(name in task for task in examples for name in called), "an example that uses the module"
     assert yaml.safe_load(parts["RETURN"]), "RETURN says what comes back"
     # An action plugin's documentation lives in a module file that never runs.
     action = ROOT / "plugins" / "action" / f"{module}.py"
-    assert action.exists() or "supports_check_mode" in path.read_text()
+    assert action.exists() or module in ROUTED or "supports_check_mode" in path.read_text()
 
 
 @pytest.mark.parametrize("module", MODULES)

@@ -1,13 +1,14 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Maps modules to one of four shared action plugins. Modules with a custom action plugin are not listed."""
+"""Maps the modules that meta/runtime.yml routes to run_module to one of four action classes."""
 
 from __future__ import annotations
 
 from importlib import import_module
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import (
     CollectionAction,
     CollectionModule,
@@ -89,9 +90,9 @@ RECEIPTS = {
 
 
 def action_of(name: str) -> type[CollectionAction]:
-    """Build a module's action plugin. Imports are lazy, because each one slows down every run."""
+    """Return a module's action class. Imports are lazy, because outside our playbooks every worker repeats them."""
     if name in READS:
-        return _subclass(CollectionModule)
+        return CollectionModule
     if name in API:
         from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import in_process  # noqa: PLC0415 - see above
 
@@ -103,10 +104,14 @@ def action_of(name: str) -> type[CollectionAction]:
     if name in CHANGES:
         from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import run_lock_guard  # noqa: PLC0415 - see above
 
-        return _subclass(run_lock_guard.FencedModule)
-    raise LookupError(f"{name} is not in the table of modules")
+        return run_lock_guard.FencedModule
+    raise InputError(
+        "This action plugin cannot be called directly",
+        where="quorum.kubeadm.run_module",
+        found=f"{name} is not in the table of modules",
+        next_step="Call a module by its own name",
+    )
 
 
 def _subclass(base: type[CollectionAction], **attributes: Any) -> type[CollectionAction]:
-    # Each module needs a separate class, because Ansible stores the plugin's name and path on it.
     return type("ActionModule", (base,), attributes)

@@ -7,11 +7,12 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.kube_apply import ActionModule as KubeApply
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.modules import kube_apply
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.in_process import ApiAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_table import API
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_table import API, action_of
+
+KubeApply: Any = action_of("kube_apply")
 
 ARGUMENTS = {"kubeconfig": "/etc/x", "manifest": "a: 1"}
 
@@ -129,8 +130,8 @@ def test_wrong_arguments_are_refused_as_a_module_refuses_them(
 @pytest.mark.parametrize("name", API)
 def test_every_module_of_the_api_has_its_action(name: str) -> None:
     module = import_module(f"ansible_collections.quorum.kubeadm.plugins.modules.{name}")
-    action = __import__(f"ansible_collections.quorum.kubeadm.plugins.action.{name}", fromlist=["ActionModule"])
-    assert issubclass(action.ActionModule, ApiAction)
-    assert action.ActionModule.MODULE is module
+    action = action_of(name)
+    assert issubclass(action, ApiAction)
+    assert action.MODULE is module
     assert callable(module.call)
     assert module.SPEC

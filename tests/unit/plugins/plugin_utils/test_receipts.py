@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.host_config import ActionModule
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_table import action_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.receipts import contains_secret, digest_of
 
 ARGUMENTS: dict[str, Any] = {"files": [{"path": "/etc/a", "content": "a"}]}
@@ -29,7 +29,7 @@ def action(monkeypatch: pytest.MonkeyPatch) -> Any:
     """Return the action with a given receipt. `calls` holds the arguments of the remote calls."""
 
     def run(arguments: dict[str, Any]) -> tuple[dict[str, Any], list[dict[str, Any]]]:
-        made = ActionModule.__new__(ActionModule)
+        made = object.__new__(action_of("host_config"))
         made._task = ReceiptTask(arguments)
         calls: list[dict[str, Any]] = []
 

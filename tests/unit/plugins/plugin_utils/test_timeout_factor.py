@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.modules import kube_node
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
+from tests.consistency.test_fence import action_class
 from tests.unit.plugins.plugin_utils.test_in_process import FakeConnection, ModuleTask
 
 ROOT = Path(__file__).parents[4]
@@ -48,7 +49,7 @@ def test_the_table_has_the_defaults_of_modules_whose_action_applies_it(module: s
         documented |= yaml.safe_load(getattr(fragment, section.upper() or "DOCUMENTATION"))["options"]
     documented |= page["options"]
     assert timeouts.WAITS[module] == {option: documented[option]["default"] for option in timeouts.WAITS[module]}
-    assert issubclass(import_module(f"{PLUGINS}.action.{module}").ActionModule, CollectionAction)
+    assert issubclass(action_class(module), CollectionAction)
 
 
 @pytest.mark.parametrize(
@@ -87,7 +88,7 @@ def test_a_module_in_the_controller_process_gets_the_factor_once_per_attempt(mon
     waits: list[int] = []
     monkeypatch.setattr("ansible.plugins.action.ActionBase.run", lambda *_a, **_k: {})
     monkeypatch.setattr(kube_node, "call", lambda params, **_k: waits.append(params["wait_seconds"]) or {})
-    kind = import_module(f"{PLUGINS}.action.kube_node").ActionModule
+    kind = action_class("kube_node")
     action = kind.__new__(kind)
     action._task = ModuleTask({"kubeconfig": "/etc/x", "nodes": {}, "wait_seconds": 10}, False, None)
     action._task.environment = None
