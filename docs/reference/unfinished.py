@@ -7,9 +7,11 @@ from collections.abc import Iterable
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS, REPAIRS, Operation
 
+from . import playbooks
 from .source import page, table
 
 CODE = re.compile(r"-e \w+=\w+|systemctl start [\w-]+|\b(?:upgrade|renew_certificates)\b")
+WITHOUT_LOCK = ("bundle", "certificates", "diff", "kubeconfig", "verify")
 INTRO = """\
 # Unfinished operations
 
@@ -40,6 +42,11 @@ def listed(playbooks: Iterable[str]) -> str:
     return ", ".join(f"`{name}`" for name in sorted(playbooks))
 
 
+def changing_playbooks() -> set[str]:
+    """The playbooks that take the run lock, and so consult the table."""
+    return set(playbooks.names()) - set(WITHOUT_LOCK)
+
+
 def record(operation: Operation) -> str:
     stages = f" with {' or '.join(f'`{stage}`' for stage in operation.stages)}" if operation.stages else ""
     config_map = f", and the ConfigMap `kube-system/{operation.config_map}`" if operation.config_map else ""
@@ -55,10 +62,16 @@ def resume(operation: Operation) -> str:
 
 
 def other_playbooks(operation: Operation) -> str:
-    refused = set(operation.refuses) - set(operation.resumed_by) - set(operation.permits_elsewhere)
+    refused = set(operation.refuses)
     parts = []
     if operation.permits is not None:
-        parts.append(f"Permits only {listed(operation.permits)}")
+        permitted = {*operation.permits, *operation.resumed_by, *operation.permits_elsewhere}
+        others = changing_playbooks() - permitted - set(REPAIRS)
+        # The shorter list is easier to read.
+        if len(others) < len(permitted):
+            refused |= others
+        else:
+            parts.append(f"Permits only {listed(operation.permits)}")
     if refused:
         parts.append(f"Refuses {listed(refused)}")
     if operation.permits_elsewhere:

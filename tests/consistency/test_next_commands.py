@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from tests.consistency.repo import ROLES, ROOT, defaults, load, options, where
 
 # Matches to the end of the line or the closing quote. Variables in the command are substituted later.
@@ -24,6 +25,8 @@ FILES = sorted(
     for path in (ROOT / folder).rglob("*")
     if path.suffix in (".py", ".yml", ".md", ".j2") and "__pycache__" not in path.parts
 )
+# This file builds its commands from a table.
+OPERATIONS_TABLE = ROOT / "plugins" / "module_utils" / "host" / "operations.py"
 # The inputs of every role, since an extra variable reaches all of them.
 INPUTS = {name for role in ROLES for name in (*options(role), *defaults(role))}
 
@@ -56,6 +59,12 @@ def called(text: str) -> list[tuple[str, str]]:
 
 def commands(path: Path) -> list[tuple[str, str]]:
     text = path.read_text()
+    if path == OPERATIONS_TABLE:
+        return [
+            (row.resumed_by[0], name)
+            for row in OPERATIONS
+            for name in ("", *row.options, *VARIABLE.findall(row.advice))
+        ]
     return written(text) + (called(text) if path.suffix == ".py" else [])
 
 

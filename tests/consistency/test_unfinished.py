@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS, REPAIRS
+from docs.reference.unfinished import WITHOUT_LOCK
 from tests.consistency.repo import ROOT, entry_playbooks, imported_playbook, load, tasks
 
 LOCK, CHECK = "take_run_lock.yml", "check_unfinished.yml"
@@ -35,6 +36,7 @@ def test_the_table_names_only_public_playbooks() -> None:
 def test_a_changing_playbook_checks_the_records_that_refuse_it(path: Path) -> None:
     files = imported_files(path)
     refusing = [operation.name for operation in OPERATIONS if not (operation.config_map or operation.allows(path.stem))]
+    assert (LOCK in files) is (path.stem not in WITHOUT_LOCK)
     assert CHECK in files or LOCK not in files or not refusing, f"import tasks/cluster/{CHECK}"
 
 

@@ -35,8 +35,21 @@ REPAIRS = (
     "startup",
 )
 JOINS = ("site", "add_nodes", "replace_node", "scale_etcd")
-# These would stop a machine, or replace its files, without finishing what its marker records.
-NEED_SETTLED_HOSTS = ("drill", "move_node", "reboot", "rotate_ca", "shutdown")
+# Each of these finishes a host's marker, or has its own checks for a control plane that is half restarted.
+DURING_MARKER = (
+    *JOINS,
+    "adopt",
+    "change_endpoint",
+    "enable_encryption",
+    "migrate_cni",
+    "renew_certificates",
+    "rolling_restart",
+    "rotate_encryption_key",
+    "upgrade",
+    "upgrade_cni",
+    "upgrade_containerd",
+    "upgrade_etcd",
+)
 
 
 @dataclass(frozen=True)
@@ -54,7 +67,7 @@ class Operation:
     ends_itself: bool = False
     # The values of the record's `stage` or `action` that mean this operation. Empty if the file is enough.
     stages: tuple[str, ...] = ()
-    # Set one of these. With `permits`, every other playbook except REPAIRS is refused, including future ones.
+    # With `permits`, every other playbook except REPAIRS is refused, including future ones. `refuses` takes precedence.
     permits: tuple[str, ...] | None = None
     refuses: tuple[str, ...] = ()
     # These playbooks are refused only if they act on the host that has the record.
@@ -75,7 +88,7 @@ class Operation:
 
     def command(self, host: str = "NODE", inventory: Sequence[str] = ()) -> str:
         options = {name: host if value == "NODE" else value for name, value in self.options.items()}
-        return playbook_command(self.resumed_by[0], inventory=inventory, limit="", **options)
+        return playbook_command(self.resumed_by[0], inventory=inventory, **options)
 
     def resume_step(self, host: str = "NODE", inventory: Sequence[str] = ()) -> str:
         if self.ends_itself:
@@ -92,7 +105,7 @@ def _marker(name: str, title: str, resumed_by: tuple[str, ...], stages: tuple[st
         resumed_by,
         advice=advice,
         stages=stages,
-        refuses=NEED_SETTLED_HOSTS,
+        permits=DURING_MARKER,
         permits_elsewhere=("move_node",),
         stale_if=f"the node is Ready and {paths.STATIC_PODS_KEPT} is empty",
     )

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from ..common.findings import Finding, fatal, warning
+from ..common.findings import Finding, warning
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from . import checks
-from .checks import AGAIN, Snapshot
+from .checks import Snapshot
 from .order import RollOptions, RollOrder, after, roll_order, select
 from .plan import OperationPlan, Table
 from .snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
@@ -99,9 +99,6 @@ def _check_hosts(snapshot: Snapshot, options: RollOptions, hosts: Collection[str
             yield warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
     for machine in (snapshot.by_name[name] for name in hosts):
         yield from checks.check_joined(snapshot, machine)
-        if marker := machine.facts.kubernetes.marker:
-            found = f"an earlier run was interrupted here, during: {marker}"
-            yield fatal(machine.name, "interrupted", found, f"Complete that run first, {AGAIN}")
 
 
 def _check_cluster(

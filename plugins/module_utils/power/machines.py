@@ -89,10 +89,7 @@ def boot_problems(machine: PoweredMachine) -> Iterator[Finding]:
             yield fatal(machine.name, "boot", f"{name} does not start at boot", step)
     kubernetes = machine.facts.kubernetes
     running = machine.node.kubelet_version if machine.node else ""
-    if kubernetes.marker:
-        found = f"an earlier run was interrupted here, during: {kubernetes.marker}"
-        yield fatal(machine.name, "interrupted", found, f"Complete that run first, {AGAIN}")
-    elif running and kubernetes.kubelet_version not in ("", running):
+    if running and kubernetes.kubelet_version not in ("", running):
         found = f"its kubelet runs {running}, but {kubernetes.kubelet_version} would start at the next boot"
         yield fatal(machine.name, "version", found, f"Complete the upgrade, or reinstall kubelet {running}, {AGAIN}")
 

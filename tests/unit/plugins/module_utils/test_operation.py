@@ -118,7 +118,6 @@ def test_a_machine_that_was_left_out_of_service_goes_first_even_if_it_is_not_sel
         (with_host("w1", DOWN), {("w1", "unreachable")}),
         (with_host("lb2", DOWN), {("lb2", "unreachable")}),
         (with_host("w2", {"node": {"kubernetes": {"node_name": "w1"}}}), {("w2", "identity")}),
-        (with_host("w1", {"node": {"kubernetes": {"marker": {"action": "upgrade"}}}}), {("w1", "interrupted")}),
         (with_node("w1", name="other"), {("w1", "node")}),
         (with_node("w2", ready=False), {("w2", "ready")}),
         (with_members_down("cp3"), {("cp1", "etcd")}),

@@ -237,7 +237,6 @@ def test_an_unhealthy_machine_is_rebooted_only_by_name_and_is_not_drained() -> N
         ({"boot": "c/77"}, "controller"),
         ({"services": {"kubelet.service": {"active": "active", "starts_at_boot": False}}}, "boot"),
         ({"facts": {"kubernetes": {"kubelet_version": "1.38.0"}}}, "version"),
-        ({"facts": {"kubernetes": {"marker": {"action": "upgrade"}}}}, "interrupted"),
         ({"facts": {"kubernetes": {"node_name": "w2"}}}, "identity"),
         ({"node": {"cordoned": True, "unschedulable": True}}, "interrupted"),
         ({"stage": "shutdown"}, "shutdown"),

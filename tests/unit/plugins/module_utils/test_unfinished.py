@@ -91,7 +91,11 @@ def test_each_record_means_one_operation(tmp_path: Path, path: str, content: obj
         ("endpoint-removal", "rotate_ca move_node", "site replace_node upgrade"),
         ("old-endpoint", "move_node", "site replace_node upgrade rotate_ca"),
         ("join", "reboot shutdown rotate_ca drill", "site replace_node renew_certificates"),
-        ("static-pods", "reboot shutdown rotate_ca drill", "site replace_node upgrade renew_certificates"),
+        (
+            "static-pods",
+            "reboot shutdown rotate_ca drill a_new_playbook",
+            "site replace_node upgrade renew_certificates",
+        ),
         ("move", "upgrade reboot rotate_ca change_endpoint a_new_playbook", "site replace_node renew_certificates"),
     ],
 )
