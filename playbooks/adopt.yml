@@ -50,15 +50,9 @@
       run_once: true
 
     - name: Plan | Group the nodes
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.groups }}"
-      loop: "{{ __adopt.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __adopt.members }}"
 
 - name: Plan | Derive the layout from the new inventory
   ansible.builtin.import_playbook: phases/layout.yml

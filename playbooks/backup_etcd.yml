@@ -54,14 +54,9 @@
       run_once: true
 
     - name: Check | Group them
-      ansible.builtin.add_host:
-        name: "{{ __member }}"
-        groups: [kube_backup_take]
-      loop: "{{ __backup_plan.hosts }}"
-      loop_control:
-        loop_var: __member
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __backup_plan.members }}"
 
 - name: Configure | Prepare the hosts for backups and copies
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"

@@ -110,15 +110,9 @@
       run_once: true
 
     - name: Plan | Group the hosts by the plan
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.group }}"
-      loop: "{{ __endpoint.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}: {{ __member.group }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __endpoint.members }}"
 
 - name: Check the new endpoint as site would
   ansible.builtin.import_playbook: phases/site_prepare.yml
@@ -270,9 +264,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: groups['kube_endpoint_all'] is defined
   vars:
     __imported: true
+    verify_skipped: "{{ groups['kube_endpoint_all'] is undefined }}"
 
 - name: End | Show the result
   hosts: "{{ groups['kube_endpoint_all'] | default([]) }}"

@@ -146,12 +146,9 @@
       run_once: true
 
     - name: Plan | Group the machine
-      ansible.builtin.add_host:
-        name: "{{ __drill.plan.host }}"
-        groups: [kube_drill]
-      when: not ansible_check_mode
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __drill.members }}"
 
 - name: Drill | Inject the failure and recover from it
   hosts: "{{ groups['kube_drill'] | default([]) }}"

@@ -72,15 +72,9 @@
       run_once: true
 
     - name: Check | Group the control planes by the plan
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.group }}"
-      loop: "{{ __enable.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}: {{ __member.group }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __enable.members }}"
 
 - name: Decrypt | Give every API server the key
   hosts: "{{ groups['kube_encryption_decrypt'] | default([]) }}"
@@ -179,9 +173,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
     verify_running_version: true
 
 - name: End | Show the result

@@ -38,11 +38,9 @@
       run_once: true
 
     - name: Check | Group the chosen member
-      ansible.builtin.add_host:
-        name: "{{ __space.host }}"
-        groups: [kube_etcd_space]
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __space.members }}"
 
 - name: Space | Compact and defragment etcd
   hosts: "{{ groups['kube_etcd_space'] | default([]) }}"

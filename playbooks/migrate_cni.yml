@@ -141,15 +141,9 @@
       when: __migration.plan.has_work
 
     - name: Plan | Group the nodes by the plan
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.group }}"
-      loop: "{{ __migration.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}: {{ __member.group }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __migration.members }}"
 
 - name: Software | Install the CNI plugins and images on every node
   hosts: "{{ groups['kube_migration_all'] | default([]) }}"
@@ -256,7 +250,7 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
     verify_running_version: true

@@ -49,16 +49,9 @@
       changed_when: false # changes only the in-memory inventory
 
     - name: Monitoring | Give each monitor its inputs
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: [kube_monitoring_server]
-        __monitor_inputs: "{{ __member.inputs }}"
-      loop: "{{ __monitoring.monitors }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __monitoring.members }}"
 
 - name: Machines | Expose metrics to the monitors
   hosts: "{{ groups['kube_monitored'] | default([]) }}"
@@ -79,9 +72,9 @@
   gather_facts: false
   vars:
     kube_monitor_hosts: "{{ __monitoring.targets }}"
-    kube_monitor_peers: "{{ __monitor_inputs.peers }}"
+    kube_monitor_peers: "{{ __inputs.peers }}"
     kube_monitor_installed_packages: "{{ __kube_monitor_node.node.installed_packages }}"
-    kube_monitor_http2_option: "{{ __monitor_inputs.http2_option }}"
+    kube_monitor_http2_option: "{{ __inputs.http2_option }}"
     kube_monitor_ca: "{{ __kube_monitor_authority.ca }}"
     kube_monitor_ca_host: "{{ __monitoring.ca_host }}"
     kube_monitor_thanos_setup: "{{ __thanos_plan.setup | default({}) }}"

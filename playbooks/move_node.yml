@@ -178,23 +178,16 @@
           when: __move.plan.takes_down and not __move.plan.resumed
 
     - name: Plan | Give each host its groups and inputs
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.groups }}"
-        __move_openings: "{{ __member.openings }}"
-      loop: "{{ __move.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __move.members }}"
 
 - name: Firewall | Admit the old and the new address
   hosts: "{{ groups['kube_move_firewall'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   vars:
-    kube_host_firewall_openings: "{{ __move_openings }}"
+    kube_host_firewall_openings: "{{ __inputs.openings }}"
   tasks:
     - name: Firewall | Open the ports
       ansible.builtin.include_role:
@@ -297,9 +290,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: groups['kube_move_site'] is defined
   vars:
     __imported: true
+    verify_skipped: "{{ groups['kube_move_site'] is undefined }}"
 
 - name: End | Finish the move
   hosts: "{{ groups['kube_move'] | default([]) }}"

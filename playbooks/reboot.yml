@@ -43,15 +43,19 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
+  vars:
+    inspect_operation: power
+    kube_preflight_upgrade: true
+    # A machine on which kubeadm is running is reported, not awaited.
+    kube_preflight_settle_seconds: 0
+    inspect_balancers: false
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
-    - name: Plan | Read the pools and task files
-      ansible.builtin.import_tasks: tasks/roll/options.yml
-      vars:
-        roll_default_batch: "{{ lookup('quorum.kubeadm.option', 'roll_batch') }}"
+    - name: Plan | Inspect the cluster
+      ansible.builtin.import_tasks: tasks/inspect.yml
 
     - name: Plan | Read the state of the machines
       ansible.builtin.import_tasks: tasks/power/facts.yml
@@ -59,56 +63,18 @@
         power_reboot_reasons: true
         power_updates: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
 
-    - name: Plan | Read the state of the cluster
-      ansible.builtin.import_tasks: tasks/power/cluster.yml
-
-    - name: Plan | Select the nodes to drain
-      quorum.kubeadm.step:
-        name: power_plan
-        args:
-          <<: &request
-            operation: reboot
-            roles: "{{ __cluster.host_roles }}"
-            vip: "{{ kube_vip }}"
-            cluster: "{{ __power_cluster }}"
-            hosts: "{{ lookup('quorum.kubeadm.option', 'nodes', default=omit) }}"
-            only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
-            upgrade_packages: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
-            allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
-            resume: "{{ lookup('quorum.kubeadm.option', 'reboot_resume') }}"
-          preview: true
-      register: __reboot_preview
-      run_once: true
-
-    - name: Plan | Check which pods can be evicted
-      quorum.kubeadm.kube_drain:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        state: checked
-        nodes: "{{ __reboot_preview.plan.drained }}"
-        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-        variable_prefix: drain_
-      register: __reboot_drains
-      delegate_to: "{{ kube_api_via }}"
-      when: __reboot_preview.plan.drained is truthy
-      run_once: true
-
     - name: Plan | Plan the run
       quorum.kubeadm.step:
-        name: power_plan
+        name: reboot_plan
         args:
-          <<: *request
-          drains: "{{ __reboot_drains.blocked | default([]) }}"
-          policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-          addons: "{{ __addon_gates }}"
-      register: __power
+          only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
+          upgrade_packages: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
+          resume: "{{ lookup('quorum.kubeadm.option', 'reboot_resume') }}"
+      register: __plan
       run_once: true
 
     - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/power/groups.yml
+      ansible.builtin.import_tasks: tasks/schedule.yml
 
 - name: Queue | Record the run on its machines
   hosts: "{{ groups['kube_reboot_queued'] | default([]) }}"
@@ -119,12 +85,12 @@
       quorum.kubeadm.machine_step:
         step: record
         stage: queued
-        selection: "{{ __power.plan.selection }}"
+        selection: "{{ __plan.plan.selection }}"
 
 - name: Reboot | Reboot the machines in turn
   hosts: "{{ groups['kube_reboot'] | default([]) }}"
   gather_facts: false
-  serial: "{{ hostvars[groups['kube_reboot'][0] | default('localhost')].__power.plan.serial | default(1) }}"
+  serial: "{{ hostvars[groups['kube_reboot'][0] | default('localhost')].__plan.plan.serial | default(1) }}"
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]
   tasks:
@@ -133,9 +99,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: groups['kube_reboot_recorded'] is defined
   vars:
     __imported: true
+    verify_skipped: "{{ groups['kube_reboot_recorded'] is undefined }}"
     verify_running_version: true
 
 # Until now, a second run has to know that these machines were rebooted.

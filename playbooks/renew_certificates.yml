@@ -134,7 +134,7 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: groups['kube_renew'] is defined
   vars:
     __imported: true
+    verify_skipped: "{{ groups['kube_renew'] is undefined }}"
     verify_running_version: true

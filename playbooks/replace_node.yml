@@ -129,9 +129,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
     verify_absent: "{{ __removal.schedule.retired }}"
     verify_scope: "{{ groups['kube_removal_report'] | default([]) }}"
     verify_hosts: "{{ groups['kube_removal_look'] | default([]) }}"

@@ -43,14 +43,9 @@
       run_once: true
 
     - name: Plan | Group the hosts
-      ansible.builtin.add_host:
-        name: "{{ __member }}"
-        groups: [kube_reset]
-      loop: "{{ __reset_plan.members }}"
-      loop_control:
-        loop_var: __member
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __reset_plan.schedule }}"
 
 # All hosts are checked before the first one is changed. The report lists unreachable hosts.
 - name: Reset | Check all hosts

@@ -85,15 +85,9 @@
       run_once: true
 
     - name: Plan | Group the hosts by the plan
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.group }}"
-      loop: "{{ __restore.plan.group_members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}: {{ __member.group }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __restore.members }}"
 
 - name: Snapshot | Copy the same snapshot to every member
   hosts: "{{ groups['kube_restore_copy'] | default([]) }}"

@@ -27,7 +27,7 @@
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kubelet_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
-    kube_control_plane_first: "{{ inventory_hostname == __upgrade.plan.first }}"
+    kube_control_plane_first: "{{ inventory_hostname == __plan.plan.first }}"
     kube_control_plane_peers: "{{ __cluster.control_planes | difference([inventory_hostname]) }}"
     kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ __cluster.etcd_urls }}"
@@ -41,7 +41,7 @@
 - name: Workers | Update in batches
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"
   gather_facts: false
-  serial: "{{ hostvars[groups['kube_upgrade_worker'][0] | default('localhost')].__upgrade.plan.serial | default(1) }}"
+  serial: "{{ hostvars[groups['kube_upgrade_worker'][0] | default('localhost')].__plan.plan.serial | default(1) }}"
   any_errors_fatal: true
   vars:
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"

@@ -47,8 +47,6 @@
   hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   vars:
-    kube_preflight_upgrade: true
-    kube_preflight_api_urls: "{{ __cluster.api_urls }}"
     roll_operation: restart
   tasks:
     - name: Plan | Plan the run and group the nodes
@@ -58,7 +56,7 @@
   ansible.builtin.import_playbook: roll_nodes.yml
   vars:
     roll_change: restart/node
-    kube_control_plane_restart_pods: "{{ __roll_scope.restart_pods }}"
+    kube_control_plane_restart_pods: "{{ lookup('quorum.kubeadm.option', 'restart_pods') | quorum.kubeadm.as_list }}"
     # Certificates are left to the renew_certificates playbook.
     kube_control_plane_renew_certificates: false
     kubelet_restart: "{{ lookup('quorum.kubeadm.option', 'restart_kubelet') }}"
@@ -74,9 +72,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
 
 - name: End | Complete the record
   hosts: "{{ groups['kube_upgrade_nodes'] | default([]) }}"

@@ -97,15 +97,9 @@
       no_log: true
 
     - name: Plan | Group the hosts by the plan
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.groups }}"
-      loop: "{{ __rotation.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __rotation.members }}"
 
 - name: Back up the cluster with its old keys
   ansible.builtin.import_playbook: backup_etcd.yml
@@ -246,9 +240,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: groups['kube_rotate_all'] is defined
   vars:
     __imported: true
+    verify_skipped: "{{ groups['kube_rotate_all'] is undefined }}"
     verify_running_version: true
 
 - name: End | Show the result

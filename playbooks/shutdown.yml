@@ -23,36 +23,40 @@
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
+  vars:
+    inspect_operation: power
+    kube_preflight_upgrade: true
+    # A machine on which kubeadm is running is reported, not awaited.
+    kube_preflight_settle_seconds: 0
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
+    - name: Plan | Inspect the hosts
+      ansible.builtin.import_tasks: tasks/inspect/hosts.yml
+
     - name: Plan | Read the state of the machines
       ansible.builtin.import_tasks: tasks/power/facts.yml
 
     - name: Plan | Read the state of the cluster
-      ansible.builtin.import_tasks: tasks/power/cluster.yml
+      ansible.builtin.import_tasks: tasks/inspect/cluster.yml
       vars:
-        power_unmanaged_pods: true
+        inspect_unmanaged_pods: true
 
     - name: Plan | Plan the shutdown
       quorum.kubeadm.step:
-        name: power_plan
+        name: shutdown_plan
         args:
-          operation: shutdown
-          roles: "{{ __cluster.host_roles }}"
-          cluster: "{{ __power_cluster }}"
-          addons: "{{ __addon_gates }}"
           cluster_name: "{{ kube_cluster_name }}"
           confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
           backup: "{{ lookup('quorum.kubeadm.option', 'shutdown_backup') }}"
           skip_unreachable: "{{ lookup('quorum.kubeadm.option', 'shutdown_skip_unreachable') }}"
-      register: __power
+      register: __plan
       run_once: true
 
     - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/power/groups.yml
+      ansible.builtin.import_tasks: tasks/schedule.yml
 
 - name: Add-ons | Wait until the add-ons allow a shutdown
   hosts: "{{ groups['kube_shutdown_cordon'] | default([]) }}"
@@ -67,7 +71,7 @@
 
 - name: Backup
   ansible.builtin.import_playbook: backup_etcd.yml
-  when: __power.plan.backup
+  when: __plan.plan.backup
   vars:
     __imported: true
 

@@ -29,21 +29,26 @@
 - name: Plan | Check every machine
   hosts: *machines
   gather_facts: false
+  vars:
+    inspect_operation: power
+    kube_preflight_upgrade: true
+    # A machine on which kubeadm is running is reported, not awaited.
+    kube_preflight_settle_seconds: 0
   tasks:
+    - name: Plan | Inspect the hosts
+      ansible.builtin.import_tasks: tasks/inspect/hosts.yml
+
     - name: Plan | Read the state of the machines
       ansible.builtin.import_tasks: tasks/power/facts.yml
 
     - name: Plan | Plan the startup
       quorum.kubeadm.step:
-        name: power_plan
-        args:
-          operation: startup
-          roles: "{{ __cluster.host_roles }}"
-      register: __power
+        name: startup_plan
+      register: __plan
       run_once: true
 
     - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/power/groups.yml
+      ansible.builtin.import_tasks: tasks/schedule.yml
 
 - name: Health | Wait until the machines are healthy
   hosts: "{{ groups['kube_startup'] | default([]) }}"
@@ -52,9 +57,9 @@
     - name: Health | Wait until the machine is healthy
       quorum.kubeadm.machine_wait:
         state: healthy
-        roles: "{{ __power_inputs.roles }}"
+        roles: "{{ __inputs.roles }}"
         node: "{{ inventory_hostname }}"
-        version: "{{ __power_inputs.version }}"
+        version: "{{ __inputs.version }}"
         timeout: "{{ lookup('quorum.kubeadm.option', 'startup_timeout') }}"
 
 # Nodes are uncordoned together, or the first one would get all pending pods. One that failed above stays cordoned.
@@ -73,12 +78,12 @@
         node: "{{ inventory_hostname }}"
         state: uncordoned
       delegate_to: "{{ kube_api_via }}"
-      when: __power_inputs.uncordon
+      when: __inputs.uncordon
 
     - name: Service | Delete the record of the shutdown
       quorum.kubeadm.machine_step:
         step: forget
-      when: __power_inputs.was_shut_down
+      when: __inputs.was_shut_down
 
     - name: Service | Approve the requests of kubelets whose serving certificate has expired
       ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
@@ -86,7 +91,7 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
     verify_running_version: true

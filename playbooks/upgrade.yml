@@ -48,8 +48,6 @@
   vars:
     roll_operation: upgrade
     roll_any_addon: "{{ lookup('quorum.kubeadm.option', 'upgrade_allow_unsupported_addons') }}"
-    kube_preflight_upgrade: true
-    kube_preflight_api_urls: "{{ __cluster.api_urls }}"
   tasks:
     - name: Plan | Plan the run and group the nodes
       ansible.builtin.import_tasks: tasks/roll/plan.yml
@@ -97,7 +95,8 @@
         name: upgrade_record
         args:
           event: step
-          path: "{{ __upgrade_record.path }}"
+          # An external etcd machine was not in the play that started the record.
+          path: "{{ hostvars[groups['kube_upgrade_nodes'][0]].__upgrade_record.path }}"
           node: "{{ inventory_hostname }}"
           step: snapshot
           summary: "{{ inventory_hostname }}:{{ __etcd_snapshot.path }}, revision {{ __etcd_snapshot.revision }}"
@@ -105,7 +104,7 @@
 - name: Nodes | Upgrade the nodes one at a time
   ansible.builtin.import_playbook: roll_nodes.yml
   vars:
-    roll_change: "upgrade/{{ __roll.role }}"
+    roll_change: "upgrade/{{ __inputs.role }}"
 
 - name: Add-ons | Upgrade CoreDNS and kube-proxy
   hosts: "{{ groups['kube_upgrade_addons'] | default([]) }}"
@@ -118,7 +117,7 @@
         tasks_from: addons
         rolespec_validate: false
       vars:
-        kube_control_plane_coredns_patch: "{{ __upgrade.plan.coredns_patch }}"
+        kube_control_plane_coredns_patch: "{{ __plan.plan.coredns_patch }}"
 
     - name: Add-ons | Wait for the rollout
       quorum.kubeadm.cluster_info:
@@ -127,15 +126,16 @@
         addons: true
       register: __upgrade_addons
       delegate_to: "{{ kube_api_via }}"
-      until: __upgrade_addons.cluster | quorum.kubeadm.pending_addons(__upgrade.plan.addons, kube_version) is falsy
+      until: __upgrade_addons.cluster | quorum.kubeadm.pending_addons(__plan.plan.addons, kube_version) is falsy
       retries: "{{ 60 * kube_timeout_factor | default(1) | int }}"
       delay: 2
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode and __upgrade.plan.later | default([]) is falsy
+  when: __plan.plan.later | default([]) is falsy
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
 
 # This includes the nodes that earlier runs upgraded.
 - name: End | Unpin the old version's images and complete the record
@@ -145,8 +145,8 @@
   tasks:
     - name: End | Unpin the old images
       quorum.kubeadm.image_pins:
-        unpinned: "{{ __upgrade.plan.old_images[__roll.role] }}"
-      when: __upgrade.plan.later is falsy
+        unpinned: "{{ __plan.plan.old_images[__inputs.role] }}"
+      when: __plan.plan.later is falsy
 
     - name: End | Read the running versions
       quorum.kubeadm.node_info:

@@ -42,8 +42,6 @@
   hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   vars:
-    kube_preflight_upgrade: true
-    kube_preflight_api_urls: "{{ __cluster.api_urls }}"
     roll_operation: containerd
   tasks:
     - name: Plan | Plan the run and group the nodes
@@ -68,7 +66,7 @@
         kube_version: "{{ kube_version }}"
         roles: "{{ kube_bundle_roles }}"
         only: [containerd]
-        containerd: "{{ __upgrade.plan.containerd_target }}"
+        containerd: "{{ __plan.plan.containerd_target }}"
       check_mode: true
       changed_when: false # only verifies the bundle
 
@@ -79,9 +77,9 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
 
 - name: End | Complete the record
   hosts: "{{ groups['kube_upgrade_nodes'] | default([]) }}"

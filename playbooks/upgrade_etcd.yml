@@ -65,15 +65,9 @@
       run_once: true
 
     - name: Plan | Group the outdated members
-      ansible.builtin.add_host:
-        name: "{{ __member.name }}"
-        groups: "{{ __member.group }}"
-      loop: "{{ __upgrade_etcd_plan.members }}"
-      loop_control:
-        loop_var: __member
-        label: "{{ __member.name }}: {{ __member.group }}"
-      changed_when: false # changes only the in-memory inventory
-      run_once: true
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __upgrade_etcd_plan.members }}"
 
 - name: Software | Copy the release to the etcd machines
   hosts: "{{ groups['kube_upgrade_etcd'] | default([]) }}"
@@ -137,7 +131,7 @@
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: not ansible_check_mode
   vars:
     __imported: true
+    verify_skipped: "{{ ansible_check_mode }}"
     verify_running_version: true

@@ -18,6 +18,7 @@
     start_playbook: verify
 
 # A playbook that imports this one can set:
+#   verify_skipped          run nothing. Unlike `when`, this does not start and skip every task on every host
 #   verify_scope            the hosts to report on, if the run concerns only some machines (site_hosts, or all)
 #   verify_hosts            the hosts whose facts are read again (verify_scope)
 #   verify_balancers        the load balancers whose backends are checked (all)
@@ -28,7 +29,7 @@
 #   verify_is_one_check     continue if a check fails
 - name: Verify | Check every host
   hosts: >-
-    {{ verify_hosts | default(verify_scope | default(
+    {{ [] if verify_skipped | default(false) else verify_hosts | default(verify_scope | default(
          ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd']
          | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all))) }}
   gather_facts: false
@@ -59,7 +60,7 @@
       failed_when: false # the report lists all failures together
 
 - name: Verify | Check the load balancers
-  hosts: "{{ verify_balancers | default(groups['kube_lb'] | default([])) }}"
+  hosts: "{{ [] if verify_skipped | default(false) else verify_balancers | default(groups['kube_lb'] | default([])) }}"
   gather_facts: false
   tasks:
     - name: Verify | Read HAProxy's backends
@@ -70,7 +71,9 @@
       failed_when: false # the report lists all failures together
 
 - name: Verify | Check the cluster and etcd
-  hosts: "{{ verify_scope | default(site_hosts | default(['kube_control_plane', 'kube_node', 'kube_lb'])) }}"
+  hosts: >-
+    {{ [] if verify_skipped | default(false)
+       else verify_scope | default(site_hosts | default(['kube_control_plane', 'kube_node', 'kube_lb'])) }}
   gather_facts: false
   run_once: true
   roles: [quorum.kubeadm.kube]
@@ -155,7 +158,9 @@
 
 - name: Verify | Check the backups
   # A run for single machines skips this, even if an earlier import of this playbook has filled the group.
-  hosts: "{{ [] if verify_scope | default(site_hosts | default([])) else groups['kube_verify_backups'] | default([]) }}"
+  hosts: >-
+    {{ [] if verify_skipped | default(false) or verify_scope | default(site_hosts | default([]))
+       else groups['kube_verify_backups'] | default([]) }}
   gather_facts: false
   tasks:
     - name: Verify | Read the state of the backups
@@ -167,7 +172,7 @@
 - name: Verify | Report
   # Lost machines that this run has removed from etcd are left out.
   hosts: >-
-    {{ verify_scope | default(site_hosts | default(
+    {{ [] if verify_skipped | default(false) else verify_scope | default(site_hosts | default(
          (['kube_control_plane', 'kube_node', 'kube_lb', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all))
          + (['!kube_site_etcd_lost'] if 'kube_site_etcd_lost' in groups else []))) }}
   gather_facts: false

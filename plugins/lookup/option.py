@@ -49,15 +49,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleLookupError
-from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import (
     OptionVariables,
-    normalized,
     running_playbook,
 )
 
@@ -75,9 +72,6 @@ class LookupModule(LookupBase):
             option = specs.find_option(owner, name)
         except KeyError:
             raise AnsibleLookupError(f"No playbook has the option {name}. Declare it in NAME{specs.SUFFIX}") from None
-        spelling = OptionVariables(variables, read_extra_variables(self._loader)).spelling(name, owner, running)
-        value = normalized(spelling, option, plain(self._templar.template(variables[spelling]))) if spelling else None
-        # `nodes=all` overrides the selection in a shared file.
-        if not spelling or (spelling == "nodes" and value == "all" == option.get("default_text")):
-            return arguments["default"] if "default" in arguments else option.get("default", "")
-        return boolean(value) if option["type"] == "bool" else value
+        unset = arguments["default"] if "default" in arguments else option.get("default", "")
+        given = OptionVariables(variables, read_extra_variables(self._loader))
+        return given.value(name, owner, running, self._templar.template, unset)

@@ -25,6 +25,8 @@ READ = re.compile(r"(?<![\w.'\"$])(?<!\| )([a-z]\w*) \| default\(")
 LOOKUP = re.compile(r"lookup\('quorum\.kubeadm\.option', '(\w+)'(?:, playbook='(\w+)')?(?:, default=([^)]+))?")
 ROLE_VARIABLES = {name: option for role in ROLES for name, option in options(role).items()}
 RULES = ("type", "default", "choices", "minimum", "format")
+# OperationStep.roll_options reads these for the plan of a rolling operation.
+READ_BY_PLANS = {"nodes", "roll_until", "allow_downtime"}
 MAGIC = {"groups", "hostvars", "ansible_failed_task"}
 # The roles read their own variables, including those that a playbook also documents as options.
 OPTIONS = specs.all_playbook_options().keys() - ROLE_VARIABLES.keys()
@@ -119,7 +121,8 @@ def test_every_variable_that_a_playbook_reads_is_specified(name: str) -> None:
 
 @pytest.mark.parametrize("name", NAMES)
 def test_every_specified_option_is_read(name: str) -> None:
-    assert not specs.own_options(name).keys() - looked_up(name) - ROLE_VARIABLES.keys()
+    by_plan = READ_BY_PLANS if FOLDER / "tasks" / "inspect.yml" in files_of(name) else set()
+    assert not specs.own_options(name).keys() - looked_up(name) - by_plan - ROLE_VARIABLES.keys()
 
 
 @pytest.mark.parametrize("name", NAMES)

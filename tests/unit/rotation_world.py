@@ -203,7 +203,7 @@ class World:
         assert not plan.is_refused, plan.findings
 
         def hosts(group):
-            return [self.machines[one["name"]] for one in plan.members if PREFIX + group in one["groups"]]
+            return [self.machines[one["name"]] for one in plan.members() if PREFIX + group in one["groups"]]
 
         if plan.values["holders"]:
             self.keyring = keys_of({"roles": self.roles, "plan": plan.values}, self.hostvars())

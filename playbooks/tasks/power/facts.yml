@@ -1,14 +1,6 @@
 ---
-# Reads the state of every machine for the plan of reboot, shutdown or startup. The plan reports machines that fail.
+# Reads what the plans of reboot, shutdown and startup need beyond the snapshot. The plan reports machines that fail.
 #   power_reboot_reasons, power_updates   optional: the `reboot_reasons` and `updates` options of machine_info
-- name: power | facts | Read the host's facts
-  quorum.kubeadm.node_info:
-    etcd: "{{ inventory_hostname in __cluster.etcd_hosts }}"
-    upgrade: true
-  register: __kube_preflight_node
-  ignore_unreachable: true
-  failed_when: false # the plan reports this with everything else
-
 - name: power | facts | Read the machine's services and pending updates
   quorum.kubeadm.machine_info:
     roles: "{{ __cluster.host_roles[inventory_hostname] }}"
@@ -18,8 +10,3 @@
   when: __kube_preflight_node.node is defined
   ignore_unreachable: true
   failed_when: false # the plan reports this with everything else
-
-- name: power | facts | Check that this collection manages the hosts
-  ansible.builtin.import_tasks: ../cluster/check_origin.yml
-  vars:
-    origin_operation: power

@@ -3,4 +3,4 @@
   quorum.kubeadm.machine_step:
     step: record
     stage: started
-    selection: "{{ __power.plan.selection }}"
+    selection: "{{ __plan.plan.selection }}"

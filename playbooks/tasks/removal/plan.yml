@@ -114,14 +114,7 @@
     manual_nodes: "{{ __cluster.control_planes }}"
   when: removal_replacement is falsy and removal_names | quorum.kubeadm.as_list | intersect(__cluster.etcd_machines) is truthy
 
-# The plan's order matters: a play runs on its hosts in the order in which they were added.
 - name: removal | plan | Group the hosts by the plan
-  ansible.builtin.add_host:
-    name: "{{ __member.name }}"
-    groups: "{{ __member.groups }}"
-  loop: "{{ __removal.schedule.members }}"
-  loop_control:
-    loop_var: __member
-    label: "{{ __member.name }}: {{ __member.groups | join(', ') }}"
-  changed_when: false # changes only the in-memory inventory
-  run_once: true
+  ansible.builtin.import_tasks: ../schedule.yml
+  vars:
+    schedule_members: "{{ __removal.members }}"

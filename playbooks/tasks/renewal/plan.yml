@@ -92,12 +92,6 @@
   when: __renewal.kubeconfig_host is truthy
 
 - name: renewal | plan | Group the hosts by the plan
-  ansible.builtin.add_host:
-    name: "{{ __member.name }}"
-    groups: "{{ __member.group }}"
-  loop: "{{ __renewal.members }}"
-  loop_control:
-    loop_var: __member
-    label: "{{ __member.name }}: {{ __member.group }}"
-  changed_when: false # changes only the in-memory inventory
-  run_once: true
+  ansible.builtin.import_tasks: ../schedule.yml
+  vars:
+    schedule_members: "{{ __renewal.members }}"

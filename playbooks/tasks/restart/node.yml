@@ -17,4 +17,4 @@
   ansible.builtin.meta: flush_handlers
 
 - name: restart | node | Apply the cluster's settings to the node
-  ansible.builtin.include_tasks: "{{ __roll.role }}.yml"
+  ansible.builtin.include_tasks: "{{ __inputs.role }}.yml"

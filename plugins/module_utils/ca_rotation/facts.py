@@ -9,18 +9,17 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from ..certificates.inventory import CONTROL_PLANE, WORKER
 from ..common.commands import playbook_command
+from ..operation.snapshot import Machine
 from .files import Contents
 from .record import KEY_HOLDERS, STAGES, HostRecord, Rotation
 from .slots import AUTHORITIES, parts_of
 
 
 @dataclass(frozen=True)
-class RotationMachine:
-    name: str
-    roles: tuple[str, ...]
-    problem: str = ""  # why it could not be read
+class RotationMachine(Machine):
+    """Adds the result of ca_rotation_info."""
+
     record: HostRecord | None = None
     files: Contents = field(default_factory=dict)
     # The files that are not as the cluster's current stage wants them.
@@ -34,10 +33,6 @@ class RotationMachine:
     has_audit_log: bool = False
     clients: Sequence[Mapping[str, str]] = ()
     pipelining: bool = True
-
-    @property
-    def is_node(self) -> bool:
-        return CONTROL_PLANE in self.roles or WORKER in self.roles
 
     def parts(self, subjects: Collection[str]) -> list[str]:
         """A monitor that the monitoring playbook has not set up yet has no files."""

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterator
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common.findings import FATAL, WARNING, Finding, fatal
+from ..operation.plan import OperationPlan
 from . import checks, dependents
 from .checks import CHECK
 from .facts import RotationFacts, RotationMachine, RotationRequest
@@ -55,18 +55,6 @@ ACTIONS = {
 MAX_HOSTS = 8
 # With fewer control planes, the API may be down while one restarts.
 QUORUM_SURVIVES = 3
-
-
-@dataclass(frozen=True)
-class CaRotationPlan:
-    findings: Sequence[Finding] = ()
-    lines: Sequence[str] = ()
-    members: Sequence[Mapping[str, Any]] = ()
-    values: Mapping[str, Any] = field(default_factory=dict)
-
-    @property
-    def is_refused(self) -> bool:
-        return any(finding.level == FATAL for finding in self.findings)
 
 
 def route(stage: str, mode: str, request: RotationRequest) -> tuple[str, ...]:
@@ -163,7 +151,8 @@ class _Planner:
         # A kubelet with an expired certificate exits, and would not start the static pods.
         groups["outage"] = planes if self.outage else []
         groups["revive"] = self.pending(EXTEND, KUBELET) if self.outage and self.stages else []
-        return {f"{PREFIX}{name}": hosts for name, hosts in groups.items() if hosts}
+        position = {machine.name: number for number, machine in enumerate(self.machines)}
+        return {f"{PREFIX}{name}": sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
 
     def lines(self) -> Iterator[str]:
         verb = "Roll back the rotation of" if self.request.rollback else "Extend" if self.mode == EXTEND else "Rotate"
@@ -215,12 +204,6 @@ class _Planner:
             *(["A rotation removes nothing that an intruder has left. See docs/ca-rotation.md."] * (self.mode == LEAK)),
         ]
 
-    def members(self) -> list[dict[str, Any]]:
-        """A play runs on its hosts in the order in which they were added to its group."""
-        groups = {name: set(hosts) for name, hosts in self.groups().items()}
-        found = {one.name: [name for name, hosts in groups.items() if one.name in hosts] for one in self.machines}
-        return [{"name": name, "groups": names} for name, names in found.items() if names]
-
     def values(self) -> dict[str, Any]:
         facts = self.facts
         planes = [one.name for one in facts.machines if CONTROL_PLANE in one.roles]
@@ -247,13 +230,13 @@ class _Planner:
         }
 
 
-def plan_rotation(facts: RotationFacts, request: RotationRequest) -> CaRotationPlan:
+def plan_rotation(facts: RotationFacts, request: RotationRequest) -> OperationPlan:
     if refusals := list(checks.check_request(facts, request)):
-        return CaRotationPlan(refusals)
+        return OperationPlan(refusals)
     planner = _Planner(facts, request)
     if not facts.stage and (request.drop or request.rollback):
         # A host that cannot be read may have a record.
         planner.stages, planner.starts = (), False
         unread = list(checks.check_unread(facts, request))
-        return CaRotationPlan(unread, ["No CA rotation is in progress. Nothing to do."], [], planner.values())
-    return CaRotationPlan(list(planner.findings()), list(planner.lines()), planner.members(), planner.values())
+        return OperationPlan(unread, ["No CA rotation is in progress. Nothing to do."], values=planner.values())
+    return OperationPlan(list(planner.findings()), list(planner.lines()), planner.groups(), values=planner.values())

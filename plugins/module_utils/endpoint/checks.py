@@ -16,7 +16,8 @@ from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
 from ..load_balancer.endpoint_change import EndpointChange
-from .facts import COMPONENT_CONFS, CONTROL_PLANE, LOAD_BALANCER, OTHER_CA, EndpointFacts, EndpointRequest
+from .facts import CONTROL_PLANE, LOAD_BALANCER, EndpointFacts, EndpointRequest
+from .names import COMPONENT_CONFS, OTHER_CA
 
 CHECK = "endpoint"
 REFERENCES_SHOWN = 12

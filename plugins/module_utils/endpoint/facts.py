@@ -12,23 +12,16 @@ from typing import Any
 from ..common.addresses import LOOPBACKS
 from ..common.urls import split_endpoint
 from ..load_balancer.endpoint_change import Endpoint, EndpointChange, latest_change
+from ..operation.snapshot import Machine
 
 CONTROL_PLANE, WORKER, LOAD_BALANCER = "control_plane", "worker", "load_balancer"
-KUBELET_CONF = "kubelet.conf"
-ADMIN_CONFS = ("admin.conf", "super-admin.conf")
-COMPONENT_CONFS = ("controller-manager.conf", "scheduler.conf")
-# Results of probing an endpoint.
-REACHED, OTHER_CA = "", "the server there has a certificate from another CA"
 
 
 @dataclass(frozen=True)
-class EndpointMachine:
-    """The result of endpoint_info on one host, or the problem that prevented it."""
+class EndpointMachine(Machine):
+    """Adds the result of endpoint_info."""
 
-    name: str
-    roles: tuple[str, ...]
     address: str = ""
-    problem: str = ""
     change: Mapping[str, Any] | None = None
     # The server of each kubeconfig in /etc/kubernetes.
     kubeconfigs: Mapping[str, str] = field(default_factory=dict)
@@ -41,10 +34,6 @@ class EndpointMachine:
     resolved: Mapping[str, Sequence[str]] = field(default_factory=dict)
     probes: Mapping[str, str] = field(default_factory=dict)
     clients: Sequence[Mapping[str, Any]] = ()
-
-    @property
-    def is_node(self) -> bool:
-        return CONTROL_PLANE in self.roles or WORKER in self.roles
 
     def uses_own_api(self, kubeconfig: str) -> bool:
         """Whether this control plane's file points to its own API server, and so does not depend on the endpoint."""

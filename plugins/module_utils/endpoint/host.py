@@ -31,7 +31,7 @@ from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_change import RECORD
 from ..site.facts import READY_STATUS
 from .balancer import read_served
-from .facts import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
+from .names import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 
 KUBERNETES = "/etc/kubernetes"
 # Exists from the edit of kubelet.conf until the restarted kubelet has renewed its Lease.

@@ -5,45 +5,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass, field, replace
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ..common.commands import playbook_command
-from ..common.findings import FATAL, Finding, fatal
+from ..common.findings import Finding, fatal
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
 from ..common.x509 import comparable_name
 from ..load_balancer.endpoint_change import RETIRING, SWITCHED, SWITCHING, Endpoint, EndpointChange
+from ..operation.plan import OperationPlan
 from . import checks
 from .cluster import NETWORKS
 from .edits import has_names
 from .facts import (
-    ADMIN_CONFS,
     CONTROL_PLANE,
-    KUBELET_CONF,
     LOAD_BALANCER,
     WORKER,
     EndpointFacts,
     EndpointMachine,
     EndpointRequest,
 )
+from .names import ADMIN_CONFS, KUBELET_CONF
 from .references import hosts_of, retired_addresses
 
 PREFIX = "kube_endpoint_"
-
-
-@dataclass(frozen=True)
-class EndpointPlan:
-    findings: Sequence[Finding] = ()
-    lines: Sequence[str] = ()
-    # The hosts of each play, without PREFIX.
-    groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    values: Mapping[str, Any] = field(default_factory=dict)
-
-    @property
-    def is_refused(self) -> bool:
-        return any(finding.level == FATAL for finding in self.findings)
 
 
 def _shown(endpoint: Endpoint) -> str:
@@ -166,11 +153,11 @@ def _numbered(title: str, steps: Sequence[str]) -> list[str]:
     return [title, *(f"  {number}. {step}" for number, step in enumerate(steps, 1))]
 
 
-def _plan_switch(work: _Work) -> EndpointPlan:
+def _plan_switch(work: _Work) -> OperationPlan:
     facts, request, change = work.facts, work.request, work.change
     steps = list(work.steps())
     if not steps and change.previous == change.target:
-        return EndpointPlan(lines=[f"The cluster already uses {_shown(change.target)}."])
+        return OperationPlan(lines=[f"The cluster already uses {_shown(change.target)}."])
     findings = [
         *checks.check_health(facts),
         *checks.check_kubeconfigs(facts, request, work.kubelets),
@@ -202,10 +189,10 @@ def _plan_switch(work: _Work) -> EndpointPlan:
     }
     title = f"Change the API endpoint from {_shown(change.previous)} to {_shown(change.target)}:"
     lines = summary if is_done else _numbered(title, steps or ["Wait for the rollouts of the interrupted run"])
-    return EndpointPlan(findings, lines, {} if is_done else groups, values)
+    return OperationPlan(findings, lines, {} if is_done else groups, values=values)
 
 
-def _plan_retirement(work: _Work) -> EndpointPlan:
+def _plan_retirement(work: _Work) -> OperationPlan:
     facts, request, change = work.facts, work.request, work.change
     findings = list(checks.check_health(facts))
     if change.stage != RETIRING:
@@ -229,7 +216,7 @@ def _plan_retirement(work: _Work) -> EndpointPlan:
         "summary": [f"{_shown(change.previous)} is retired. The cluster uses {_shown(change.target)}."],
     }
     title = f"Retire {_shown(change.previous)}. This cannot be rolled back:"
-    return EndpointPlan(findings, _numbered(title, [*steps, "Delete the record of the change"]), groups, values)
+    return OperationPlan(findings, _numbered(title, [*steps, "Delete the record of the change"]), groups, values=values)
 
 
 def _is_switched(work: _Work) -> bool:
@@ -238,17 +225,18 @@ def _is_switched(work: _Work) -> bool:
     return work.change.stage == SWITCHED and not any(without_previous.steps())
 
 
-def plan_endpoint(facts: EndpointFacts, request: EndpointRequest) -> EndpointPlan:
+def plan_endpoint(facts: EndpointFacts, request: EndpointRequest) -> OperationPlan:
+    """The names of the plan's groups lack PREFIX."""
     if findings := list(checks.check_machines(facts, request)):
-        return EndpointPlan(findings)
+        return OperationPlan(findings)
     change = choose_change(facts, request.target)
     if change is None:
-        return EndpointPlan([_third_endpoint(one, request) for one in filter(None, [facts.recorded])])
+        return OperationPlan([_third_endpoint(one, request) for one in filter(None, [facts.recorded])])
     work = _Work(facts, request, change)
     if change.stage == RETIRING or (request.retire and _is_switched(work)):
         return _plan_retirement(work)
     plan = _plan_switch(work)
     if request.retire and plan.groups:
         step = f"Switch to it first: {playbook_command('change_endpoint', inventory=request.inventory)}"
-        return EndpointPlan([fatal("", checks.CHECK, f"the cluster does not use {_shown(change.target)} yet", step)])
+        return OperationPlan([fatal("", checks.CHECK, f"the cluster does not use {_shown(change.target)} yet", step)])
     return plan

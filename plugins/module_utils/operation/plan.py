@@ -33,8 +33,8 @@ class OperationPlan:
     inputs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     # Values for the whole run, which the playbook reads from the result's `plan`.
     values: Mapping[str, Any] = field(default_factory=dict)
-    # The groups whose plays only read, and so also run in check mode.
-    read_only_groups: Sequence[str] = ()
+    # The groups whose plays also run in check mode.
+    check_mode_groups: Sequence[str] = ()
 
     @property
     def is_refused(self) -> bool:
@@ -42,6 +42,10 @@ class OperationPlan:
 
     def with_findings(self, findings: Iterable[Finding]) -> OperationPlan:
         return replace(self, findings=[*self.findings, *findings])
+
+    def unless_refused(self) -> OperationPlan:
+        """For a plan whose steps would mislead once it is refused: only its findings remain."""
+        return OperationPlan(self.findings) if self.is_refused else self
 
     def text(self, width: int = 120) -> str:
         printed: list[str] = []
@@ -56,7 +60,9 @@ class OperationPlan:
         """The loop of tasks/schedule.yml. A refused plan has no members."""
         if self.is_refused:
             return []
-        groups = {name: hosts for name, hosts in self.groups.items() if not check_mode or name in self.read_only_groups}
+        groups = {
+            name: hosts for name, hosts in self.groups.items() if not check_mode or name in self.check_mode_groups
+        }
         return members_of(groups, self.inputs)
 
 

@@ -152,14 +152,7 @@ class _Planner:
         }
 
     def inputs(self) -> dict[str, dict[str, Any]]:
-        balancers = [balancer.name for balancer in self.snapshot.balancers]
-        control_planes = self.snapshot.names(CONTROL_PLANE)
-        # The only control plane stays in HAProxy, because kubeadm reaches the API through the VIP.
-        drain_on = balancers if len(control_planes) > 1 else []
-        return {
-            **{machine.name: {"role": WORKER, "balancers": [], "drain_on": []} for machine in self.snapshot.nodes},
-            **{name: {"role": CONTROL_PLANE, "balancers": balancers, "drain_on": drain_on} for name in control_planes},
-        }
+        return {node.name: {"role": node.role} for node in self.nodes}
 
     def values(self) -> dict[str, Any]:
         order, repository = self.order, self.request.image_repository

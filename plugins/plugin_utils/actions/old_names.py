@@ -44,6 +44,8 @@ RESULTS: dict[str, dict[tuple[str, ...], str]] = {
     "upgrade_plan": {("plan", "has_work"): "works"},
     "restore_plan": {("plan", "confirmation"): "words", ("plan", "report"): "told", ("plan", "confirmed"): "works"},
 }
+# The steps whose `members` have one entry for each host and group, with the group's name in `group`.
+ONE_GROUP_PER_MEMBER = ("encryption_plan", "endpoint_plan", "pod_network_plan", "renewal_plan", "upgrade_etcd_plan")
 # Old variable of a role, new variable. The lookup `renamed` reads the old one in the default of the new one.
 VARIABLES = {
     "etcd_renew_every": "etcd_renew_all",
@@ -106,6 +108,10 @@ def add_old_results(module: str, result: dict[str, Any]) -> dict[str, Any]:
             inner = inner.get(key) or {}
         if new in inner:
             inner[old] = inner[new]
+    if module in ONE_GROUP_PER_MEMBER and "members" in result:
+        result["members"] = [
+            {**member, "groups": [group], "group": group} for member in result["members"] for group in member["groups"]
+        ]
     return result
 
 

@@ -5,13 +5,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 
@@ -31,11 +28,3 @@ class PlanAction(StepAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         raise NotImplementedError
-
-    def report_findings(self, findings: Sequence[Finding], hosts: int) -> dict[str, Any]:
-        """Print the findings, if there are any. The result is a failure if one of them is fatal."""
-        is_refused = any(finding.level == FATAL for finding in findings)
-        if findings:
-            show_findings(self._display, findings, hosts)
-        failure = {"failed": True, "msg": text_tables.failure_text(findings)} if is_refused else {}
-        return {**failure, "findings": [finding.as_dict() for finding in findings]}

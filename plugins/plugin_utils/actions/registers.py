@@ -64,6 +64,14 @@ CERTIFICATE_METRICS = "__kube_certificates_metrics"
 MONITORING_FACTS = "__kube_monitor_node"
 THANOS_FACTS = "__thanos_info"
 
+# tasks/inspect.yml. Its tasks that run once register their result on every host of the play.
+LAYOUT = "__cluster"
+INSPECTED_API = "__inspected_api"
+INSPECTED_ETCD = "__inspected_etcd"
+INSPECTED_BALANCERS = "__inspected_balancers"
+INSPECTED_DRAINS = "__inspected_drains"
+ADDON_GATES = "__addon_gates"
+
 # Rolling changes.
 MACHINE_STATE = "__machine"
 BALANCER_STATE = "__kube_lb_seen"

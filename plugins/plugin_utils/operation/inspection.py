@@ -26,6 +26,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
     Taint,
     Workloads,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
@@ -127,3 +129,33 @@ def inventory_of(task_vars: Mapping[str, Any]) -> tuple[str, ...]:
 def host_results(task_vars: Mapping[str, Any], names: Sequence[str], register: str) -> dict[str, Result]:
     """What each of these hosts has registered under this name."""
     return {name: plain(result_of(untemplated(task_vars["hostvars"], name), [register])) for name in names}
+
+
+def _registered(task_vars: Mapping[str, Any], register: str) -> Result:
+    result: Result = plain(result_of(task_vars, [register]))
+    return {} if result.get("skipped") else result
+
+
+def read_inspection(task_vars: Mapping[str, Any]) -> Inspection:
+    """Nodes and load balancers always count, so one that the play has lost is reported instead of being forgotten."""
+    layout = result_of(task_vars, [registers.LAYOUT])
+    names = {*task_vars["ansible_play_hosts_all"], *layout["nodes"], *layout["load_balancers"]}
+    roles = {name: own for name, own in plain(layout["host_roles"]).items() if name in names}
+    queries = _registered(task_vars, registers.INSPECTED_BALANCERS).get("results") or []
+    return Inspection(
+        roles,
+        hosts=host_results(task_vars, list(roles), registers.PREFLIGHT_FACTS),
+        api=_registered(task_vars, registers.INSPECTED_API),
+        api_urls=plain(layout["control_plane_urls"]),
+        etcd=_registered(task_vars, registers.INSPECTED_ETCD),
+        etcd_hosts=plain(layout["etcd_hosts"]),
+        balancers={query[query["ansible_loop_var"]]: query for query in queries},
+        blocked_pods=_registered(task_vars, registers.INSPECTED_DRAINS).get("blocked") or (),
+        addons=_registered(task_vars, registers.ADDON_GATES),
+        vip=endpoint_of(layout["vip_url"])[0],
+        inventory=inventory_of(task_vars),
+    )
+
+
+def read_snapshot(task_vars: Mapping[str, Any]) -> ClusterSnapshot[Machine]:
+    return read_inspection(task_vars).snapshot()

@@ -6,18 +6,70 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, ClassVar
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import ClusterSnapshot, Machine
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import (
+    OptionVariables,
+    running_playbook,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 
 
-class OperationStep(PlanAction):
+class PlaybookStep(PlanAction):
+    """A step that reads the shared options of the running playbook, so that its task need not pass them."""
+
+    SPEC: ClassVar[dict[str, Any]] = {}
+
+    def option(self, name: str, task_vars: Mapping[str, Any]) -> Any:
+        """Return the option's value or its default. None if it has neither, or if the playbook does not declare it."""
+        playbook = running_playbook(task_vars)
+        declared = specs.accepted_options(playbook).get(name)
+        if declared is None:
+            return None
+        given = OptionVariables(task_vars, read_extra_variables(self._loader))
+        return given.value(name, playbook, playbook, self._templar.template, declared.get("default"))
+
+    def selection(self, task_vars: Mapping[str, Any]) -> tuple[str, ...] | None:
+        """The option `nodes`. An empty value stays an empty name, so that the plan refuses it."""
+        nodes = self.option("nodes", task_vars)
+        return None if nodes is None else tuple(as_names(nodes)) or ("",)
+
+    def roll_options(self, snapshot: ClusterSnapshot[Machine], task_vars: Mapping[str, Any]) -> RollOptions:
+        hostvars = task_vars["hostvars"]
+        return RollOptions(
+            nodes=self.selection(task_vars),
+            until=str(self.option("roll_until", task_vars) or ""),
+            allow_downtime=bool(self.option("allow_downtime", task_vars)),
+            pools=read_pools(snapshot.by_name, task_vars),
+            drain_policy=self.option("drain_policy", task_vars) or "fail",
+            drain_warnings=[finding for node in snapshot.nodes for finding in drain_warnings([node.name], hostvars)],
+        )
+
+
+class OperationStep(PlaybookStep):
     """Prints the plan that `plan_operation` returns, and fails if one of its findings is fatal.
+
+    The step of a rolling operation needs no more than this, after tasks/inspect.yml:
+
+        class Step(OperationStep):
+            def plan_operation(self, _options, task_vars):
+                snapshot = read_snapshot(task_vars)
+                options = self.roll_options(snapshot, task_vars)
+                return plan_roll(snapshot, options, snapshot.nodes, title="Trim the disks", step="run fstrim")
+
+    The playbook registers the result as __plan, and imports tasks/schedule.yml.
 
     Results:
         findings: The warnings and the fatal problems.

@@ -5,13 +5,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PLAYBOOK_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
@@ -110,3 +113,14 @@ class OptionVariables:
             if not has_name:
                 return next((alias for alias in option.get("aliases", ()) if alias in self.variables), "")
         return next(iter(self.candidates(name, option)), "")
+
+    def value(self, name: str, owner: str, running: str, render: Callable[[Any], Any], unset: Any) -> Any:
+        """Return the value that the user has given the option, or else `unset`. render: evaluates a template."""
+        option, spelling = specs.find_option(owner, name), self.spelling(name, owner, running)
+        if not spelling:
+            return unset
+        value = normalized(spelling, option, plain(render(self.variables[spelling])))
+        # `nodes=all` overrides the selection in a shared file.
+        if spelling == "nodes" and value == "all" == option.get("default_text"):
+            return unset
+        return boolean(value) if option["type"] == "bool" else value

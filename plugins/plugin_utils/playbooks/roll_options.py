@@ -18,6 +18,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ROLL_OPTIONS, ROLL_PENDING
 
 PENDING_FILE = paths.AFTER_TASKS_DUE
+# The playbook options that tasks/roll/options.yml reads.
+POOL_OPTIONS = ("roll_pools", "roll_only", "roll_batch", "roll_batches", "roll_before_tasks", "roll_after_tasks")
 PLAY_KEYS = {"hosts", "import_playbook", "ansible.builtin.import_playbook"}
 
 

@@ -14,6 +14,7 @@ from ansible import constants
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import KeyPlan, plan_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.play_groups import InventoryHosts, group_members
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import RecoverPlan
@@ -114,6 +115,7 @@ class InPlacePlanAction(StepAction):
         # Without groups, the plays that change something have no hosts in check mode.
         groups = plan["groups"] if effects else {}
         result.update(changed=False, plan=plain({**plan, "groups": groups, "group_members": group_members(groups)}))
+        result["members"] = members_of(groups)
         if plan["refusals"]:
             refusal = RefusedError(
                 self.REFUSED,

@@ -11,6 +11,7 @@ Options:
     followers: The etcd members that are not the leader.
 
 Results:
+    members: The loop of tasks/schedule.yml.
     hosts: The hosts that take the backup.
 """
 
@@ -21,6 +22,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_choice import best_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
 SPEC: dict[str, Any] = {
@@ -48,4 +50,5 @@ class Step(PlanAction):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        return {"hosts": backup_hosts(options["cluster"], options["hosts"], options["followers"])}
+        hosts = backup_hosts(options["cluster"], options["hosts"], options["followers"])
+        return {"hosts": hosts, "members": members_of({"kube_backup_take": hosts})}

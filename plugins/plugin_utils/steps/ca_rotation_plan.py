@@ -29,7 +29,9 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import plan_rotation
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
 SPEC: dict[str, Any] = {
     "roles": {"type": "dict", "required": True},
@@ -42,10 +44,10 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(PlanAction):
+class Step(OperationStep):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         # ansible-test imports plugins where the cryptography package is not installed.
         from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import host_results, keyring  # noqa: PLC0415 - see above
 
@@ -55,7 +57,7 @@ class Step(PlanAction):
             subjects=tuple(name.strip() for name in options["subjects"]),
             mode=options["mode"] or "",
             token_secrets=options["reissue_secrets"],
-            inventory=tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or []),
+            inventory=inventory_of(task_vars),
             **{name: options[name] for name in ("drop", "rollback", "force")},
         )
         plan = plan_rotation(facts, request)
@@ -65,8 +67,4 @@ class Step(PlanAction):
             found = keyring.check_targets(plan.values["mode"], current, own)
             supplied = [f"The new {subject} CA comes from the inventory." for subject in own]
             plan = replace(plan, findings=[*plan.findings, *found], lines=[*plan.lines, *supplied])
-        result = self.report_findings(plan.findings, len(facts.machines))
-        if plan.is_refused:
-            return result
-        self._display.display("\n".join(plan.lines))
-        return result | {"plan": dict(plan.values), "members": [] if self._task.check_mode else list(plan.members)}
+        return plan.unless_refused()

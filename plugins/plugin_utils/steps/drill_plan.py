@@ -32,6 +32,7 @@ Options:
     closed_gates: `addon_gate#module:closed`.
 
 Results:
+    members: The loop of tasks/schedule.yml. Empty in check mode.
     plan: The drill, its target machine, its duration, the expected outage, and all checks.
     peers: The control planes other than the target machine.
     standby_balancers: The load balancers that must be able to take over. Empty unless the drill stops a load balancer.
@@ -63,8 +64,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import 
     plan_drill,
     plan_text,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drills.facts import collect
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.table import table
 
@@ -95,18 +97,10 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
-    """Runs on the controller and connects to nothing."""
+class Step(PlanAction):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        try:
-            return result | {"changed": False, **self._plan(options, task_vars or {})}
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
-
-    def _plan(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
+    def plan(self, options: dict[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
         roles = {CONTROL_PLANE: "control_planes", WORKER: "workers", LOAD_BALANCER: "balancers"}
         hosts = {role: options[name] for role, name in roles.items()}
         hosts[NODE] = list(dict.fromkeys([*hosts[CONTROL_PLANE], *hosts[WORKER]]))
@@ -139,6 +133,7 @@ class Step(StepAction):
         balancers = options["balancers"] if drill.role == LOAD_BALANCER else []
         return {
             "plan": plan.as_dict(),
+            "members": members_of({"kube_drill": [] if self._task.check_mode else [plan.host]}),
             "peers": [name for name in options["control_planes"] if name != plan.host],
             "standby_balancers": [name for name in balancers if name != plan.host],
         }

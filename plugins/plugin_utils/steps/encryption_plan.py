@@ -38,17 +38,16 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import plan as rotation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     ENCRYPTION_KEYS,
     ROTATION_STOPPED_PODS,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.encryption import enabling
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.encryption.host_results import key_results, parse_keys
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
 SPEC: dict[str, Any] = {
     "operation": {"type": "str", "choices": ["rotate", "enable"], "default": "rotate"},
@@ -98,37 +97,34 @@ def decide(given: Mapping[str, Any], hostvars: Mapping[str, Any]) -> tuple[dict[
     return {}, []
 
 
-def schedule(groups: Mapping[str, Sequence[str]], hosts: Sequence[str], hostvars: Mapping[str, Any]) -> dict[str, Any]:
-    """Add the groups of the plays between the restarts, and detect whether an interrupted run stopped an API server."""
+def all_groups(groups: Mapping[str, Sequence[str]], hosts: Sequence[str]) -> dict[str, Sequence[str]]:
+    """Add the groups of the plays between the restarts."""
     dropping = groups.get("kube_rotate_drop", ())
     return {
-        "members": group_members(
-            {
-                **groups,
-                "kube_rotate_promote_check": hosts if groups.get("kube_rotate_promote") else (),
-                "kube_rotate_rewrite": hosts if dropping else (),
-                "kube_rotate_report": dropping[:1],
-            }
-        ),
-        "interrupted": any(result_of(hostvars[name], [ROTATION_STOPPED_PODS]).get("held") for name in hosts),
+        **groups,
+        "kube_rotate_promote_check": hosts if groups.get("kube_rotate_promote") else (),
+        "kube_rotate_rewrite": hosts if dropping else (),
+        "kube_rotate_report": dropping[:1],
     }
 
 
-class Step(StepAction):
-    """Prints the plan. Fails when the next stage is not safe."""
+class Step(OperationStep):
+    """Fails when the next stage is not safe. Only the first stage has a plan."""
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, given = self.validate_argument_spec(SPEC)
-        planner = enabling.decide if given["operation"] == "enable" else decide
-        try:
-            plan, lines = planner(given, (task_vars or {})["hostvars"])
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
-        if lines:
-            self._display.display("\n".join(lines))
-        if self._task.check_mode and plan:
-            plan["groups"] = {}
-        if plan:
-            result |= schedule(plan["groups"], plain(given["hosts"]), (task_vars or {})["hostvars"])
-        return result | {"changed": False, "plan": plan}
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        hostvars, hosts = task_vars["hostvars"], options["hosts"]
+        planner = enabling.decide if options["operation"] == "enable" else decide
+        values, lines = planner(options, hostvars)
+        if not values:
+            if lines:
+                self._display.display("\n".join(lines))
+            return {"plan": {}}
+        groups = all_groups(values["groups"], hosts)
+        if self._task.check_mode:
+            values["groups"] = {}
+        interrupted = any(result_of(hostvars[name], [ROTATION_STOPPED_PODS]).get("held") for name in hosts)
+        return self.present(OperationPlan(lines=lines, groups=groups, values=values), task_vars) | {
+            "interrupted": interrupted
+        }

@@ -29,6 +29,7 @@ Results:
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address, parse_address
@@ -45,12 +46,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import PREFIX, plan_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import Endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import vrid
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ENDPOINT_STATE
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 SPEC: dict[str, Any] = {
@@ -73,7 +75,7 @@ def read_machine(name: str, roles: list[str], hostvars: Mapping[str, Any]) -> En
     result = plain(result_of(untemplated(hostvars, name), [ENDPOINT_STATE]))
     if "endpoint" not in result:
         return EndpointMachine(name, tuple(roles), problem=problem_of(result)[1])
-    return EndpointMachine(name, tuple(roles), address_of(name, hostvars[name]), **result["endpoint"])
+    return EndpointMachine(name, tuple(roles), address=address_of(name, hostvars[name]), **result["endpoint"])
 
 
 def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endpoint:
@@ -87,10 +89,14 @@ def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endp
     return Endpoint(vip, options["port"], with_port(options["endpoint"], options["port"]), router)
 
 
-class Step(PlanAction):
+class Step(OperationStep):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        plan = self.plan_operation(options, task_vars)
+        return {"plan": dict(plan.values)} if options["preview"] else self.present(plan.unless_refused(), task_vars)
+
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         hostvars = task_vars["hostvars"]
         machines = [
             read_machine(name, roles, hostvars)
@@ -100,17 +106,10 @@ class Step(PlanAction):
         request = EndpointRequest(
             read_target(options, hostvars),
             **{name: options[name] for name in ("retire", "force", "certificate_names", "provider", "uses_proxy")},
-            inventory=tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or []),
+            inventory=inventory_of(task_vars),
         )
         facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"])
         plan = plan_endpoint(facts, request)
-        if options["preview"]:
-            return {"plan": dict(plan.values)}
-        result = self.report_findings(plan.findings, len(machines))
-        if plan.is_refused:
-            return result
-        self._display.display("\n".join(plan.lines))
+        groups = {f"{PREFIX}{name}": hosts for name, hosts in plan.groups.items()}
         # In check mode, only site's preflight follows.
-        groups = {name: hosts for name, hosts in plan.groups.items() if name == "checked" or not self._task.check_mode}
-        members = group_members({f"{PREFIX}{name}": hosts for name, hosts in groups.items()})
-        return {**result, "plan": dict(plan.values), "members": members}
+        return replace(plan, groups=groups, check_mode_groups=[f"{PREFIX}checked"])

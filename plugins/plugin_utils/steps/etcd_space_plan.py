@@ -9,6 +9,7 @@ Options:
     hosts: The hosts that run an etcd member.
 
 Results:
+    members: The loop of tasks/schedule.yml.
     host: The first host whose member has quorum.
 """
 
@@ -19,6 +20,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ETCD_SPACE_STATUS
@@ -44,4 +46,5 @@ class Step(PlanAction):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        return {"host": member_with_quorum(options["hosts"], task_vars["hostvars"])}
+        host = member_with_quorum(options["hosts"], task_vars["hostvars"])
+        return {"host": host, "members": members_of({"kube_etcd_space": [host]})}

@@ -9,6 +9,7 @@ Options:
     cluster: The `layout` result of `cluster_layout`.
 
 Results:
+    members: The loop of tasks/schedule.yml.
     readers: The addresses of all monitors.
     targets: The address and roles of every host, empty if the play has no monitor.
     ca_host: The control plane that signs the monitors' client certificates.
@@ -21,6 +22,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import monitored_hosts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
@@ -52,11 +54,11 @@ class Step(PlanAction):
         addresses = {str(name): address_of(name, hostvars[name]) for name in task_vars["groups"].get(MONITORS) or []}
         monitors = [name for name in addresses if name in responding]
         control_planes = layout["control_planes"]
+        inputs = {name: monitor_inputs(name, addresses, hostvars[name]) for name in monitors}
         return {
+            "members": members_of({"kube_monitoring_server": monitors}, inputs),
             "readers": sorted(addresses.values()),
             "targets": monitored_hosts(layout, hostvars, layout["monitors"]) if monitors else {},
             "ca_host": [*(name for name in control_planes if name in responding), *control_planes, ""][0],
-            "monitors": [
-                {"name": name, "inputs": monitor_inputs(name, addresses, hostvars[name])} for name in monitors
-            ],
+            "monitors": [{"name": name, "inputs": inputs[name]} for name in monitors],
         }

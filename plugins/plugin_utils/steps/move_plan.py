@@ -29,7 +29,6 @@ from collections.abc import Mapping
 from dataclasses import asdict, fields
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.facts import MoveFacts, MoveRequest, MoveStatus
@@ -39,17 +38,18 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.move.plan import (
     openings_for_both,
     plan_move,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     MOVE_ETCD,
     MOVE_STATUS,
     PREFLIGHT_FACTS,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 
 
@@ -75,10 +75,10 @@ def read_facts(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Move
     )
 
 
-def members(plan: MovePlan, facts: MoveFacts, openings: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """The groups and inputs of each host. Load balancers come first, as in site."""
+def groups_of(plan: MovePlan, facts: MoveFacts, openings: Mapping[str, Any]) -> dict[str, list[str]]:
+    """Load balancers come first, as in site."""
     layout = facts.layout
-    everyone = [*layout.load_balancers, *layout.nodes, *layout.etcd_machines]
+    everyone = list(dict.fromkeys([*layout.load_balancers, *layout.nodes, *layout.etcd_machines]))
     groups = {
         "kube_move": [plan.node],
         "kube_move_firewall": list(openings),
@@ -86,18 +86,10 @@ def members(plan: MovePlan, facts: MoveFacts, openings: Mapping[str, Any]) -> li
         "kube_move_peers": plan.peers,
         "kube_move_site": [] if plan.waiting else everyone,
     }
-    found = [
-        {
-            "name": name,
-            "groups": [group for group, names in groups.items() if name in names],
-            "openings": openings_for_both(facts.hosts[name], openings[name]) if name in openings else [],
-        }
-        for name in dict.fromkeys(everyone)
-    ]
-    return [one for one in found if one["groups"]]
+    return {group: [name for name in everyone if name in names] for group, names in groups.items()}
 
 
-class Step(PlanAction):
+class Step(OperationStep):
     """Prints the findings and the plan. Fails if a finding is fatal."""
 
     SPEC = {  # noqa: RUF012 - a class variable of the base class
@@ -112,19 +104,28 @@ class Step(PlanAction):
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
+        result = super().plan(options, task_vars)
+        for member in result["members"]:
+            member["openings"] = member["inputs"].get("openings", [])
+        return result
+
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+        inventory = inventory_of(task_vars)
         request = MoveRequest(options["node"], options["vip"], options["allow_downtime"], options["policy"], inventory)
         facts = read_facts(options, task_vars)
         plan = plan_move(request, facts)
         findings = [*plan.findings, *drain_warnings([plan.node] if plan.drain else [], task_vars["hostvars"])]
-        show_findings(self._display, findings, len(facts.hosts))
-        result = {"findings": [one.as_dict() for one in findings]}
         if plan.is_refused:
-            return {**result, "failed": True, "msg": text_tables.failure_text(findings)}
-        self._display.display("\n".join(plan.lines()))
+            return OperationPlan(findings)
+        site = options["preflight"]["plan"]
         values = {name: value for name, value in asdict(plan).items() if name != "findings"}
         values["etcd_endpoints"] = etcd_endpoints(plan.node, facts.layout.etcd_hosts, facts.layout.etcd_urls)
-        values["ca_pem"] = options["preflight"]["plan"]["ca_pem"] or facts.hosts[plan.node].kubernetes.ca_pem
-        runs = plan.moves and not self._task.check_mode
-        openings = options["preflight"]["plan"]["openings"]
-        return {**result, "plan": plain(values), "members": members(plan, facts, openings) if runs else []}
+        values["ca_pem"] = site["ca_pem"] or facts.hosts[plan.node].kubernetes.ca_pem
+        if not plan.moves:
+            return OperationPlan(findings, plan.lines(), values=values)
+        groups = groups_of(plan, facts, site["openings"])
+        inputs = {
+            name: {"openings": openings_for_both(facts.hosts[name], site["openings"][name])}
+            for name in groups["kube_move_firewall"]
+        }
+        return OperationPlan(findings, plan.lines(), groups, inputs, values)

@@ -34,10 +34,9 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.migration import (
     MigrationRequest,
     migration_text,
@@ -47,11 +46,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import check_watch, parse_pod_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 
@@ -69,57 +65,46 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
-    """Runs on the controller and connects to nothing."""
+def upgrade_plan(options: Mapping[str, Any]) -> OperationPlan:
+    plan = plan_network_upgrade(parse_networks(options["running"]), parse_pod_network(options["variables"]))
+    return OperationPlan(lines=[plan.text()], values=asdict(plan))
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, validated = self.validate_argument_spec(SPEC)
-        options, inventory = plain(validated), (task_vars or {}).get("ansible_inventory_sources") or []
-        try:
-            check_watch(options["variables"])
-            if options["image_repository"]:
-                result["probe_image"] = probe_image(options["image_repository"], options["variables"]["kube_version"])
-            if options["operation"] == "upgrade":
-                return result | {"changed": False, "plan": self._upgrade(options)}
-            result |= self._migrate(options, tuple(map(str, inventory)), task_vars or {})
-            if self._task.check_mode:
-                result["members"] = []
-            return add_old_results("pod_network_plan", result | {"changed": False})
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
 
-    def _upgrade(self, options: Mapping[str, Any]) -> dict[str, Any]:
-        plan = plan_network_upgrade(parse_networks(options["running"]), parse_pod_network(options["variables"]))
-        self._display.display(plan.text())
-        return asdict(plan)
+def migration_plan(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+    pools = read_pools([*options["control_planes"], *options["workers"]], task_vars)
+    request = MigrationRequest(
+        parse_pod_network(options["variables"]),
+        tuple(options["control_planes"]),
+        tuple(options["workers"]),
+        options["others"],
+        options["last"],
+        inventory_of(task_vars),
+        pools,
+    )
+    running = parse_networks(options["running"])
+    plan = plan_migration(request, running)
+    findings = [*plan.findings, *blocked(options["drains"], plan.nodes, options["policy"])]
+    findings += drain_warnings(plan.nodes, task_vars["hostvars"])
+    if any(finding.level == FATAL for finding in findings):
+        return OperationPlan(findings)
+    lines = [migration_text(plan, running.nodes), *pools.describe(plan.nodes, plan.nodes)]
+    summary = plan.as_dict() | {"serial": pools.serial(plan.nodes)}
+    groups = {
+        "kube_migration_all": request.names if summary["has_work"] else (),
+        "kube_migration_nodes": plan.nodes,
+        "kube_roll_resume": sorted(pools.pending - set(plan.nodes)),
+    }
+    return OperationPlan(findings, lines, groups, values=summary)
 
-    def _migrate(
-        self, options: Mapping[str, Any], inventory: tuple[str, ...], task_vars: Mapping[str, Any]
-    ) -> dict[str, Any]:
-        pools = read_pools([*options["control_planes"], *options["workers"]], task_vars)
-        request = MigrationRequest(
-            parse_pod_network(options["variables"]),
-            tuple(options["control_planes"]),
-            tuple(options["workers"]),
-            options["others"],
-            options["last"],
-            inventory,
-            pools,
-        )
-        running = parse_networks(options["running"])
-        plan = plan_migration(request, running)
-        findings = [*plan.findings, *blocked(options["drains"], plan.nodes, options["policy"])]
-        findings += drain_warnings(plan.nodes, task_vars["hostvars"])
-        is_fatal = any(finding.level == FATAL for finding in findings)
-        show_findings(self._display, findings, len(request.names))
-        if is_fatal:
-            return {"failed": True, "msg": report.failure_text(findings)}
-        self._display.display("\n".join([migration_text(plan, running.nodes), *pools.describe(plan.nodes, plan.nodes)]))
-        summary = plan.as_dict() | {"serial": pools.serial(plan.nodes)}
-        groups = {
-            "kube_migration_all": request.names if summary["has_work"] else (),
-            "kube_migration_nodes": plan.nodes,
-            "kube_roll_resume": sorted(pools.pending - set(plan.nodes)),
-        }
-        return {"plan": summary, "members": group_members(groups)}
+
+class Step(OperationStep):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        check_watch(options["variables"])
+        repository = options["image_repository"]
+        image = {"probe_image": probe_image(repository, options["variables"]["kube_version"])} if repository else {}
+        return super().plan(options, task_vars) | image
+
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+        return migration_plan(options, task_vars) if options["operation"] == "migrate" else upgrade_plan(options)

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan a reboot, a shutdown or a startup from the results that the hosts have registered.
 
+Kept for callers of the released name. The playbooks use `reboot_plan`, `shutdown_plan` and `startup_plan`.
+
 Reads the results of `node_info` and `machine_info` that each host has registered. Prints the findings and the plan.
 Fails if a finding is fatal.
 

@@ -25,6 +25,7 @@ Options:
     snapshot: Path of a snapshot on that host, which is restored instead of the host's own data.
 
 Results:
+    members: The loop of tasks/schedule.yml. Empty in check mode.
     plan: `survivor`; `confirmation`, the text that `acknowledge` has to repeat; `report`, `steps` and `refusals`, lists
         of lines for the user; `fence`, reachable hosts whose etcd is stopped; `others`, all other members;
         `dead_control_planes`; `token` of the new cluster. `groups`, group to hosts, for the plays that carry out the

@@ -60,7 +60,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
@@ -68,9 +67,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpo
     latest_change,
     second_endpoint,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import (
     RemovalInputs,
-    RemovalPlan,
     plan_removal,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.schedule import RemovalSchedule
@@ -79,10 +78,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import e
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import BALANCER_STATE, PREFLIGHT_FACTS
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 SPEC: dict[str, Any] = {
@@ -152,34 +151,24 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
     )
 
 
-class Step(StepAction):
-    """Prints the findings and the plan; fails when any finding is fatal."""
+class Step(OperationStep):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         if not as_names(options["names"]):
-            return result | {
+            return {
                 "failed": True,
                 "msg": "No machine was named. Next: Add -e nodes=NAME, with its exact name",
             }
         if "cluster" not in options["cluster"]:
-            return result | {"failed": True, "msg": f"{UNREADABLE}: {options['cluster'].get('msg')}. Next: {FIX}"}
-        inputs = inputs_of(options, (task_vars or {})["hostvars"])
+            return {"failed": True, "msg": f"{UNREADABLE}: {options['cluster'].get('msg')}. Next: {FIX}"}
+        inputs = inputs_of(options, task_vars["hostvars"])
         plan = plan_removal(inputs)
-        self._show(plan)
-        findings = [finding.as_dict() for finding in plan.findings]
-        result.update(changed=False, findings=findings, plan=plan.as_dict())
+        text = plan_text(plan.steps, plan.request.machines, plan.tolerance, table_width(self._display))
+        result = self.present(OperationPlan(plan.findings, [text], values=plan.as_dict()), task_vars)
         change = latest_change((node.get("kubernetes") or {}).get("endpoint_change") for node in inputs.hosts.values())
         result["second_endpoint"] = second_endpoint(change, inputs.vip, endpoint_of(options["vip_url"])[1])
-        if plan.is_fatal:
-            result.update(failed=True, msg=report.failure_text(plan.findings))
-        else:
-            result["schedule"] = RemovalSchedule(plan, inputs, options["monitors"], self._task.check_mode).as_dict()
+        if not plan.is_fatal:
+            schedule = RemovalSchedule(plan, inputs, options["monitors"], self._task.check_mode).as_dict()
+            result |= {"schedule": schedule, "members": schedule["members"]}
         return result
-
-    def _show(self, plan: RemovalPlan) -> None:
-        width = table_width(self._display)
-        checked = sum(host.facts is not None for host in plan.request.cluster.hosts.values())
-        show_findings(self._display, plan.findings, checked)
-        self._display.display(plan_text(plan.steps, plan.request.machines, plan.tolerance, width))

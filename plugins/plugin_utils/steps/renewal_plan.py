@@ -39,17 +39,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible import constants
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import (
     HostRenewal,
     RenewalPlan,
     host_roles,
     plan_renewal,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     BALANCER_STATE,
@@ -58,9 +55,10 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     RENEWAL_CONTROL_PLANE,
     RENEWAL_ETCD,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
+NEXT_STEP = "Fix this problem, then run the same playbook again. See docs/certificates.md"
 NAMES = {"type": "list", "elements": "str", "default": []}
 SPEC: dict[str, Any] = {
     "hosts": {"type": "dict", "default": {}},
@@ -129,23 +127,21 @@ def kubelet_versions(result: Mapping[str, Any]) -> dict[str, str]:
     return {node["name"]: node["kubelet_version"] for node in nodes if node.get("kubelet_version")}
 
 
-def plan_text(plan: RenewalPlan, *, effects: bool) -> str:
-    """Format the plan for the operator."""
+def operation_plan(plan: RenewalPlan, *, effects: bool) -> OperationPlan:
     title = "WILL BE DONE NOW" if plan.can_start and effects else "WOULD BE DONE" if plan.can_start else "FOUND"
-    lines = ["", f"CERTIFICATES: {title}", *(f"  {line}" for line in plan.report)]
-    if plan.refusals:
-        lines += ["REFUSED, NOTHING WAS CHANGED", *(f"  {line}" for line in plan.refusals)]
-    return "\n".join([*lines, ""])
+    return OperationPlan(
+        findings=[fatal("", "certificates", refusal, NEXT_STEP) for refusal in plan.refusals],
+        lines=["", f"CERTIFICATES: {title}", *(f"  {line}" for line in plan.report), ""],
+        groups=plan.groups,
+        values=plan.as_dict(),
+    )
 
 
-class Step(StepAction):
-    """Prints the findings and the plan. Fails if the renewal is not safe."""
+class Step(OperationStep):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        hostvars = (task_vars or {})["hostvars"]
-        options = plain(options)
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        hostvars = task_vars["hostvars"]
         hosts = options["hosts"] or host_roles(options["control_planes"], options["etcd_hosts"], options["workers"])
         # These tasks ran once, and their result is registered on every host of the play.
         etcd, cluster = (self._first(hostvars, hosts, options[f"{what}_register"]) for what in ("etcd", "cluster"))
@@ -158,25 +154,11 @@ class Step(StepAction):
             for name, roles in hosts.items()
         ]
         plan = plan_renewal(renewals, etcd_leader(etcd), api_error(cluster))
-        color = constants.COLOR_ERROR if plan.refusals else constants.COLOR_OK
-        self._display.display(plan_text(plan, effects=not self._task.check_mode), color=color)
-        result.update(
-            changed=False,
-            plan=plan.as_dict(),
-            members=[] if self._task.check_mode else group_members(plan.groups),
-            kubeconfig_host=responding_control_plane(renewals),
-            kubelet_versions=kubelet_versions(cluster),
-        )
-        add_old_results("renewal_plan", result)
-        if plan.refusals:
-            refusal = RefusedError(
-                "The certificates cannot be renewed now; nothing was changed",
-                where="; ".join(sorted(hosts)),
-                found="; ".join(plan.refusals),
-                next_step="Fix these problems, then run the same playbook again. See docs/certificates.md",
-            )
-            result.update(failed=True, **refusal.result())
-        return result
+        result = self.present(operation_plan(plan, effects=not self._task.check_mode), task_vars)
+        return result | {
+            "kubeconfig_host": responding_control_plane(renewals),
+            "kubelet_versions": kubelet_versions(cluster),
+        }
 
     @staticmethod
     def _first(hostvars: Mapping[str, Any], hosts: Mapping[str, Any], register: str) -> dict[str, Any]:

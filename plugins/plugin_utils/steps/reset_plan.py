@@ -16,6 +16,7 @@ Options:
     cni_files: Additional files in `/etc/cni/net.d` to delete, separated by commas.
 
 Results:
+    schedule: `members` as the loop of tasks/schedule.yml.
     hosts: The hosts to reset.
     members: `hosts`, and the monitors if the whole cluster is reset.
     cni_files: `cni_files` as a list.
@@ -24,12 +25,13 @@ Results:
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.request import parse_request
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
 SPEC: dict[str, Any] = {
     "names": {"type": "str", "required": True},
@@ -42,22 +44,18 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
-    """Runs on the controller and connects to nothing."""
+class Step(PlanAction):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        try:
-            request = parse_request(
-                options["names"], options["confirm"], options["cluster"], options["hosts"], options["balancers"]
-            )
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
-        return result | {
-            "changed": False,
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        request = parse_request(
+            options["names"], options["confirm"], options["cluster"], options["hosts"], options["balancers"]
+        )
+        members = request.with_monitors(options["monitors"])
+        return {
             "hosts": list(request.hosts),
             "whole": request.whole_cluster,
-            "members": request.with_monitors(options["monitors"]),
+            "members": members,
+            "schedule": members_of({"kube_reset": members}),
             "cni_files": as_names(options["cni_files"]),
         }

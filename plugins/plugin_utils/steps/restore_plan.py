@@ -29,6 +29,7 @@ Options:
     cluster: Name of the cluster, which is compared with the one in the snapshot's file name.
 
 Results:
+    members: The loop of tasks/schedule.yml. Empty in check mode.
     plan: `confirmation`, the text that `acknowledge` has to repeat; `report`, `steps` and `refusals`, lists of lines
         for the user. `source`, `path` and `sha256` of the snapshot (`source` is its host). `members`, name to peer URL,
         and `token` of the new cluster. The hosts that the snapshot is copied to (`copies`), that restore it

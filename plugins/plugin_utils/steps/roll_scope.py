@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Select the hosts that a rolling change checks and restarts.
 
+Kept for callers of the released name. The playbooks use `inspection_scope`.
+
 Runs before `upgrade_plan`, and reads the facts that the hosts have registered.
 
 Options:

@@ -19,10 +19,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.filter.etcd_status import etcd_upgrade_refusal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.checks import AGAIN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.group_members import group_members
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 
 SPEC: dict[str, Any] = {
@@ -31,10 +33,10 @@ SPEC: dict[str, Any] = {
 }
 
 
-def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str, pools: Pools | None = None) -> dict[str, Any]:
+def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str, pools: Pools | None = None) -> OperationPlan:
     """The leader goes last, so that the upgrade causes only one election."""
     if refusal := etcd_upgrade_refusal(etcd, version):
-        return {"failed": True, "msg": refusal}
+        return OperationPlan([fatal("", "etcd", refusal.removesuffix(f", {AGAIN}"), f"Fix this problem, {AGAIN}")])
     outdated = [member for member in etcd["members"] if member["version"] != component(version, "etcd")]
     names = [member["name"] for member in sorted(outdated, key=lambda member: bool(member["leader"]))]
     pools = pools or Pools()
@@ -44,18 +46,14 @@ def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str, pools: Pools | None
         "kube_upgrade_etcd_snapshot": names[:1],
         "kube_roll_resume": sorted(pools.pending - set(names)),
     }
-    return {"members": group_members(groups)}
+    title = f"Upgrade etcd to {component(version, 'etcd')}, one member at a time"
+    lines = [f"{title}: {', '.join(names) or 'nothing to do'}.", *pools.describe((), names)]
+    return OperationPlan(lines=lines, groups=groups, check_mode_groups=list(groups))
 
 
-class Step(PlanAction):
+class Step(OperationStep):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         pools = read_pools(task_vars.get("ansible_play_hosts") or (), task_vars)
-        result = plan_etcd_upgrade(options["etcd"], options["version"], pools)
-        if "members" in result:
-            names = [member["name"] for member in result["members"] if member["group"] == "kube_upgrade_etcd"]
-            title = f"Upgrade etcd to {component(options['version'], 'etcd')}, one member at a time"
-            lines = [f"{title}: {', '.join(names) or 'nothing to do'}.", *pools.describe((), names)]
-            self._display.display("\n".join(lines))
-        return result
+        return plan_etcd_upgrade(options["etcd"], options["version"], pools)

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan an upgrade, and print the findings and the plan. Changes nothing.
 
+Kept for callers of the released name. The playbooks use `node_operation_plan`.
+
 Prints all findings in one table, then the steps with the versions before and after, and the capacity that remains
 available during each step. Fails if a finding is fatal. Changes nothing on any host. Detects completed work from the
 running versions, so that an interrupted upgrade can resume. Reads the results that hosts have registered as
@@ -53,8 +55,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ansible.module_utils.parsing.convert_bool import boolean
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
@@ -81,6 +81,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspectio
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.node_operation_plan import restricting_oom_score
 
 LIST = {"type": "list", "elements": "str", "default": []}
 MAPPING = {"type": "dict", "default": {}}
@@ -140,11 +141,7 @@ def inspection_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> I
 def operation_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> NodeOperation:
     version = str(parse_version(options["version"], "kube_version"))
     if options["runtime_only"]:
-        restricted = [
-            name
-            for name in (*options["control_planes"], *options["workers"])
-            if boolean(hostvars[name].get("containerd_restrict_oom_score_adj"), strict=False)
-        ]
+        restricted = restricting_oom_score([*options["control_planes"], *options["workers"]], hostvars)
         return ContainerdUpgrade(version, options["containerd"], options["restart"], restricted)
     if options["settings_only"]:
         return RollingRestart(version, options["restart"])
@@ -175,6 +172,16 @@ def _entries(plan: OperationPlan, groups: tuple[str, ...]) -> list[dict[str, Any
     return [{"name": member["name"], "groups": member["groups"]} for member in members]
 
 
+def _inputs(options: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
+    control_planes, balancers = options["control_planes"], options["balancers"]
+    # The only control plane stays in HAProxy, because kubeadm reaches the API through the VIP.
+    drain_on = balancers if len(control_planes) > 1 else []
+    return {
+        **{name: {"role": WORKER, "balancers": [], "drain_on": []} for name in options["workers"]},
+        **{name: {"role": CONTROL_PLANE, "balancers": balancers, "drain_on": drain_on} for name in control_planes},
+    }
+
+
 class Step(OperationStep):
     SPEC = SPEC
 
@@ -186,4 +193,8 @@ class Step(OperationStep):
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         plan = plan_upgrade(inspection_of(options, task_vars).snapshot(), request_of(options, task_vars))
         helpers = [entry for group in HELPER_GROUPS for entry in _entries(plan, (group,))]
-        return replace(plan, values={**plan.values, "members": _entries(plan, NODE_GROUPS), "helpers": helpers})
+        return replace(
+            plan,
+            inputs=_inputs(options),
+            values={**plan.values, "members": _entries(plan, NODE_GROUPS), "helpers": helpers},
+        )

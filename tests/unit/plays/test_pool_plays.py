@@ -63,7 +63,9 @@ def steps(plays: Rehearsal) -> list[str]:
 
 def test_pools_go_in_order_with_their_batch_size_between_the_task_files(plays: Rehearsal) -> None:
     # The dry run must not evaluate anything in the task.
-    before = hook(plays, "before", delegate_to="{{ __roll.role and inventory_hostname }}", loop="{{ [__roll.role] }}")
+    before = hook(
+        plays, "before", delegate_to="{{ __inputs.role and inventory_hostname }}", loop="{{ [__inputs.role] }}"
+    )
     play(
         plays,
         roll_only="ingress,general",

@@ -27,6 +27,8 @@ def running(tmp_path: Path, version: str) -> Rehearsal:
     }
     for name, told in plays.answers["node_info"].items():
         told["node"]["kubernetes"] = {**told["node"]["kubernetes"], **nodes.get(name, {}).get("kubernetes", {})}
+        if name in PLANES:
+            told["node"]["etcd"] = etcd
     plays.answers |= {
         "cluster_info": {"*": {"cluster": cluster}},
         "etcd_info": {"*": etcd},
@@ -133,7 +135,7 @@ def test_a_whole_upgrade_ends_with_the_addons_and_the_record(plays: Rehearsal) -
     plays.answers["cluster_info"]["*"] = [before, {"cluster": cluster_result(NEW)}]
     plays.answers["kubeadm"] = {"*": {}}
     assert plays.play("upgrade", "-e", f"kube_version={NEW}") == 0, plays.output
-    assert drained(plays) == [(node, None) for node in (None, "cp2", "cp3", "cp1", "w1")]
+    assert drained(plays) == [(node, "fail") for node in (None, "cp2", "cp3", "cp1", "w1")]
     assert len([call for call in plays.of("cluster_info") if call.arguments.get("addons")]) == 1
     (patch,) = plays.of("host_config")[-1].arguments["files"]
     (config,) = plays.of("kubeadm")[-1].arguments["config"]
@@ -162,7 +164,7 @@ def test_containerd_is_upgraded_only_on_outdated_nodes(plays: Rehearsal) -> None
     for name, answer in plays.answers["node_info"].items():
         answer["node"]["kubernetes"]["containerd_version"] = "2.3.7" if name == "w1" else component(OLD, "containerd")
     assert plays.play("upgrade_containerd") == 0, plays.output
-    assert drained(plays) == [(None, None), ("w1", None)]
+    assert drained(plays) == [(None, "fail"), ("w1", "fail")]
     assert [call.host for call in plays.of("bundle_files")] == ["w1", "w1"], "one check of the bundle, one install"
     assert not plays.of("kubeadm")
 

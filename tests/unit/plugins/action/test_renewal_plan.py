@@ -13,7 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.renewal_plan 
     draining_balancers,
     etcd_leader,
     host_renewal,
-    plan_text,
+    operation_plan,
 )
 from tests.unit.fake_renewal_host import FakeRenewalHost
 
@@ -60,12 +60,12 @@ def test_leader_and_unreachable_api() -> None:
 
 def test_plan_is_printed_first() -> None:
     plan = plan_renewal([host_renewal("cp1", STACKED, seen())])
-    assert "CERTIFICATES: WILL BE DONE NOW\n  cp1: renew apiserver" in plan_text(plan, effects=True)
-    assert "CERTIFICATES: WOULD BE DONE" in plan_text(plan, effects=False)
-    assert "REFUSED, NOTHING WAS CHANGED\n  no API server can be used" in plan_text(
-        plan_renewal([host_renewal("cp1", STACKED, {**seen(), "__renewal_plane": {}})], api_error="silence"),
-        effects=True,
-    )
+    assert "CERTIFICATES: WILL BE DONE NOW\n  cp1: renew apiserver" in operation_plan(plan, effects=True).text()
+    assert "CERTIFICATES: WOULD BE DONE" in operation_plan(plan, effects=False).text()
+    down = plan_renewal([host_renewal("cp1", STACKED, {**seen(), "__renewal_plane": {}})], api_error="silence")
+    refused = operation_plan(down, effects=True)
+    assert (refused.is_refused, refused.members()) == (True, [])
+    assert refused.findings[0].found.startswith("no API server can be used")
 
 
 def test_registers_can_have_other_names() -> None:

@@ -58,6 +58,7 @@ def test_the_plan_names_the_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
         "hosts": ["w1"],
         "whole": False,
         "members": ["w1"],
+        "schedule": [{"name": "w1", "groups": ["kube_reset"], "inputs": {}}],
         "cni_files": [],
     }
 

@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.etcd_space_plan import member_with_quorum
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_etcd_plan import plan_etcd_upgrade
 
@@ -25,18 +26,24 @@ def member(name: str, version: str = OUTDATED, **more: Any) -> dict[str, Any]:
 
 def test_outdated_members_are_upgraded_with_the_leader_last() -> None:
     plan = plan_etcd_upgrade({"members": [member("e1", leader=True), member("e2", TARGET), member("e3")]}, VERSION)
-    assert [(one["group"], one["name"]) for one in plan["members"]] == [
-        ("kube_upgrade_etcd", "e3"),
-        ("kube_upgrade_etcd", "e1"),
-        ("kube_upgrade_etcd_snapshot", "e3"),
+    assert (plan.groups["kube_upgrade_etcd"], plan.groups["kube_upgrade_etcd_snapshot"]) == (["e3", "e1"], ["e3"])
+    assert plan_etcd_upgrade({"members": [member("e1", TARGET)]}, VERSION).members() == []
+
+
+def test_the_released_result_has_one_group_in_each_member() -> None:
+    plan = plan_etcd_upgrade({"members": [member("e1", leader=True), member("e3")]}, VERSION)
+    result = add_old_results("upgrade_etcd_plan", {"members": plan.members()})
+    assert [(member["name"], member["group"]) for member in result["members"]] == [
+        ("e3", "kube_upgrade_etcd"),
+        ("e3", "kube_upgrade_etcd_snapshot"),
+        ("e1", "kube_upgrade_etcd"),
     ]
-    assert plan_etcd_upgrade({"members": [member("e1", TARGET)]}, VERSION) == {"members": []}
 
 
 def test_an_unhealthy_member_stops_the_upgrade() -> None:
     plan = plan_etcd_upgrade({"members": [member("e1"), member("e2", healthy=False)]}, VERSION)
-    assert plan["failed"]
-    assert "e2 is not healthy" in plan["msg"]
+    assert plan.is_refused
+    assert "e2 is not healthy" in plan.findings[0].found
 
 
 def test_space_is_freed_only_through_a_member_with_quorum() -> None:

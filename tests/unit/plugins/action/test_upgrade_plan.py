@@ -83,6 +83,8 @@ def test_the_plan_of_a_cluster_that_is_well(tmp_path: Path, words: list[str]) ->
         "name": "cp2",
         "groups": ["kube_upgrade_stage", "kube_upgrade_control_plane"],
     }
+    inputs = {"role": "control_plane", "balancers": list(BALANCERS), "drain_on": list(BALANCERS)}
+    assert [member["inputs"] for member in result["members"][:1]] == ([] if words else [inputs])
     assert result["plan"]["helpers"] == [{"name": "cp1", "groups": ["kube_upgrade_addons"]}]
     assert "Preflight of 6 hosts: 0 fatal, 0 warnings" in printed
     assert f"Upgrade {OLD} -> {NEW}" in printed

@@ -122,7 +122,10 @@ def test_a_control_plane_with_stopped_pods_goes_first_and_unchecked(paused):
     paused.overrides["cp2"], paused.cluster = {"stopped": True, "marker": "rotate_ca"}, {"problem": "down"}
     plan = paused.plan()
     assert not plan.is_refused
-    assert [one["name"] for one in plan.members if "kube_rotate_sign_control_plane" in one["groups"]] == ["cp2", "cp1"]
+    assert [one["name"] for one in plan.members() if "kube_rotate_sign_control_plane" in one["groups"]] == [
+        "cp2",
+        "cp1",
+    ]
     assert (plan.values["down"], plan.values["undrained"]) == ({"sign": ["cp2"]}, ["cp1"])
 
 

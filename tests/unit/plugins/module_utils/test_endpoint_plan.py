@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
-    OTHER_CA,
     EndpointFacts,
     EndpointMachine,
     EndpointRequest,
     StoredEndpoints,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import EndpointPlan, plan_endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.names import OTHER_CA
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import plan_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     RETIRING,
@@ -28,6 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpo
     latest_change,
     second_endpoint,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from tests.unit.endpoint_world import ADDRESSES, NEW, NEW_VIP, OLD, ROLES, host_state, places
 from tests.unit.preflight_world import PLANES, VIP, WORKERS
 
@@ -36,14 +37,16 @@ BOTH = (NEW_VIP, VIP)
 
 
 def cluster(**changes: dict[str, Any]) -> EndpointFacts:
-    machines = [EndpointMachine(name, roles, ADDRESSES[name], **host_state(name)) for name, roles in ROLES.items()]
+    machines = [
+        EndpointMachine(name, roles, address=ADDRESSES[name], **host_state(name)) for name, roles in ROLES.items()
+    ]
     return edited(EndpointFacts(machines, StoredEndpoints(**places())), **changes)
 
 
 def switched(stage: str = SWITCHED, **changes: dict[str, Any]) -> EndpointFacts:
     record = EndpointChange(AFTER, BEFORE, stage, 2).as_dict()
     machines = [
-        EndpointMachine(name, roles, ADDRESSES[name], change=record, **host_state(name, NEW_VIP, names=BOTH))
+        EndpointMachine(name, roles, address=ADDRESSES[name], change=record, **host_state(name, NEW_VIP, names=BOTH))
         for name, roles in ROLES.items()
     ]
     return edited(EndpointFacts(machines, StoredEndpoints(**places(NEW, BOTH))), **changes)
@@ -54,11 +57,11 @@ def edited(facts: EndpointFacts, **changes: dict[str, Any]) -> EndpointFacts:
     return replace(facts, machines=machines, cluster=replace(facts.cluster, **changes.get("api", {})))
 
 
-def plan(facts: EndpointFacts, target: Endpoint = AFTER, **options: Any) -> EndpointPlan:
+def plan(facts: EndpointFacts, target: Endpoint = AFTER, **options: Any) -> OperationPlan:
     return plan_endpoint(facts, EndpointRequest(target, provider="flannel", **options))
 
 
-def refusal(made: EndpointPlan) -> str:
+def refusal(made: OperationPlan) -> str:
     return " ".join(f"{one.host}: {one.found}. {one.next_step}" for one in made.findings if one.level == "fatal")
 
 
@@ -113,9 +116,9 @@ def test_a_name_for_the_same_vip_leaves_nothing_to_retire() -> None:
 def test_a_cluster_without_an_endpoint_gets_its_first_vip() -> None:
     own = f"{ADDRESSES['cp1']}:6443"
     machines = [
-        EndpointMachine("cp1", ROLES["cp1"], ADDRESSES["cp1"], **host_state("cp1", ADDRESSES["cp1"], names=())),
-        EndpointMachine("w1", ROLES["w1"], ADDRESSES["w1"], **host_state("w1", ADDRESSES["cp1"])),
-        EndpointMachine("lb1", ROLES["lb1"], ADDRESSES["lb1"]),
+        EndpointMachine("cp1", ROLES["cp1"], address=ADDRESSES["cp1"], **host_state("cp1", ADDRESSES["cp1"], names=())),
+        EndpointMachine("w1", ROLES["w1"], address=ADDRESSES["w1"], **host_state("w1", ADDRESSES["cp1"])),
+        EndpointMachine("lb1", ROLES["lb1"], address=ADDRESSES["lb1"]),
     ]
     stored = StoredEndpoints(cluster_info=own, kube_proxy=own, nodes={"cp1": True, "w1": True})
     made = plan(EndpointFacts(machines, stored))

@@ -177,7 +177,7 @@ def test_every_group_keeps_its_order(orders: list[list[str]]) -> None:
 
 
 def test_check_mode_schedules_only_the_plays_that_read() -> None:
-    plan = OperationPlan(groups={"check": ["a"], "change": ["a"]}, inputs={"a": {"x": 1}}, read_only_groups=["check"])
+    plan = OperationPlan(groups={"check": ["a"], "change": ["a"]}, inputs={"a": {"x": 1}}, check_mode_groups=["check"])
     assert plan.members() == [{"name": "a", "groups": ["check", "change"], "inputs": {"x": 1}}]
     assert plan.members(check_mode=True) == [{"name": "a", "groups": ["check"], "inputs": {"x": 1}}]
 

@@ -248,5 +248,4 @@ def test_an_api_that_is_down_refuses_the_run() -> None:
 
 def test_every_node_gets_its_role() -> None:
     inputs = planned(inspection()).inputs
-    assert inputs["cp1"] == {"role": "control_plane", "balancers": ["lb1", "lb2"], "drain_on": ["lb1", "lb2"]}
-    assert inputs["w1"] == {"role": "worker", "balancers": [], "drain_on": []}
+    assert (inputs["cp1"], inputs["w1"]) == ({"role": "control_plane"}, {"role": "worker"})

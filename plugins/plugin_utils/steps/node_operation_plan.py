@@ -1,0 +1,83 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan upgrade, rolling_restart or upgrade_containerd from the snapshot.
+
+Completed work shows in the running versions, so an interrupted run resumes without a record.
+
+Options:
+    operation: The operation to plan.
+    version: The Kubernetes version that every node runs afterwards, without `v`.
+    containerd: For `containerd`, the version to install. If empty, the one that is pinned for `version`.
+    etcd_tag: The tag of stacked etcd. If empty, the one that is pinned for `version`.
+    image_repository: The repository of the images, as in kubeadm's configuration.
+    ignored_checks: The kubeadm preflight checks to ignore.
+    allow_deprecated: Continue even if clients still use APIs that `version` has removed.
+    allow_unsupported_addons: For `upgrade`, continue even if an installed add-on does not support `version`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from ansible.module_utils.parsing.convert_bool import boolean
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
+    ContainerdUpgrade,
+    KubernetesUpgrade,
+    NodeOperation,
+    RollingRestart,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, plan_upgrade
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import read_snapshot
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
+
+SPEC: dict[str, Any] = {
+    "operation": {
+        "type": "str",
+        "required": True,
+        "choices": [KubernetesUpgrade.NAME, RollingRestart.NAME, ContainerdUpgrade.NAME],
+    },
+    "version": {"type": "str", "required": True},
+    "containerd": {"type": "str", "default": ""},
+    "etcd_tag": {"type": "str", "default": ""},
+    "image_repository": {"type": "str", "default": REGISTRY},
+    "ignored_checks": {"type": "list", "elements": "str", "default": []},
+    "allow_deprecated": {"type": "bool", "default": False},
+    "allow_unsupported_addons": {"type": "bool", "default": False},
+}
+
+
+def restricting_oom_score(hosts: Iterable[str], hostvars: Mapping[str, Any]) -> list[str]:
+    return [name for name in hosts if boolean(hostvars[name].get("containerd_restrict_oom_score_adj"), strict=False)]
+
+
+class Step(OperationStep):
+    SPEC = SPEC
+
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+        snapshot = read_snapshot(task_vars)
+        request = UpgradeRequest(
+            self._operation(options, snapshot.by_name, task_vars),
+            self.roll_options(snapshot, task_vars),
+            etcd_tag=options["etcd_tag"],
+            image_repository=options["image_repository"],
+            allow_deprecated=options["allow_deprecated"],
+            ignored_checks=options["ignored_checks"],
+        )
+        return plan_upgrade(snapshot, request)
+
+    def _operation(
+        self, options: Mapping[str, Any], hosts: Iterable[str], task_vars: Mapping[str, Any]
+    ) -> NodeOperation:
+        version = str(parse_version(options["version"], "kube_version"))
+        if options["operation"] == RollingRestart.NAME:
+            return RollingRestart(version, self.selection(task_vars))
+        if options["operation"] == ContainerdUpgrade.NAME:
+            restricted = restricting_oom_score(hosts, task_vars["hostvars"])
+            return ContainerdUpgrade(version, options["containerd"], restricts_oom_score=restricted)
+        return KubernetesUpgrade(version, options["allow_unsupported_addons"])
