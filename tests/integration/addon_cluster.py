@@ -163,6 +163,11 @@ class World:
         size = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
         return self.obj("PersistentVolumeClaim", name, spec={**size, **spec})
 
+    def helm_revision(self, release: str, version: int = 1, status: str = "deployed", kind: str = "Secret") -> Object:
+        """The object in which Helm stores one revision of a release."""
+        labels = {"owner": "helm", "name": release, "version": str(version), "status": status}
+        return self.obj(kind, f"sh.helm.release.v1.{release}.v{version}", {"labels": labels})
+
     def path(self, obj: Object) -> str:
         return self.admin.resource(obj).path(obj)
 

@@ -310,13 +310,14 @@ def test_conditions_and_health_are_awaited(world: World) -> None:
 def test_refusals_come_before_any_change(world: World) -> None:
     shared, first = world.obj("ConfigMap", "shared"), world.addon([world.obj("ConfigMap", "new")], name="first")
     world.site(world.addon([shared, world.workload()], version="1.18.2"))
-    helm = {"annotations": {"meta.helm.sh/release-name": "web", "meta.helm.sh/release-namespace": "apps"}}
+    helm = {"annotations": {"meta.helm.sh/release-name": "web", "meta.helm.sh/release-namespace": world.name}}
+    world.create(world.helm_revision("web"))
     world.create(world.obj("ConfigMap", "helms", helm))
     selected = world.workload(
         selector={"matchLabels": {"app": "controller"}, "matchExpressions": [{"key": "app", "operator": "Exists"}]}
     )
     cases = {
-        "belongs to the Helm release apps/web": world.addon([world.obj("ConfigMap", "helms")]),
+        f"belongs to the Helm release {world.name}/web": world.addon([world.obj("ConfigMap", "helms")]),
         f"shared belongs to the add-on {world.name}": world.addon([shared], name="other"),
         "new belongs to the add-on": world.addon([world.obj("ConfigMap", "new")]),
         "1.18.2 is installed.*file for 1.19 first": world.addon([], version="1.20.0", sequential=True),

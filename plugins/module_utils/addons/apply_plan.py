@@ -85,15 +85,17 @@ class Planner:
         self._unverifiable: set[tuple[str, str]] = set()
 
     def plan(self) -> list[AddonPlan]:
+        takeovers = {}
         for addon in self._addons:
             refuse_skipped_version(addon, self._records.get(addon.name))
             self._live.preload(addon.name, addon.record.objects)
-            self._shared.refuse_foreign(addon)
-        return [self._plan_addon(addon) for addon in self._addons]
+            self._shared.refuse_other_addons(addon)
+            takeovers[addon.name] = self._shared.check_other_tools(addon)
+        return [self._plan_addon(addon, takeovers[addon.name]) for addon in self._addons]
 
-    def _plan_addon(self, addon: RenderedAddon) -> AddonPlan:
+    def _plan_addon(self, addon: RenderedAddon, takeover_warnings: Sequence[str]) -> AddonPlan:
         old = self._records.get(addon.name)
-        steps, warnings = [], list[str]()
+        steps, warnings = [], list(takeover_warnings)
         for step in addon.steps:
             changes = tuple(self._plan_object(addon, self._fitted(obj, warnings)) for obj in step.objects)
             self._earlier_work |= any(one.action != UNCHANGED for one in changes) or bool(old and old.state != APPLIED)

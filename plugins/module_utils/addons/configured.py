@@ -86,6 +86,7 @@ class ConfiguredAddon:
             proofs=proofs,
             unpinned=(NOT_LISTED,) if release.has_unknown_images else tuple(unpinned),
             apis=release.apis,
+            take_over=self.request.take_over,
         )
 
 

@@ -39,6 +39,8 @@ class RenderedAddon:
     unpinned: tuple[str, ...] = ()
     # API paths that respond while the add-on works. Unlike conditions, they need no jmespath.
     apis: tuple[str, ...] = ()
+    # The tools whose objects the add-on may take over.
+    take_over: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:

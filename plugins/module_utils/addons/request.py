@@ -15,6 +15,7 @@ from ..common.input_types import as_list
 from ..errors import InputError
 from . import fields
 from .entries import Entries, check_entries, entries
+from .foreign_owners import TOOLS
 from .images import Image, image_list
 from .patches import parse_exclusion, parse_patch
 from .release import FIELDS as FILE_FIELDS
@@ -44,6 +45,8 @@ class AddonRequest:
     exclude: Entries = ()
     # Images in addition to the add-on's, or other digests for them.
     images: tuple[Image, ...] = ()
+    # The tools whose objects the add-on may take over.
+    take_over: tuple[str, ...] = ()
     # The definition, if the entry contains it.
     inline: AddonRelease | None = field(default=None, repr=False)
 
@@ -74,9 +77,10 @@ FIELDS: dict[str, read.Reader] = {
     "args": fields.each(argument),
     "manifest": read.optional(read.local_path),
     "files": _copies,
+    "take_over": fields.each(read.choice(*TOOLS)),
 }
 # In an inline add-on, these fields keep their meaning. All others define the add-on.
-NOT_DEFINITION = ("values", "patches", "exclude", "args", "files")
+NOT_DEFINITION = ("values", "patches", "exclude", "args", "files", "take_over")
 
 
 def _is_inline(entry: Mapping[str, Any]) -> bool:

@@ -11,6 +11,7 @@ from typing import Any
 
 from ..errors import RefusedError
 from ..kube.manifest import title
+from .foreign_owners import ForeignOwner, ForeignOwners
 from .live import Key, LiveObjects, owner_of
 from .pruning import NEVER_DELETED
 from .record import LABEL, AddonRecord, ObjectRef
@@ -18,7 +19,6 @@ from .rendered import RenderedAddon
 from .waiting import first_few
 
 Object = dict[str, Any]
-HELM_RELEASE, HELM_NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
 DEFAULT_MARKS = {
     "StorageClass": ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"),
     "IngressClass": ("ingressclass.kubernetes.io/is-default-class",),
@@ -47,6 +47,19 @@ def refuse_skipped_version(addon: RenderedAddon, old: AddonRecord | None) -> Non
     )
 
 
+def _takeover_refusal(name: str, owner: ForeignOwner, objects: Sequence[Object]) -> RefusedError:
+    definitions = sum(obj["kind"] == "CustomResourceDefinition" for obj in objects)
+    taken = first_few([f"{title(obj)} belongs to {owner.title}" for obj in objects])
+    return RefusedError(
+        f"{name} would overwrite objects that something else manages; nothing was changed",
+        where=f"add-on {name}",
+        found=f"{taken} (CustomResourceDefinitions among them: {definitions})" if definitions else taken,
+        next_step=f"To keep that installation, take {name} out of kube_addons. To take it over without deleting "
+        f"anything, add take_over: [{owner.tool}] to the entry, and compare versions and settings with "
+        f"site --check --diff. {owner.caution}",
+    )
+
+
 class SharedObjects:
     """Knows which add-on claims which object. For an add-on of this run, the release counts and not the record."""
 
@@ -54,6 +67,7 @@ class SharedObjects:
         self._live = live
         self._listed = {addon.name for addon in addons}
         self._records = records
+        self._foreign_owners = ForeignOwners(live.api)
         self._claims: dict[Key, list[str]] = {}
         for record in {**records, **{addon.name: addon.record for addon in addons}}.values():
             for ref in record.objects:
@@ -65,31 +79,45 @@ class SharedObjects:
     def claimed(self) -> set[Key]:
         return set(self._claims)
 
-    def refuse_foreign(self, addon: RenderedAddon) -> None:
+    def refuse_other_addons(self, addon: RenderedAddon) -> None:
         refs = [ref for ref in addon.record.objects if ref.kind != "Namespace"]
-        taken = [f"{ref} belongs to {owner}" for ref in refs if (owner := self._other_owner(addon.name, ref))]
+        taken = [f"{ref} belongs to the add-on {name}" for ref in refs if (name := self._other_addon(addon.name, ref))]
         if taken:
             raise RefusedError(
-                f"{addon.name} would overwrite objects that something else manages; nothing was changed",
+                f"{addon.name} would overwrite objects of another add-on; nothing was changed",
                 where=f"add-on {addon.name}",
                 found=first_few(taken),
-                next_step=f"Take {addon.name} out of kube_addons, or first remove the other installation with helm "
-                "uninstall or the remove_addon playbook",
+                next_step=f"Take {addon.name} out of kube_addons, omit these objects with exclude, or first remove the "
+                "other add-on with the remove_addon playbook",
             )
 
-    def _other_owner(self, name: str, ref: ObjectRef) -> str:
-        found = self._live.find(ref)
-        label = owner_of(found) if found else ""
+    def _other_addon(self, name: str, ref: ObjectRef) -> str:
+        current = self._live.find(ref)
+        label = owner_of(current) if current else ""
         # The record of an add-on that is no longer listed counts only for objects that still have its label.
-        others = [one for one in self._claims[self._live.key(ref)] if one != name and one in {*self._listed, label}]
+        for other in self._claims[self._live.key(ref)]:
+            if other != name and other in {*self._listed, label}:
+                return other
         # Earlier releases wrote no record. A removal leaves the label on the kinds that it never deletes.
-        unrecorded = label not in {"", *self._listed, *self._records} and ref.kind not in NEVER_DELETED
-        if others or unrecorded:
-            return f"the add-on {others[0] if others else label}"
-        annotations = (found["metadata"].get("annotations") or {}) if found and label != name else {}
-        if HELM_RELEASE in annotations:
-            return f"the Helm release {annotations.get(HELM_NAMESPACE, '')}/{annotations[HELM_RELEASE]}"
-        return ""
+        unrecorded = label not in {"", *self._listed, *self._records}
+        return label if unrecorded and ref.kind not in NEVER_DELETED else ""
+
+    def check_other_tools(self, addon: RenderedAddon) -> list[str]:
+        """Refuse another tool's objects unless the entry takes them over. Returns a warning for each installation."""
+        managed: dict[ForeignOwner, list[Object]] = {}
+        for ref in addon.record.objects:
+            current = self._live.find(ref) if ref.kind != "Namespace" else None
+            if current and (owner := self._foreign_owners.find(current)):
+                managed.setdefault(owner, []).append(current)
+        for owner, objects in managed.items():
+            not_yet_ours = [obj for obj in objects if owner_of(obj) != addon.name]
+            if not_yet_ours and owner.tool not in addon.take_over:
+                raise _takeover_refusal(addon.name, owner, not_yet_ours)
+        return [
+            f"{addon.name} takes over objects that {owner.title} still lists. {owner.caution}. "
+            f"To remove only the record of that installation: {owner.forget_command}"
+            for owner in managed
+        ]
 
     def namespace(self, obj: Object) -> Object:
         """Add-ons in one namespace all apply the same object. Otherwise each would remove the labels of the others."""

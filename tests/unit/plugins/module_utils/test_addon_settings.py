@@ -180,3 +180,13 @@ def test_only_expressions_need_jmespath(tmp_path: Path, monkeypatch: pytest.Monk
     assert value(tmp_path, {}, "plain") == "plain"
     with pytest.raises(InputError, match="pip install jmespath"):
         filled(tmp_path, {"$setting": "to_string(a)"}, {"a": {}}, {})
+
+
+def test_an_entry_names_the_tools_whose_objects_it_takes_over(tmp_path: Path) -> None:
+    from_file = {"name": addon_file(tmp_path, objects=[thing("ConfigMap")]), "take_over": ["helm"]}
+    inline = {"name": "inline", "objects": [], "take_over": ["helm"]}
+    addons = render(from_file, inline, {"name": "plain", "objects": []})
+    assert [addon.take_over for addon in addons] == [("helm",), ("helm",), ()]
+    for value, allowed in ((True, "a list"), (["hlem"], "one of helm")):
+        with pytest.raises(InputError, match=f"Set take_over to {allowed}"):
+            render({**inline, "take_over": value})

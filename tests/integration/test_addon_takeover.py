@@ -1,0 +1,92 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An add-on meets the objects of a Helm release on a real API server."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from tests.integration.addon_cluster import Object, World
+
+
+@pytest.fixture
+def world(kubeconfig: Path) -> Iterator[World]:
+    made = World(kubeconfig)
+    made.admin.apply(made.obj("Namespace", made.name))
+    yield made
+    made.clean_up()
+
+
+def installed_by_helm(world: World, namespace: str = "", labels: Object | None = None) -> RenderedAddon:
+    """Create a chart's objects as Helm does, and return the add-on that has the same ones."""
+    objects = [world.crd(), world.obj("ConfigMap", "settings", data={"by": "helm"})]
+    annotations = {"meta.helm.sh/release-name": "web", "meta.helm.sh/release-namespace": namespace or world.name}
+    for obj in objects:
+        world.create({**obj, "metadata": {**obj["metadata"], "annotations": annotations, "labels": labels or {}}})
+    return world.addon([world.crd(), world.obj("ConfigMap", "settings", data={"by": "site"})])
+
+
+def warnings(world: World) -> list[str]:
+    return [line for line in world.output if line.startswith("WARNING")]
+
+
+@pytest.mark.parametrize("store", ["Secret", "ConfigMap"])
+def test_the_refusal_offers_a_takeover_and_warns_against_an_uninstall(world: World, store: str) -> None:
+    addon = installed_by_helm(world)
+    world.create(world.helm_revision("web", 9, "uninstalled", store))
+    world.create(world.helm_revision("web", 10, "deployed", store))
+    with pytest.raises(RefusedError) as refused:
+        world.site(addon)
+    assert f"belongs to the Helm release {world.name}/web" in refused.value.found
+    assert "CustomResourceDefinitions among them: 1" in refused.value.found
+    assert "take_over: [helm]" in refused.value.next_step
+    assert refused.value.next_step.count("helm uninstall") == refused.value.next_step.count("Do not run helm") == 1
+    assert world.writes == []
+    reads = [request for request in world.requests if "owner%3Dhelm" in request.target]
+    assert reads
+    assert all("PartialObjectMetadataList" in request.headers["Accept"] for request in reads)
+
+
+def test_a_release_that_flux_stores_in_another_namespace_is_found(world: World) -> None:
+    addon = installed_by_helm(world, "target", {"helm.toolkit.fluxcd.io/namespace": world.name})
+    world.create(world.helm_revision("web"))
+    with pytest.raises(RefusedError, match="belongs to the Helm release target/web"):
+        world.site(addon)
+
+
+@pytest.mark.parametrize("history", [(), ("failed", "superseded", "uninstalled")])
+def test_what_an_uninstalled_release_left_behind_is_adopted(world: World, history: tuple[str, ...]) -> None:
+    addon = installed_by_helm(world)
+    world.create(world.helm_revision("unrelated"))
+    for version, status in enumerate(history, 1):
+        world.create(world.helm_revision("web", version, status))
+    world.site(addon)
+    assert world.get(world.crd())["metadata"]["labels"][LABEL] == world.name
+    assert warnings(world) == []
+
+
+def test_a_takeover_deletes_nothing_and_warns_until_helm_has_forgotten_the_release(world: World) -> None:
+    addon = installed_by_helm(world)
+    revision = world.create(world.helm_revision("web"))
+    world.until(lambda: world.admin.find(f"/apis/{world.name}.example.org/v1"))
+    pool = world.create(world.obj("Pool", "users"))
+    world.site(replace(addon, take_over=("helm",)))
+    assert not [write for write in world.writes if write.startswith("DELETE")]
+    assert world.get(world.obj("ConfigMap", "settings"))["data"] == {"by": "site"}
+    assert (world.get(pool), world.get(revision)) == (pool, revision)
+    (warning,) = warnings(world)
+    assert warning.endswith(f"kubectl -n {world.name} delete secrets -l owner=helm,name=web")
+
+    assert not world.site(addon)["changed"]
+    assert warnings(world) == [warning]
+    world.admin.delete(world.path(revision))
+    assert not world.site(addon)["changed"]
+    assert warnings(world) == []
