@@ -20,6 +20,7 @@ from .writes import webhook_is_down
 Object = dict[str, Any]
 # Deleting one of these can delete users' data.
 NEVER_DELETED = ("CustomResourceDefinition", "Namespace", "PersistentVolumeClaim", "PersistentVolume")
+RESOURCE_POLICY = "helm.sh/resource-policy"
 INTERCEPTORS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration", "APIService")
 WORKLOAD_KINDS = ("Deployment", "DaemonSet", "StatefulSet", "ReplicaSet", "CronJob", "Job", "Pod")
 # Kubernetes projects that ship their kinds as CRDs.
@@ -43,6 +44,37 @@ def phase(obj: Mapping[str, Any]) -> int:
     return WEBHOOKS if kind in INTERCEPTORS else WORKLOADS if kind in WORKLOAD_KINDS else REST
 
 
+def protected_uids(live: LiveObjects, objects: Sequence[Object], keep: Collection[str] = ()) -> set[str]:
+    """The UIDs of the objects that are never deleted. keep: the kinds that hold the add-on's data."""
+    deletable = [obj for obj in objects if obj["kind"] not in (*NEVER_DELETED, *keep) and not _has_keep_policy(obj)]
+    deletable_uids = {obj["metadata"]["uid"] for obj in deletable} - _claim_owners(live, deletable)
+    return {obj["metadata"]["uid"] for obj in objects} - deletable_uids
+
+
+def _has_keep_policy(obj: Object) -> bool:
+    annotations = obj["metadata"].get("annotations") or {}
+    return str(annotations.get(RESOURCE_POLICY)).strip().lower() == "keep"
+
+
+def _claim_owners(live: LiveObjects, candidates: Sequence[Object]) -> set[str]:
+    """The UIDs of the objects whose deletion would make the garbage collector delete a claim, even indirectly."""
+    namespaces = {obj["metadata"]["namespace"] for obj in candidates if obj["metadata"].get("namespace")}
+    if any(phase(obj) == CUSTOM and not obj["metadata"].get("namespace") for obj in candidates):
+        # A cluster-scoped custom resource can own claims in every namespace.
+        namespaces = {""}
+    owned = [claim for name in sorted(namespaces) for claim in live.list("v1", "PersistentVolumeClaim", name)]
+    uids: set[str] = set()
+    while owned:
+        metadata = owned.pop()["metadata"]
+        for owner in metadata.get("ownerReferences") or ():
+            # A claim that a pod owns is an ephemeral volume.
+            if owner["uid"] not in uids and owner["kind"] != "Pod":
+                uids.add(owner["uid"])
+                ref = ObjectRef(owner["apiVersion"], owner["kind"], metadata.get("namespace") or "", owner["name"])
+                owned.extend(filter(None, [live.find(ref)]))
+    return uids
+
+
 def find_leftovers(
     live: LiveObjects,
     recorded: Iterable[ObjectRef],
@@ -52,9 +84,9 @@ def find_leftovers(
 ) -> Leftovers:
     found = {live.key(ref): ref for ref in recorded if live.key(ref) not in wanted}
     ours = [(ref, obj) for ref in found.values() if (obj := live.find(ref)) and is_ours(obj)]
-    protected = {*NEVER_DELETED, *keep}
-    deleted = sorted((obj for ref, obj in reversed(ours) if ref.kind not in protected), key=phase)
-    return Leftovers(tuple(deleted), tuple(ref for ref, _obj in ours if ref.kind in protected))
+    protected = protected_uids(live, [obj for _ref, obj in ours], keep)
+    deleted = sorted((obj for _ref, obj in reversed(ours) if obj["metadata"]["uid"] not in protected), key=phase)
+    return Leftovers(tuple(deleted), tuple(ref for ref, obj in ours if obj["metadata"]["uid"] in protected))
 
 
 def finished_record(new: AddonRecord, old: AddonRecord | None, leftovers: Leftovers) -> AddonRecord:

@@ -17,7 +17,7 @@ from .conditions import unmet
 from .dependents import LOAD_BALANCER, Blocker, Dependents, provided_by_others, requiring_addons
 from .field_owners import applied_fields
 from .live import LiveObjects, kubectl, owner_of
-from .pruning import INTERCEPTORS, NEVER_DELETED, find_leftovers, phase
+from .pruning import INTERCEPTORS, find_leftovers, phase
 from .record import LABEL, REMOVING, AddonRecord, ObjectRef, read_records, record_name
 
 Object = dict[str, Any]
@@ -118,13 +118,16 @@ def plan_removal(api: KubeApi, name: str) -> AddonRemoval:
     live.preload(name, record.objects)
     claimed = {live.key(ref) for other in records.values() if other.name != name for ref in other.objects}
     found = find_leftovers(live, record.objects, claimed, record.keep, lambda obj: owner_of(obj) == name)
-    if name not in records and all(ref.kind in NEVER_DELETED for ref in record.objects):
+    if name not in records and not found.deleted:
         return AddonRemoval(record, False, (), found.kept)
     own = [*found.deleted, *filter(None, map(live.find, found.kept))]
     if blockers := _blockers(live, record, records, own):
         raise _refusal(name, blockers)
-    uids = {obj["metadata"]["uid"] for obj in own}
+    # Even a keep policy does not protect these webhooks: without their Service, they would block requests.
+    uids = {obj["metadata"]["uid"] for obj in found.deleted}
     webhooks = [obj for obj in runtime_webhooks(live, record) if obj["metadata"]["uid"] not in uids]
-    kept = tuple(dict.fromkeys([*found.kept, *_other_kept(live, record)]))
+    webhook_keys = {live.key(ObjectRef.of(obj)) for obj in webhooks}
+    staying = [ref for ref in found.kept if live.key(ref) not in webhook_keys]
+    kept = tuple(dict.fromkeys([*staying, *_other_kept(live, record)]))
     deleted = tuple(sorted([*found.deleted, *webhooks], key=phase))
     return AddonRemoval(replace(record, state=REMOVING), name in records, deleted, kept)

@@ -13,7 +13,7 @@ from ..errors import RefusedError
 from ..kube.manifest import title
 from .foreign_owners import ForeignOwner, ForeignOwners
 from .live import Key, LiveObjects, owner_of
-from .pruning import NEVER_DELETED
+from .pruning import protected_uids
 from .record import LABEL, AddonRecord, ObjectRef
 from .rendered import RenderedAddon
 from .waiting import first_few
@@ -98,9 +98,9 @@ class SharedObjects:
         for other in self._claims[self._live.key(ref)]:
             if other != name and other in {*self._listed, label}:
                 return other
-        # Earlier releases wrote no record. A removal leaves the label on the kinds that it never deletes.
+        # Earlier releases wrote no record. A removal leaves the label on the objects that it keeps.
         unrecorded = label not in {"", *self._listed, *self._records}
-        return label if unrecorded and ref.kind not in NEVER_DELETED else ""
+        return label if current and unrecorded and not protected_uids(self._live, [current]) else ""
 
     def check_other_tools(self, addon: RenderedAddon) -> list[str]:
         """Refuse another tool's objects unless the entry takes them over. Returns a warning for each installation."""
@@ -158,4 +158,6 @@ class SharedObjects:
     def _is_leaving(self, obj: Object) -> bool:
         """Whether this run prunes the object."""
         record = self._records.get(owner_of(obj)) if owner_of(obj) in self._listed else None
-        return bool(record and obj["kind"] not in record.keep and self._live.key(ObjectRef.of(obj)) not in self._claims)
+        if record is None or self._live.key(ObjectRef.of(obj)) in self._claims:
+            return False
+        return not protected_uids(self._live, [obj], record.keep)
