@@ -26,7 +26,8 @@ settings:
   gateway_api:
     type: boolean
     default: {$cluster: "contains(addons, 'gateway-api')"}
-    description: Whether to issue certificates for Gateways, which needs the Gateway API. The default is true if gateway-api is listed.
+    description: >-
+      Whether to issue certificates for Gateways, which needs the Gateway API. The default is true if gateway-api is listed or installed.
 
 # The controller starts the solver for each HTTP-01 challenge.
 images:

@@ -36,7 +36,8 @@ settings:
   gateway_api:
     type: boolean
     default: {$cluster: "contains(addons, 'gateway-api')"}
-    description: Whether to serve Gateway API and create the Gateway traefik/traefik. The default is true if gateway-api is listed.
+    description: >-
+      Whether to serve Gateway API and create the Gateway traefik/traefik. The default is true if gateway-api is listed or installed.
   crds:
     type: boolean
     default: false

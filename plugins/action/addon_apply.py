@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.installation import Installation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.waiting import Waiter
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
@@ -25,7 +26,9 @@ class ActionModule(ControllerApiAction):
 
     def work(self, api: KubeApi, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         variables = published.addon_variables(task_vars, self._templar.template)
-        addons = published.render_addons(variables, nodes=options["nodes"])
+        addons = published.render_addons(
+            variables, nodes=options["nodes"], installed=lambda: {} if options["new_cluster"] else read_records(api)
+        )
         show, warn = (_ignore, _ignore) if options["quiet"] else (self._display.display, self._display.warning)
         waiter = Waiter(options["wait_seconds"], show, self.require_lock)
         installation = Installation(addons, waiter, warn, diff=bool(self._task.diff))

@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import SHOWN
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.proof_spec import parse_proof
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import AddonRecord, read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.redaction import HIDDEN, Redactor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import names
@@ -45,13 +46,22 @@ def hide(text: str, secrets: Sequence[str]) -> str:
     return text
 
 
+def _readable_records(api: KubeApi) -> dict[str, AddonRecord]:
+    try:
+        return read_records(api)
+    except KubeadmError:
+        return {}  # The checks read them again, and report the error as a row.
+
+
 class ActionModule(ControllerApiAction):
     SPEC = SPEC
     CHANGES = False
 
     def work(self, api: KubeApi, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         variables = published.addon_variables(task_vars, self._templar.template)
-        configured = published.configure_addons(variables, nodes=options["nodes"])
+        configured = published.configure_addons(
+            variables, nodes=options["nodes"], installed=lambda: _readable_records(api)
+        )
         addons = [addon.describe() for addon in configured]
         secrets = [secret for addon in addons for secret in addon.secrets]
         changed = options["changed_addons"]

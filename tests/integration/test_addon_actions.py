@@ -36,6 +36,7 @@ def play(world: World, folder: Path, via: str, tasks: list[dict[str, Any]], *wor
     objects = [
         world.obj("Secret", "login", stringData={"password": password}),
         world.obj("ConfigMap", "login", data={"password": password, "text": "visible"}),
+        world.obj("ConfigMap", "cluster", data={"seen": {"$cluster": "join(' ', [addons, system_namespaces][])"}}),
     ]
     settings = {"password": {"type": "string", "secret": True, "required": True, "description": "The password."}}
     definition = {"name": world.name, "version": "1.0.0", "kubernetes": "1.30.0", "namespace": world.name}
@@ -117,3 +118,10 @@ def test_the_controllers_kubeconfig_is_preferred_if_it_works(world: World, tmp_p
     direct = apply(kubeconfig=missing, controller_kubeconfig=str(world.kubeconfig))
     relayed = {**apply(controller_kubeconfig=missing), "check_mode": True}
     assert f"\n  {world.name} 1.0.0: up to date\n" in play(world, tmp_path, "cp1", [direct, relayed])
+
+
+def test_an_addon_that_is_installed_but_not_listed_counts_for_the_others(world: World, tmp_path: Path) -> None:
+    world.site(world.addon([], name="unlisted", namespace="storage"))
+    play(world, tmp_path, "localhost", [apply()])
+    seen = world.get(world.obj("ConfigMap", "cluster"))["data"]["seen"]
+    assert seen == f"{world.name} unlisted {world.name} kube-flannel kube-system storage"

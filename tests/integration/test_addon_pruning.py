@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pruning and removal keep data, on a real API server."""
+"""Pruning and removal keep data and what is in use, on a real API server."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL, ObjectRef
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from tests.integration.addon_cluster import Object, World
 
 POLICY = "helm.sh/resource-policy"
@@ -91,3 +92,55 @@ def test_a_default_class_that_is_kept_stays_the_only_default(world: World) -> No
     world.site(world.addon([new]))
     assert world.find(old)
     assert "annotations" not in world.get(new)["metadata"]
+
+
+def ingress(world: World, name: str, class_name: str) -> Object:
+    backend = {"service": {"name": "web", "port": {"number": 80}}}
+    return world.obj("Ingress", name, spec={"ingressClassName": class_name, "defaultBackend": backend})
+
+
+def ingress_class(world: World, name: str) -> Object:
+    return world.obj("IngressClass", name, spec={"controller": "example.org/ingress"})
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_a_class_that_is_in_use_is_not_pruned(world: World, check: bool) -> None:
+    storage = world.obj("StorageClass", world.name, provisioner="example.org/disk")
+    world.site(world.addon([storage, ingress_class(world, world.name), world.obj("ConfigMap", "unused")]))
+    world.create(world.claim(storageClassName=world.name))
+    user = world.create(ingress(world, "users", world.name))
+    with pytest.raises(RefusedError, match="would prune objects that are in use") as refused:
+        world.site(world.addon([]), check=check)
+    assert f"PersistentVolumeClaim {world.name}/data" in refused.value.found
+    assert f"Ingress {world.name}/users" in refused.value.found
+    assert world.writes == []
+
+    world.admin.delete(world.path(user))
+    with pytest.raises(RefusedError, match=f"kubectl label storageclass.storage.k8s.io {world.name} {LABEL}-"):
+        world.site(world.addon([]))
+    world.edit(storage, {"metadata": {"labels": {LABEL: None}}}, "kubectl")
+    world.site(world.addon([]))
+    assert deletions(world) == ["DELETE configmaps/unused", f"DELETE ingressclasses/{world.name}"]
+    assert world.admin.delete(world.path(storage))
+
+
+def test_users_that_the_same_run_moves_or_prunes_do_not_count(world: World) -> None:
+    old, new = f"{world.name}-old", f"{world.name}-new"
+    apps = world.addon([ingress(world, "moved", old), ingress(world, "dropped", old)], name="apps")
+    world.site(world.addon([ingress_class(world, old)]), apps)
+    renamed = world.addon([ingress_class(world, new)])
+    with pytest.raises(RefusedError, match="its IngressClass is in use"):
+        world.site(renamed, apps)
+    world.site(renamed, world.addon([ingress(world, "moved", new)], name="apps"))
+    assert deletions(world) == [f"DELETE ingressclasses/{old}", "DELETE ingresses/dropped"]
+    world.admin.delete(world.path(ingress(world, "moved", new)))
+
+
+def test_a_template_is_not_pruned_while_its_generated_kind_has_objects(world: World) -> None:
+    template = world.obj("Pool", "template")
+    world.site(world.addon([world.crd(scope="Cluster")], [template]))
+    create_owned(world, world.crd("Rule"), template)
+    world.until(lambda: "Rule" in str(world.admin.find(f"/apis/{world.name}.example.org/v1")))
+    world.create(world.obj("Rule", "users", spec={"deny": True}))
+    with pytest.raises(RefusedError, match=f"custom resources are in use: Rule {world.name}/users"):
+        world.site(world.addon([world.crd(scope="Cluster")]))

@@ -206,6 +206,8 @@ def test_gateways_and_routes_depend_on_their_class_and_gateway(world: World) -> 
         in found
     )
     assert "GatewayClass ours" in refusal(world, "definitions")
+    with pytest.raises(RefusedError, match=f"would prune.*its Gateway is in use: HTTPRoute {world.name}/users"):
+        world.site(world.addon([]))
 
 
 def test_a_kept_custom_object_must_be_deleted_by_the_user_first(world: World) -> None:

@@ -5,22 +5,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..errors import ApiError
+from ..errors import ApiError, RefusedError
 from ..kube import manifest
 from ..kube.client import FIELD_MANAGER, KubeApi
 from . import field_owners, readiness, writes
-from .live import LiveObjects, owner_of
+from .dependents import Dependents
+from .live import LiveObjects, kubectl, owner_of
 from .pruning import Leftovers, find_leftovers, finished_record
-from .record import APPLIED, AddonRecord, ObjectRef, read_records
+from .record import APPLIED, LABEL, AddonRecord, ObjectRef, read_records
 from .rendered import RenderedAddon
 from .sharing import SharedObjects, is_default_class, refuse_skipped_version
 
 Object = dict[str, Any]
 CREATED, CHANGED, UNCHANGED = "created", "changed", "unchanged"
+
+
+def _overlaid(before: Any, desired: Any) -> Any:
+    """Approximate an apply that the API could not try."""
+    if isinstance(before, Mapping) and isinstance(desired, Mapping):
+        return {**before, **{name: _overlaid(before.get(name), value) for name, value in desired.items()}}
+    return desired
 
 
 @dataclass(frozen=True)
@@ -32,6 +40,11 @@ class ObjectChange:
     before: Object | None = field(default=None, repr=False)
     # The result of the dry run. None if there was none, for example because the namespace does not exist yet.
     after: Object | None = field(default=None, repr=False)
+
+    @property
+    def expected(self) -> Object:
+        """The object after the change."""
+        return self.after or dict(_overlaid(self.before, self.obj))
 
 
 @dataclass(frozen=True)
@@ -91,7 +104,9 @@ class Planner:
             self._live.preload(addon.name, addon.record.objects)
             self._shared.refuse_other_addons(addon)
             takeovers[addon.name] = self._shared.check_other_tools(addon)
-        return [self._plan_addon(addon, takeovers[addon.name]) for addon in self._addons]
+        plans = [self._plan_addon(addon, takeovers[addon.name]) for addon in self._addons]
+        _refuse_pruning_in_use(self._live, plans)
+        return plans
 
     def _plan_addon(self, addon: RenderedAddon, takeover_warnings: Sequence[str]) -> AddonPlan:
         old = self._records.get(addon.name)
@@ -164,6 +179,31 @@ class Planner:
         if kind in self._new_schemas:
             return True
         return self._earlier_work and (writes.is_missing(error) or (kind in self._own_kinds and error.status != 422))
+
+
+def _refuse_pruning_in_use(live: LiveObjects, plans: Sequence[AddonPlan]) -> None:
+    """Keeping the objects would not be enough: the same update usually stops their controller from serving them."""
+    planned: dict[str, Object | None] = {}
+    for plan in plans:
+        planned |= {change.before["metadata"]["uid"]: change.expected for change in plan.changes if change.before}
+        planned |= {obj["metadata"]["uid"]: None for obj in plan.leftovers.deleted}
+    for plan in plans:
+        pruned = plan.leftovers.deleted
+        blockers = Dependents(live, plan.record, pruned, planned).find(only_load_balancer=False)
+        if blockers:
+            used = next((obj for obj in pruned if _has_dependents(live, plan, obj, planned)), pruned[0])
+            steps = ". ".join(dict.fromkeys(blocker.next_step for blocker in blockers))
+            raise RefusedError(
+                f"{plan.addon.name} would prune objects that are in use; nothing was changed",
+                where=f"add-on {plan.addon.name}",
+                found="; ".join(blocker.found for blocker in blockers),
+                next_step=f"Undo the change in kube_addons, or resolve this first: {steps}. To apply the change and "
+                f"leave an object in place, remove its label: {kubectl('label', ObjectRef.of(used))} {LABEL}-",
+            )
+
+
+def _has_dependents(live: LiveObjects, plan: AddonPlan, obj: Object, planned: Mapping[str, Object | None]) -> bool:
+    return bool(Dependents(live, plan.record, [obj], planned).find(only_load_balancer=False))
 
 
 def plan_addons(api: KubeApi, addons: Sequence[RenderedAddon]) -> list[AddonPlan]:

@@ -39,15 +39,8 @@ def describe(plan: AddonPlan, *, objects: bool = True) -> list[str]:
     return [_headline(plan), *lines, *(leftover_lines(plan.leftovers) if plan.has_work else ())]
 
 
-def _overlaid(before: Any, desired: Any) -> Any:
-    """Approximate an apply that the API could not try."""
-    if isinstance(before, Mapping) and isinstance(desired, Mapping):
-        return {**before, **{name: _overlaid(before.get(name), value) for name, value in desired.items()}}
-    return desired
-
-
 def _diff(change: ObjectChange, redactor: Redactor) -> Object:
-    after = change.after or _overlaid(change.before, change.obj)
+    after = change.expected
     if change.before is None and after["kind"] == "CustomResourceDefinition":
         # The schemas can have tens of thousands of lines.
         after = {**after, "spec": {**after["spec"], "versions": [one["name"] for one in after["spec"]["versions"]]}}

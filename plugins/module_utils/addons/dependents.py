@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find what would break if an add-on were removed."""
+"""Find what would break if an add-on were removed, or some of its objects were pruned."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 from ..kube.manifest import group_kind, title
 from ..kube.pod_templates import field_at
 from .live import LiveObjects, kubectl
-from .pruning import WORKLOAD_KINDS
+from .pruning import CUSTOM, WORKLOAD_KINDS, phase
 from .record import REMOVING, AddonRecord, ObjectRef
 from .sharing import is_default_class
 from .waiting import first_few
@@ -52,10 +52,20 @@ def _blocker(users: Iterable[Object], relation: str, step: str) -> Iterator[Bloc
 
 
 class Dependents:
-    """own: the add-on's objects that exist, including those that a removal keeps."""
+    """own: the objects that are pruned, or in a removal all that exist, including those that it keeps.
 
-    def __init__(self, live: LiveObjects, record: AddonRecord, own: Sequence[Object]) -> None:
+    planned: by UID, what the same run turns other objects into. None stands for an object that it deletes.
+    """
+
+    def __init__(
+        self,
+        live: LiveObjects,
+        record: AddonRecord,
+        own: Sequence[Object],
+        planned: Mapping[str, Object | None] | None = None,
+    ) -> None:
         self._live = live
+        self._planned = planned or {}
         self._record = record
         self._own = own
         self._uids = {obj["metadata"]["uid"] for obj in own}
@@ -64,9 +74,9 @@ class Dependents:
         return [obj["metadata"]["name"] for obj in self._own if obj["kind"] == kind]
 
     def _others(self, api_version: str, kind: str, uses: Callable[[Object], Any]) -> list[Object]:
-        return [
-            obj for obj in self._live.list(api_version, kind) if obj["metadata"]["uid"] not in self._uids and uses(obj)
-        ]
+        others = (obj for obj in self._live.list(api_version, kind) if obj["metadata"]["uid"] not in self._uids)
+        after_run = (self._planned.get(obj["metadata"]["uid"], obj) for obj in others)
+        return [obj for obj in after_run if obj and uses(obj)]
 
     def find(self, *, only_load_balancer: bool) -> list[Blocker]:
         services = self._services() if only_load_balancer else ()
@@ -74,7 +84,7 @@ class Dependents:
 
     def _definitions(self) -> list[Object]:
         """Its CRDs, and those that its controller has generated from its objects and would delete with them."""
-        if not self._named("CustomResourceDefinition"):
+        if not any(obj["kind"] == "CustomResourceDefinition" or phase(obj) == CUSTOM for obj in self._own):
             return []
         return [
             crd

@@ -16,6 +16,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon, configure
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.namespaces import DEFAULT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.objects import ClusterSize, Renderer
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, AddonRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
@@ -39,6 +40,7 @@ VARIABLES = (
 )
 # There may be thousands of nodes, and reading their variables is slow.
 MAX_SCHEDULABLE = 10
+ReadRecords = Callable[[], Mapping[str, AddonRecord]]
 
 
 def addon_variables(task_vars: Mapping[str, Any], template: Callable[[Any], Any]) -> dict[str, Any]:
@@ -79,20 +81,30 @@ def _pod_network_namespaces(variables: Mapping[str, Any]) -> list[str]:
     return ["kube-flannel"] if provider == "flannel" else []
 
 
-def configure_addons(variables: Mapping[str, Any], *, nodes: Sequence[str]) -> list[ConfiguredAddon]:
-    """The add-ons with validated settings, in dependency order. variables: see addon_variables."""
+def configure_addons(
+    variables: Mapping[str, Any], *, nodes: Sequence[str], installed: ReadRecords = dict
+) -> list[ConfiguredAddon]:
+    """The add-ons with validated settings, in dependency order. variables: see addon_variables.
+
+    installed: reads the cluster's records. An add-on that is no longer listed still runs, so $cluster includes it.
+    """
     addons = chosen(variables.get(VARIABLE))
     if not addons:
         return []
     size = cluster_size(nodes, variables.get("hostvars") or {}, variables.get("groups") or {})
-    namespaces = {"kube-system", *_pod_network_namespaces(variables), *(one.namespace for one, _request in addons)}
+    listed = [release.name for release, _request in addons]
+    records = installed().values()
+    unlisted = sorted(record.name for record in records if record.name not in listed and record.state != REMOVING)
+    namespaces = {"kube-system", *_pod_network_namespaces(variables)}
+    namespaces |= {release.namespace for release, _request in addons}
+    namespaces |= {record.namespace for record in records if record.name not in listed}
     cluster = {
         "nodes": size.nodes,
         "schedulable": size.schedulable,
         "dns_domain": variables.get("kube_dns_domain") or "cluster.local",
         "kube_version": variables.get("kube_version"),
         "system_namespaces": sorted(namespaces - {"", DEFAULT}),
-        "addons": [one.name for one, _request in addons],
+        "addons": [*listed, *unlisted],
     }
     return [configure(release, request, cluster) for release, request in addons]
 
@@ -107,6 +119,8 @@ def render_configured(addons: Sequence[ConfiguredAddon], files: UpstreamFiles) -
     return [renderer.render(addon) for addon in addons]
 
 
-def render_addons(variables: Mapping[str, Any], *, nodes: Sequence[str]) -> list[RenderedAddon]:
+def render_addons(
+    variables: Mapping[str, Any], *, nodes: Sequence[str], installed: ReadRecords = dict
+) -> list[RenderedAddon]:
     """The add-ons with all their objects, in dependency order. nodes: the inventory names of the cluster's nodes."""
-    return render_configured(configure_addons(variables, nodes=nodes), UpstreamFiles(variables))
+    return render_configured(configure_addons(variables, nodes=nodes, installed=installed), UpstreamFiles(variables))

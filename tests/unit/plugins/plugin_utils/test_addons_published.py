@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.filter.addons import FilterModule as AddonFilters
 from ansible_collections.quorum.kubeadm.plugins.filter.release import FilterModule as ReleaseFilters
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.objects import ClusterSize
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, AddonRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import pack
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog, plan_inputs, upstream_files
@@ -207,3 +208,24 @@ def test_nodes_that_take_pods_are_counted(hostvars: dict[str, Any], schedulable:
     names = [name for members in GROUPS.values() for name in members]
     known = {name: hostvars.get(name, {}) for name in names}
     assert subject.cluster_size(names, known, GROUPS) == ClusterSize(5, schedulable)
+
+
+def test_traefik_keeps_its_gateway_while_gateway_api_is_installed() -> None:
+    given = variables("traefik", {"name": "cloud", "provides": ["load-balancer"], "objects": []})
+
+    def kinds(*records: AddonRecord) -> set[str]:
+        addons = subject.render_addons(given, nodes=[], installed=lambda: {record.name: record for record in records})
+        return {obj["kind"] for addon in addons for obj in addon.objects}
+
+    assert kinds(AddonRecord("gateway-api", "1.5.1")) - kinds() == {"Gateway", "GatewayClass"}
+    assert kinds(AddonRecord("gateway-api", "1.5.1", state=REMOVING)) == kinds()
+
+
+def test_the_namespace_of_an_unlisted_addon_stays_exempt_from_policies() -> None:
+    records = {
+        "rook-ceph": AddonRecord("rook-ceph", "1.20.6", namespace="rook-ceph"),
+        "wiki": AddonRecord("wiki", "1.0.0", namespace="default"),
+    }
+    (gatekeeper,) = subject.configure_addons(variables("gatekeeper"), nodes=[], installed=lambda: records)
+    exempt = gatekeeper.scope.cluster["system_namespaces"]
+    assert exempt == ["gatekeeper-system", "kube-flannel", "kube-system", "rook-ceph"]
