@@ -1,6 +1,6 @@
 ---
 name: gateway-api
-# The version that Traefik 3.7 implements.
+# Traefik 3.7 supports 1.5 and 1.6, and Traefik 3.8 will require 1.6.
 version: 1.5.1
 description: The standard Gateway API resources, such as Gateway and HTTPRoute. A controller such as Traefik implements them.
 kubernetes: {oldest: "1.34", tested: "1.37"}

@@ -1,6 +1,6 @@
 ---
 name: traefik
-version: 3.7.9
+version: 3.7.13
 description: An ingress controller on every worker, for Ingress and Gateway API, behind one load balancer address.
 namespace: traefik
 namespace_labels: {pod-security.kubernetes.io/enforce: restricted}
@@ -55,7 +55,7 @@ checks:
   - {expect: "!tls_cert == !tls_key", message: "Set both tls_cert and tls_key, or neither"}
 
 images:
-  docker.io/library/traefik:v3.7.9: null
+  docker.io/library/traefik:v3.7.13: null
 ports:
   - {port: 80, protocol: tcp, from: anywhere, purpose: HTTP to Traefik}
   - {port: 443, protocol: tcp, from: anywhere, purpose: HTTPS to Traefik}
@@ -63,7 +63,7 @@ ports:
 steps:
   - name: Traefik's CRDs
     when: crds
-    manifest: https://raw.githubusercontent.com/traefik/traefik/v3.7.9/docs/content/reference/dynamic-configuration/kubernetes-crd-definition-v1.yml
+    manifest: https://raw.githubusercontent.com/traefik/traefik/v3.7.13/docs/content/reference/dynamic-configuration/kubernetes-crd-definition-v1.yml
     sha256: 1d5e8558803804562238b0d4a57174aadd6d87c36e3c4c55199ebcc356a9406c
 
   - name: Default certificate
@@ -154,7 +154,7 @@ steps:
                 sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "80"}]
               containers:
                 - name: traefik
-                  image: docker.io/library/traefik:v3.7.9
+                  image: docker.io/library/traefik:v3.7.13
                   args:
                     - --global.checkNewVersion=false
                     - --global.sendAnonymousUsage=false

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -12,6 +13,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import evaluate, parse_condition
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import describe_addons
+from tests.consistency.repo import ROOT
 from tests.faults.untested_addons import INPUTS, entry, with_requirements
 
 UNTESTED = [name for name in catalog.known_names() if catalog.load(name).untested]
@@ -70,3 +72,11 @@ def test_a_proof_tells_a_working_addon_from_a_failing_one(
     condition = parse_condition(raw, name)
     assert evaluate(condition, working) is None
     assert all(evaluate(condition, response) for response in failing)
+
+
+def test_traefik_is_pinned_to_one_version_that_has_the_fixes_for_routing_bypasses() -> None:
+    """CVE-2026-88008 and CVE-2026-88009 are fixed in 3.7.13."""
+    version = catalog.load("traefik").version
+    assert tuple(map(int, version.split("."))) >= (3, 7, 13)
+    text = (ROOT / "playbooks" / "addons" / "traefik.yml").read_text()
+    assert set(re.findall(r"traefik[:/]v([\d.]+)", text)) == {version}
