@@ -10,11 +10,11 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.node_files import read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import summarize
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import SECTIONS, extra_args
 from tests.unit import running_cluster
+from tests.unit.doubles.api import ApiRequest, FakeApi
 from tests.unit.running_cluster import FOLDER
 
 API = "/etc/kubernetes/manifests/kube-apiserver.yaml"
@@ -22,12 +22,12 @@ KUBELET = "/var/lib/kubelet/config.yaml"
 FLAGS = "/var/lib/kubelet/kubeadm-flags.env"
 
 
-class Node(KubeApi):
+class Node:
     """Also serves the cluster's ConfigMaps, and stands in for kubeadm."""
 
     def __init__(self, root: Path) -> None:
-        super().__init__(None, ["https://127.0.0.1:1"])
-        self.root, self.is_api_up = root, True
+        self.root = root
+        self.api = FakeApi().on("GET */configmaps/*", self._config_map)
         self.stored = {name: (FOLDER / name).read_text() for name in ("kubeadm-config", "kubelet-config")}
         self.generated_from: list[list[dict[str, Any]]] = []
         for name in SECTIONS:
@@ -54,10 +54,8 @@ class Node(KubeApi):
     def add_flag(self, flag: str) -> None:
         self.edit(API, "    - kube-apiserver\n", f"    - kube-apiserver\n    - {flag}\n")
 
-    def find(self, path: str) -> dict[str, Any] | None:
-        if not self.is_api_up:
-            raise UnreachableError("No API server responds")
-        text = self.stored[path.rpartition("/")[2]]
+    def _config_map(self, request: ApiRequest) -> dict[str, Any]:
+        text = self.stored[request.path.rpartition("/")[2]]
         return {"data": {"ClusterConfiguration": text, "kubelet": text}}
 
     def generate(self, documents: list[dict[str, Any]]) -> dict[str, str]:
@@ -77,4 +75,6 @@ class Node(KubeApi):
     def result(self, name: str = "cp1", **inputs: Any) -> dict[str, Any]:
         """What drift_info registers. inputs: the inventory's values, as for running_cluster.desired."""
         config = running_cluster.desired(**inputs)["documents"] if name.startswith("cp") else []
-        return {"drift": summarize(name, read_node_files(Host(str(self.root)), config, lambda: self, self.generate))}
+        return {
+            "drift": summarize(name, read_node_files(Host(str(self.root)), config, lambda: self.api, self.generate))
+        }

@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import NodeSteps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
+from tests.unit.doubles.api import ApiRequest, FakeApi
 from tests.unit.hand_built import ADDRESSES, API, ETCD, MANAGER, SCHEDULER, Document, HandBuiltNode, as_yaml
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
@@ -53,7 +54,7 @@ class KubesprayNode:
     def __init__(self, root: Path, name: str) -> None:
         self.name, self.base = name, HandBuiltNode(name)
         self.host = FakeHost(root, {"systemctl": self._systemctl})
-        api: Any = self
+        api = FakeApi().on("GET */configmaps/*", self._config_map)
         self.steps = NodeSteps(self.host, lambda: api, [])
         self._describe_cluster()
         self._write_binaries()
@@ -145,16 +146,13 @@ class KubesprayNode:
         pid = PIDS.get(unit.removesuffix(".service"))
         return ok(f"Id={unit}\nMainPID={pid}\n")
 
-    def find(self, path: str) -> Document | None:
+    def _config_map(self, request: ApiRequest) -> Document:
         data = {
             "kubeadm-config": {"ClusterConfiguration": json.dumps(self.base.cluster)},
             "kubelet-config": {"kubelet": as_yaml(self.base.stored_kubelet)},
             "kube-proxy": self.base.kube_proxy,
         }
-        return {"data": data[path.rpartition("/")[2]]}
-
-    def list(self, _path: str) -> Any:
-        return []
+        return {"data": data[request.path.rpartition("/")[2]]}
 
     def append(self, path: str, text: str) -> None:
         self.host.write(path, (self.host.read_text(path) or "") + text)

@@ -21,8 +21,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
-from tests.unit.plugins.module_utils.fake_lease import FakeLease
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request
+from tests.unit.doubles.api import reply
+from tests.unit.lease_api import LeaseApi
 
 TOKEN = "the-administrators-token"
 
@@ -48,20 +49,16 @@ class LeaseHandler(BaseHTTPRequestHandler):
     server: LeaseServer
 
     def answer(self) -> None:
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
-        status, lease = 401, None
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        response = reply(401)
         if self.headers.get("Authorization") == f"Bearer {TOKEN}":
-            store = self.server.store
-            try:
-                write = {"POST": store.create, "PATCH": store.patch}.get(self.command)
-                find = self.server.config_maps.get if "/configmaps/" in self.path else store.find
-                lease = write(self.path, body) if write else find(self.path)
-                status = 200 if lease else 404
-            except ApiError as exc:
-                status = exc.status
-        self.send_response(status)
+            response = self.server.store.send(
+                self.server.url, Request(self.command, self.path, body, dict(self.headers))
+            )
+        self.send_response(response.status)
+        self.send_header("Content-Length", str(len(response.body)))
         self.end_headers()
-        self.wfile.write(json.dumps(lease or {}).encode())
+        self.wfile.write(response.body)
 
     do_GET = do_POST = do_PATCH = answer  # noqa: N815 - the base class dictates the names
 
@@ -72,8 +69,7 @@ class LeaseHandler(BaseHTTPRequestHandler):
 class LeaseServer(ThreadingHTTPServer):
     def __init__(self, folder: Path) -> None:
         super().__init__(("127.0.0.1", 0), LeaseHandler)
-        self.store = FakeLease()
-        self.config_maps: dict[str, dict[str, Any]] = {}
+        self.store = LeaseApi()
         self.ca_pem = server_certificate(folder / "server.pem")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(folder / "server.pem")

@@ -12,13 +12,13 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import BackgroundProbes
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import (
     ControlPlaneSettings,
     parse_settings,
 )
+from tests.unit.doubles.api import FakeApi
 
 FOLDER = Path(__file__).parent / "kubeadm_files"
 FILES = {
@@ -74,24 +74,21 @@ class NoProbes(BackgroundProbes):
         """Do nothing, because the test supplies the result."""
 
 
-class StoredConfigMaps(KubeApi):
+def stored_config_maps() -> FakeApi:
     """An API with the cluster's ConfigMaps."""
-
-    def __init__(self) -> None:
-        super().__init__(None, ["https://127.0.0.1:1"])
-
-    def find(self, path: str) -> dict[str, Any] | None:
+    api = FakeApi()
+    for path, key in running_host.STORED.values():
         name = path.rpartition("/")[2]
-        if name in ("cilium-config", "calico-config"):
-            return None
-        text = FLANNEL if name == "flannel" else (FOLDER / name).read_text()
-        return {"data": {key: text for where, key in running_host.STORED.values() if where == path}}
+        if name not in ("cilium-config", "calico-config"):
+            text = FLANNEL if name == "flannel" else (FOLDER / name).read_text()
+            api.objects.setdefault(path, {"data": {}})["data"][key] = text
+    return api
 
 
 @cache
 def _running(address: str) -> dict[str, Any]:
     found = running_host.read_running(ControlPlane(address), NoProbes())
-    completed = running_host.add_stored(found, {running_host.PROBE: running_host.read_stored(StoredConfigMaps())})
+    completed = running_host.add_stored(found, {running_host.PROBE: running_host.read_stored(stored_config_maps())})
     assert completed
     return completed
 

@@ -211,7 +211,7 @@ def test_what_cannot_be_compared_is_reported(node: Node) -> None:
     printed = plan(node, "upgrade", api_server_args={"invalid": "true"})
     assert "--event-ttl" in printed
     assert "kubeadm rejects the inventory's configuration" in printed
-    node.is_api_up = False
+    node.api.down = True
     printed = plan(node, "upgrade")
     assert "--event-ttl" in printed
     assert "Not compared: kubelet-config (cp1): cannot read the ConfigMap kubelet-config" in printed

@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.action import kubeconfig as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
+from tests.unit.doubles.api import FakeApi
 from tests.unit.plugins.module_utils.certificates import self_signed
 
 
@@ -47,19 +48,6 @@ def test_a_file_that_others_may_read_is_written_again(tmp_path: Path) -> None:
     assert subject.current(str(target)) == b"x"
 
 
-class KubeconfigApi:
-    """A fake API that either accepts or rejects the user as an administrator."""
-
-    def __init__(self, answer: object) -> None:
-        self.answer = answer
-
-    def find(self, path: str) -> object:
-        assert "cluster-admin" in path
-        if isinstance(self.answer, Exception):
-            raise self.answer
-        return self.answer
-
-
 def written(path: Path, days: int) -> str:
     """Write a kubeconfig whose client certificate is valid for this many days. Returns its CA."""
     pem = self_signed(path.with_suffix(".pem"), days).read_text()
@@ -78,8 +66,11 @@ def written(path: Path, days: int) -> str:
 
 
 def proven(path: Path, ca_pem: str, monkeypatch: pytest.MonkeyPatch, answer: object) -> bool:
-    monkeypatch.setattr(subject, "open_api", lambda *_a, **_k: KubeconfigApi(answer))
-    return subject.is_proven(str(path), ca_pem, ["https://192.0.2.1:6443"])
+    api = FakeApi().on("GET *", answer)
+    monkeypatch.setattr(subject, "open_api", lambda *_a, **_k: api)
+    is_proven = subject.is_proven(str(path), ca_pem, ["https://192.0.2.1:6443"])
+    assert api.requests == api.sent("GET *cluster-admin*")
+    return is_proven
 
 
 def test_a_file_that_the_api_takes_for_an_administrators_is_proven(

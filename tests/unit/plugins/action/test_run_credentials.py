@@ -57,7 +57,7 @@ def test_a_fresh_clone_holds_the_lease_and_leaves_nothing_behind(tmp_path: Path,
     )
     assert (status, "level=lease" in text, "TASK [The last task]" in text) == (2, True, True), text
     assert "WARNING" not in text
-    assert (server.store.version > 1, server.holder) == (True, ""), "released before the failed run exits"
+    assert (len(server.store.writes) > 1, server.holder) == (True, ""), "released before the failed run exits"
     assert TOKEN not in text
     assert '"content"' not in text
     assert list((tmp_path / "ansible" / "tmp").glob("*")) == []

@@ -210,7 +210,7 @@ def test_a_run_is_refused_during_a_ca_rotation(controller: Controller, words: tu
     inventory = controller.home / "hosts"
     inventory.write_text(f"localhost ansible_connection=local ansible_python_interpreter={sys.executable}\n")
     with lease_server(controller.home) as server:
-        server.config_maps[ROTATION_CONFIG_MAP] = {"data": {"started": "2026-01-01T00:00:00Z", "stage": "sign"}}
+        server.store.objects[ROTATION_CONFIG_MAP] = {"data": {"started": "2026-01-01T00:00:00Z", "stage": "sign"}}
         lock = lock_of(server, controller.home, during_ca_rotation=False, via=via)
         status, text = controller.run(lock, controller.change(), words=(*words, "-i", str(inventory)))
         assert status == 2, text
@@ -223,7 +223,7 @@ def test_a_run_is_refused_during_a_ca_rotation(controller: Controller, words: tu
 @pytest.mark.parametrize("words", [(), ("--check",)])
 def test_playbooks_that_an_allowed_one_imports_are_not_refused(controller: Controller, words: tuple[str, ...]) -> None:
     with lease_server(controller.home) as server:
-        server.config_maps[ROTATION_CONFIG_MAP] = {"data": {}}
+        server.store.objects[ROTATION_CONFIG_MAP] = {"data": {}}
         imported = lock_of(server, controller.home, during_ca_rotation=False)
         status, text = controller.run(lock_of(server, controller.home), imported, words=words)
     assert status == 0, text

@@ -8,17 +8,15 @@ from __future__ import annotations
 import json
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
 
 import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.action import user_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
 from ansible_collections.quorum.kubeadm.plugins.modules.user_kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import ACCOUNTS, RBAC
+from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 CLUSTER = {"server": "https://k8s.example.com:6443", "certificate-authority-data": "Q0E="}
 THEIRS = """\
@@ -39,45 +37,29 @@ users:
 """
 
 
-class Cluster:
-    """A transport that stores objects by their path. `denied`: the end of a path that admission refuses."""
+class Cluster(FakeApi):
+    """A cluster with the namespace shop and two roles, and the user's kubeconfig file."""
 
     def __init__(self, folder: Path) -> None:
         info = {"data": {"kubeconfig": yaml.safe_dump({"clusters": [{"name": "", "cluster": CLUSTER}]})}}
-        self.objects: dict[str, Any] = {user_kubeconfig.CLUSTER_INFO: info}
+        super().__init__({user_kubeconfig.CLUSTER_INFO: info}, endpoints=[CLUSTER["server"]])
         for path in ("/api/v1/namespaces/shop", f"{RBAC}/clusterroles/view", f"{RBAC}/namespaces/shop/roles/deploy"):
             self.objects[path] = {"metadata": {}}
+        self.on("POST */token", self._token)
         self.file = folder / "alice.kubeconfig"
-        self.date, self.denied = "Thu, 01 Jan 2026 00:00:00 GMT", "nothing"
         self.said: list[str] = []
 
-    def send(self, _endpoint: str, request: Request) -> Response:
-        path, body = urlsplit(request.target).path, json.loads(request.body or "{}")
-        answer = self.objects.get(path)
-        if request.method == "POST" and path.endswith(self.denied):
-            return Response(403, "Forbidden", b"{}")
-        if path.endswith("/token"):
-            answer = {
-                "status": {"token": f"secret-{path.split('/')[-2]}", "expirationTimestamp": "2026-01-01T01:00:00Z"}
-            }
-        elif request.method == "POST":
-            body["metadata"] |= {"namespace": path.split("/")[-2]} if "/namespaces/" in path else {}
-            answer = self.objects[f"{path}/{body['metadata']['name']}"] = body
-        elif request.method == "PATCH":
-            self.objects[path]["metadata"] |= body["metadata"]
-        elif request.method == "DELETE":
-            self.objects.pop(path, None)
-        elif "labelSelector" in request.target:
-            answer = {"items": self.of(path.rpartition("/")[2])}
-        return Response(200 if answer else 404, "", json.dumps(answer).encode(), {"date": self.date})
+    def _token(self, request: ApiRequest) -> dict[str, Any]:
+        account = request.path.split("/")[-2]
+        return {"status": {"token": f"secret-{account}", "expirationTimestamp": "2026-01-01T01:00:00Z"}}
 
     def of(self, resource: str) -> list[Any]:
         return [obj for path, obj in self.objects.items() if path.split("/")[-2] == resource]
 
     def run(self, *, check: bool = False, **given: Any) -> dict[str, Any]:
         options = {name: spec.get("default") for name, spec in SPEC.items()} | {"directory": str(self.file.parent)}
-        api = KubeApi(self, [CLUSTER["server"]], timeout=0, dry_run=check)
-        return user_kubeconfig.manage(api, options | given, self.said.append)
+        self.dry_run = check
+        return user_kubeconfig.manage(self, options | given, self.said.append)
 
     def issue(self, **given: Any) -> dict[str, Any]:
         return self.run(**{"user": "alice", "role": "view", **given})
@@ -153,7 +135,7 @@ def test_revoking_a_mistyped_name_fails(cluster: Cluster) -> None:
 
 def test_expired_credentials_are_shown_and_deleted_by_the_next_issue(cluster: Cluster) -> None:
     name = cluster.issue(user="bob@example.com")["credentials"][0]["name"]
-    cluster.date = "Thu, 01 Jan 2026 02:00:00 GMT"
+    cluster.clock.time = 2 * 3600
     cluster.run(action="list")
     assert cluster.said[-1].splitlines()[-1].split()[:4] == ["bob@example.com", "view", "(all)", "expired"]
     cluster.issue()
@@ -164,7 +146,7 @@ def test_expired_credentials_are_shown_and_deleted_by_the_next_issue(cluster: Cl
 
 @pytest.mark.parametrize("denied", ["clusterrolebindings", "token"])
 def test_a_failed_issue_leaves_nothing(cluster: Cluster, denied: str) -> None:
-    cluster.denied = denied
+    cluster.on(f"POST *{denied}", reply(403))
     with pytest.raises(KubeadmError, match="403"):
         cluster.issue()
     assert (cluster.of("serviceaccounts"), cluster.of("clusterrolebindings"), cluster.file.exists()) == ([], [], False)

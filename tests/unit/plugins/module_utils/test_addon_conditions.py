@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import sys
 from typing import Any
 
@@ -15,48 +14,41 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons import condi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.compatibility import KubernetesRange, parse_range
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
+from tests.unit.doubles.api import FakeApi, reply
 
 HEALTHY = {"name": "Ceph is healthy", "path": "/apis/ceph.rook.io/v1/cephclusters", "expect": "status == 'OK'"}
 
 
-class Answers:
-    def __init__(self, status: int, body: object) -> None:
-        self.response = Response(status, "Reason", json.dumps(body).encode())
-        self.targets: list[str] = []
-
-    def send(self, endpoint: str, request: Request) -> Response:
-        self.targets.append(request.target)
-        return self.response
+def answering(status: int, body: dict[str, Any]) -> FakeApi:
+    return FakeApi().on("GET *", reply(status, body))
 
 
-def unmet(answers: Answers, **changes: object) -> list[str]:
+def unmet(api: FakeApi, **changes: object) -> list[str]:
     condition = conditions.parse_condition(HEALTHY | changes, "file")
-    return [str(one) for one in conditions.unmet(KubeApi(answers, ["https://api.example.com"]), [condition])]
+    return [str(one) for one in conditions.unmet(api, [condition])]
 
 
 def test_a_condition_shows_what_it_found() -> None:
-    assert unmet(Answers(200, {"status": "OK"})) == []
-    assert unmet(Answers(200, {"status": "WARN", "why": ["a", 2]}), show="why") == [
+    assert unmet(answering(200, {"status": "OK"})) == []
+    assert unmet(answering(200, {"status": "WARN", "why": ["a", 2]}), show="why") == [
         "expected: Ceph is healthy; found: a, 2"
     ]
 
 
 def test_a_missing_object_holds_only_if_the_condition_is_optional() -> None:
-    assert "does not exist" in unmet(Answers(404, {}))[0]
-    assert unmet(Answers(404, {}), optional=True) == []
+    assert "does not exist" in unmet(answering(404, {}))[0]
+    assert unmet(answering(404, {}), optional=True) == []
 
 
 @pytest.mark.parametrize("status", [403, 503])
 def test_a_condition_that_cannot_be_read_does_not_hold(status: int) -> None:
-    assert str(status) in unmet(Answers(status, {"message": "no"}), optional=True)[0]
+    assert str(status) in unmet(answering(status, {"message": "no"}), optional=True)[0]
 
 
 def test_a_selector_reaches_the_server() -> None:
-    answers = Answers(200, {"status": "OK"})
+    answers = answering(200, {"status": "OK"})
     unmet(answers, path="/api/v1/pods?labelSelector=app=web")
-    assert answers.targets == ["/api/v1/pods?labelSelector=app%3Dweb"]
+    assert [request.target for request in answers.requests] == ["/api/v1/pods?labelSelector=app%3Dweb"]
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Refus
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import runs_other_containerd
+from tests.unit.doubles.api import FakeApi
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
 
 UNIT, CONFIG = "/etc/systemd/system/kubelet.service", "/etc/containerd/config.toml"
@@ -26,19 +27,11 @@ DPKG = "".join(
 )
 
 
-class StoredMaps:
-    def __init__(self) -> None:
-        self.data = {"kubeadm-config": {"ClusterConfiguration": "old"}, "kubelet-config": {"kubelet": "old"}}
-
-    def find(self, path: str) -> dict[str, Any] | None:
-        name = path.rpartition("/")[2]
-        return {"data": self.data[name]} if name in self.data else None
-
-    def delete(self, path: str) -> None:
-        del self.data[path.rpartition("/")[2]]
-
-    def patch(self, path: str, body: dict[str, Any]) -> None:
-        self.data[path.rpartition("/")[2]] = body["data"]
+CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
+STORED = {
+    f"{CONFIG_MAPS}/kubeadm-config": {"data": {"ClusterConfiguration": "old"}},
+    f"{CONFIG_MAPS}/kubelet-config": {"data": {"kubelet": "old"}},
+}
 
 
 def files(host: FakeHost) -> dict[str, tuple[int, bytes]]:
@@ -48,7 +41,7 @@ def files(host: FakeHost) -> dict[str, tuple[int, bytes]]:
 @pytest.fixture
 def node(tmp_path: Path) -> Any:
     host = FakeHost(tmp_path, {"apt-mark": ok(), "systemctl": ok()})
-    api: Any = StoredMaps()
+    api = FakeApi(STORED)
     for path in ("/etc/kubernetes/kubelet.conf", CONFIG, "/etc/default/kubelet", "/opt/cni/bin/bridge"):
         host.write(path, "old")
     host.write(SOURCE, "deb https://pkgs.k8s.io/core:/stable:/v1.36/deb/ /\n")
@@ -78,12 +71,12 @@ def test_a_rollback_restores_the_originals_even_after_a_resumed_run(node: Any) -
     node.reach("started", effects=True)
     for path in (UNIT, CONFIG, SOURCE, "/opt/cni/bin/bridge", "/opt/cni/bin/tap", "/usr/bin/etcdutl"):
         host.write(path, "# Kept by quorum.kubeadm.\n")
-    node.connect().data["kubeadm-config"] = {"ClusterConfiguration": "new"}
-    node.connect().data["quorum-kubeadm-core-addons"] = {"kube-proxy": "{}"}
+    node.connect().objects[f"{CONFIG_MAPS}/kubeadm-config"] = {"data": {"ClusterConfiguration": "new"}}
+    node.connect().objects[f"{CONFIG_MAPS}/quorum-kubeadm-core-addons"] = {"data": {"kube-proxy": "{}"}}
     for target in ("started", "taken", "finished", "reverting", "stored", "restored", "restored", "absent"):
         node.reach(target, effects=True)
     assert files(host) == before
-    assert node.connect().data == StoredMaps().data
+    assert node.connect().objects == STORED
     assert record.read_state(host) == "foreign"
     assert {"apt-mark unhold containerd.io", "systemctl restart kubelet.service"} <= set(host.commands())
 

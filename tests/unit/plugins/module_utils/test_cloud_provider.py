@@ -14,14 +14,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kubelet i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cloud
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods, ProbeSpec
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
-from tests.unit.plugins.module_utils.test_verify_cluster import NODES, FakeApi, checks, settle
+from tests.unit.plugins.module_utils.test_verify_cluster import NODES, api_with, checks, settle
 from tests.unit.preflight_world import World
 
 TAINTED = [{**node, "spec": {"taints": [{"key": UNINITIALIZED, "effect": "NoSchedule"}]}} for node in NODES]
 
 
 def test_verify_names_the_taint_and_starts_no_probe() -> None:
-    api = FakeApi(TAINTED)
+    api = api_with(TAINTED)
     outcome, time = settle(checks(api, ProbePods(lambda: api, ProbeSpec("probe", "image")))[0].run_checks)
     (row,) = [row for row in outcome.rows if row.status != "ok"]
     assert (row.check, row.subject, row.status) == ("cloud provider", "cp1, cp2, w1", "warn")
@@ -31,7 +31,7 @@ def test_verify_names_the_taint_and_starts_no_probe() -> None:
 
 
 def test_verify_waits_for_a_controller_that_has_just_started() -> None:
-    outcome, _time = settle(lambda elapsed: checks(FakeApi(TAINTED if elapsed < 5 else NODES))[0].run_checks(elapsed))
+    outcome, _time = settle(lambda elapsed: checks(api_with(TAINTED if elapsed < 5 else NODES))[0].run_checks(elapsed))
     assert {row.status for row in outcome.rows} == {"ok"}
 
 

@@ -62,7 +62,7 @@ def cluster_with(kinds: Sequence[str], released: Sequence[str] = ()) -> DrainedC
         labels, owners, answer = KINDS[kind]
         more: dict[str, Any] = {"ownerReferences": []} if kind.startswith("bare") else {}
         more |= {"deletionTimestamp": "2020-01-01T00:00:00Z"} if kind == "stuck" else {}
-        cluster.add(kind, labels={**labels, "kind": kind}, **more)
+        cluster.add_pod(kind, labels={**labels, "kind": kind}, **more)
         cluster.budgets += [
             {
                 "metadata": {"namespace": "shop", "name": f"{kind}-{number}", "ownerReferences": owner},
@@ -73,9 +73,9 @@ def cluster_with(kinds: Sequence[str], released: Sequence[str] = ()) -> DrainedC
         ]
         answers[kind] = (*answer, "") if answer else None
     cluster.undeletable = {"undeletable"}
-    cluster.refuse = lambda name: None if name in released and cluster.time >= RELEASED else answers[name]
+    cluster.refuse = lambda name: None if name in released and cluster.clock.time >= RELEASED else answers[name]
     if "stuck" in released:
-        cluster.events.append((RELEASED, lambda: cluster.pods.pop("stuck")))
+        cluster.clock.after(RELEASED, lambda: cluster.pods.pop("stuck"))
     return cluster
 
 
@@ -86,7 +86,7 @@ def options_for(policy: str, **more: Any) -> DrainOptions:
 def plan(kinds: Sequence[str], options: DrainOptions) -> list[Finding]:
     cluster = cluster_with(kinds)
     rows = find_blocked(cluster.api(dry_run=True), ["w1"], options)
-    assert (list(cluster.pods), cluster.events) == (list(kinds), [])
+    assert (list(cluster.pods), cluster.clock.events) == (list(kinds), [])
     return blocked([row.as_dict() for row in rows], ["w1"], options.policy)
 
 
@@ -140,7 +140,7 @@ def test_storage_pods_are_waited_for_and_never_forced(kind: str, policy: str) ->
     cluster = cluster_with([kind])
     with pytest.raises(DrainError, match=f"refused for {LONG} s") as caught:
         cluster.drain(**asdict(options))
-    assert LONG <= cluster.time < LONG + 3
+    assert LONG <= cluster.clock.time < LONG + 3
     assert (list(cluster.pods), deleted(cluster)) == ([kind], set())
     for step in (finding.next_step, caught.value.next_step):
         assert "-e drain_wait_seconds=SECONDS" in step

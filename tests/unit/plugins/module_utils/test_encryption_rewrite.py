@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Mapping
 from typing import Any
 
 import pytest
@@ -14,43 +12,28 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import rewrite as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import stored as encryption_stored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
+from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 KIND = subject.ResourceKind("/api/v1", "secrets", namespaced=True)
 
 
-class FakeApi:
-    """Returns the prepared responses, and records the requests."""
+def scripted(*answers: tuple[int, dict[str, Any]]) -> FakeApi:
+    """Gives each answer once."""
 
-    def __init__(self, *answers: tuple[int, dict[str, Any]]) -> None:
-        self.answers = list(answers)
-        self.sent: list[tuple[str, str, dict[str, Any] | None]] = []
+    def check(request: ApiRequest) -> None:
+        assert "PartialObjectMetadata" in request.headers["Accept"], "no Secret's content is asked for"
+        assert request.method != "PATCH" or request.headers["Content-Type"] == subject.MERGE
 
-    def get(self, path: str) -> dict[str, Any]:
-        return self.parsed(self.raw("GET", path), "GET", path)
+    responses = [reply(status, body) for status, body in answers]
+    return FakeApi().on("*", *responses, AssertionError("one request too many")).on("*", check)
 
-    def raw(
-        self,
-        method: str,
-        path: str,
-        body: dict[str, Any] | None = None,
-        *,
-        query: Mapping[str, str] | None = None,
-        content_type: str = "",
-        accept: str = "",
-    ) -> Response:
-        assert "PartialObjectMetadata" in accept, "no Secret's content is asked for"
-        assert method != "PATCH" or content_type == subject.MERGE
-        self.sent.append((method, f"{path}?{(query or {}).get('continue', '')}".rstrip("?"), body))
-        status, answer = self.answers.pop(0)
-        return Response(status, "reason", json.dumps(answer).encode())
 
-    def parsed(self, response: Response, method: str, path: str) -> dict[str, Any]:
-        if response.status >= 400:
-            raise ApiError(f"{method} {path}", status=response.status)
-        value = json.loads(response.body)
-        assert isinstance(value, dict)
-        return value
+def sent(api: FakeApi) -> list[tuple[str, str, dict[str, Any]]]:
+    """The method, the path with the continue token, and the body of each request."""
+    return [
+        (request.method, f"{request.path}?{request.query.get('continue', '')}".rstrip("?"), request.body)
+        for request in api.requests
+    ]
 
 
 def page(*names: str, onward: str = "") -> tuple[int, dict[str, Any]]:
@@ -63,56 +46,56 @@ def version(number: int) -> tuple[int, dict[str, Any]]:
 
 
 def test_a_write_contains_the_resource_version_and_no_changes() -> None:
-    api = FakeApi(page("a"), version(2))
+    api = scripted(page("a"), version(2))
     counts = subject.rewrite_objects(api, KIND)
     assert (counts.seen, counts.rewritten, counts.current) == (1, 1, 0)
     path = "/api/v1/namespaces/x/secrets/a"
-    assert api.sent[1:] == [("PATCH", path, {"metadata": {"resourceVersion": "1"}})]
+    assert sent(api)[1:] == [("PATCH", path, {"metadata": {"resourceVersion": "1"}})]
 
 
 def test_a_conflict_is_read_again() -> None:
-    api = FakeApi(page("a"), (409, {}), version(5), version(6))
+    api = scripted(page("a"), (409, {}), version(5), version(6))
     assert subject.rewrite_objects(api, KIND).rewritten == 1
-    assert api.sent[-1][2] == {"metadata": {"resourceVersion": "5"}}
+    assert sent(api)[-1][2] == {"metadata": {"resourceVersion": "5"}}
 
 
 def test_objects_that_others_delete_are_counted() -> None:
-    api = FakeApi(page("a", "b"), (404, {}), (409, {}), (404, {}))
+    api = scripted(page("a", "b"), (404, {}), (409, {}), (404, {}))
     assert subject.rewrite_objects(api, KIND).gone == 2
 
 
 def test_an_object_that_keeps_changing_ends_the_run() -> None:
-    api = FakeApi(page("a"), *([(409, {}), version(5)] * subject.MAX_ATTEMPTS))
+    api = scripted(page("a"), *([(409, {}), version(5)] * subject.MAX_ATTEMPTS))
     with pytest.raises(ApiError, match="too often"):
         subject.rewrite_objects(api, KIND)
 
 
 def test_any_other_error_ends_the_run() -> None:
     with pytest.raises(ApiError):
-        subject.rewrite_objects(FakeApi(page("a"), (500, {})), KIND)
+        subject.rewrite_objects(scripted(page("a"), (500, {})), KIND)
 
 
 def test_an_expired_list_is_started_again() -> None:
-    api = FakeApi(page("a", onward="next"), version(1), (410, {}), page("a", "b"), version(1), version(2))
+    api = scripted(page("a", onward="next"), version(1), (410, {}), page("a", "b"), version(1), version(2))
     counts = subject.rewrite_objects(api, KIND)
     assert (counts.rewritten, counts.current) == (1, 2)
-    lists = [path for method, path, _body in api.sent if method == "GET"]
+    lists = [path for method, path, _body in sent(api) if method == "GET"]
     assert lists == ["/api/v1/secrets", "/api/v1/secrets?next", "/api/v1/secrets"]
 
 
 def test_an_expired_list_goes_on_where_it_was() -> None:
     """Otherwise, listing a very large cluster would restart forever."""
     expired = (410, {"kind": "Status", "metadata": {"continue": "fresh"}})
-    api = FakeApi(page("a", onward="old"), version(2), expired, page("b", onward="more"), version(2), page())
+    api = scripted(page("a", onward="old"), version(2), expired, page("b", onward="more"), version(2), page())
     assert subject.rewrite_objects(api, KIND).seen == 2
-    lists = [path.partition("?")[2] for method, path, _body in api.sent if method == "GET"]
+    lists = [path.partition("?")[2] for method, path, _body in sent(api) if method == "GET"]
     assert lists == ["", "old", "fresh", "more"]
 
 
 def test_the_check_tries_every_update_and_only_counts() -> None:
-    api = FakeApi(page("a", "b"), version(2), version(2))
+    api = scripted(page("a", "b"), version(2), version(2))
     assert subject.check_rewrite(api, KIND) == subject.RewriteCounts(seen=2)
-    assert [method for method, _path, _body in api.sent] == ["GET", "PATCH", "PATCH"]
+    assert [method for method, _path, _body in sent(api)] == ["GET", "PATCH", "PATCH"]
 
 
 @pytest.mark.parametrize(

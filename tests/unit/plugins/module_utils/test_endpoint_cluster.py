@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import copy
-from datetime import datetime, timezone
 from typing import Any
 
 import pytest
@@ -23,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpo
     Endpoint,
     EndpointChange,
 )
+from tests.unit.doubles.api import FakeApi
 
 OLD, NEW = "192.0.2.10:6443", "192.0.2.20:8443"
 TARGET = Endpoint("192.0.2.20", 8443, NEW)
@@ -98,62 +97,30 @@ def daemon_set(name: str) -> dict[str, Any]:
     }
 
 
-class FakeApi:
-    """Applies patches to ConfigMaps, records the others, and can fail once on a path."""
-
-    dry_run = False
-
-    def __init__(self) -> None:
-        metadata = {"resourceVersion": "1", "annotations": {}}
-        self.objects: dict[str, Any] = {
-            places.PROXY_CONFIG: {"metadata": metadata, "data": {"kubeconfig.conf": KUBECONFIG}},
-            PROXY: daemon_set("kube-proxy"),
-            FLANNEL: daemon_set("flannel"),
-        }
-        self.patches: list[tuple[str, Any]] = []
-        self.fails_on = ""
-
-    def find(self, path: str) -> Any:
-        return copy.deepcopy(self.objects.get(path))
-
-    get = find
-
-    def list(self, path: str) -> list[Any]:
-        return [self.find(key) for key in self.objects if key.startswith(path)]
-
-    def now(self) -> datetime:
-        return datetime(2026, 1, 1, tzinfo=timezone.utc)
-
-    def patch(self, path: str, body: dict[str, Any], _kind: str = "") -> None:
-        if path == self.fails_on:
-            self.fails_on = ""
-            raise KubeadmError("killed")
-        self.patches.append((path, body))
-        if "configmaps" in path:
-            stored = self.objects[path]
-            stored["data"] |= body.get("data", {})
-            annotations = stored["metadata"]["annotations"] | body["metadata"].get("annotations", {})
-            stored["metadata"]["annotations"] = {key: value for key, value in annotations.items() if value}
+def running_cluster() -> FakeApi:
+    config = {"metadata": {"resourceVersion": "1", "annotations": {}}, "data": {"kubeconfig.conf": KUBECONFIG}}
+    return FakeApi({places.PROXY_CONFIG: config, PROXY: daemon_set("kube-proxy"), FLANNEL: daemon_set("flannel")})
 
 
 def test_kube_proxy_restarts_once_even_if_the_run_is_killed_after_its_config_map_has_changed() -> None:
-    api = FakeApi()
+    api = running_cluster()
     cluster = places.ClusterEndpoint(api, "flannel", 10)
-    api.fails_on = PROXY
+    api.on(f"PATCH {PROXY}", KubeadmError("killed"), None)
     with pytest.raises(KubeadmError):
         cluster.switch_kube_proxy(NEW)
+    api.requests.clear()
     assert [cluster.switch_kube_proxy(NEW), cluster.switch_kube_proxy(NEW)] == [True, False]
-    assert [path for path, _body in api.patches].count(PROXY) == 1
+    assert len(api.sent(f"PATCH {PROXY}")) == 1
     assert api.objects[places.PROXY_CONFIG]["data"]["kubeconfig.conf"] == KUBECONFIG.replace(OLD, NEW)
 
 
 def test_only_a_managed_pod_network_is_patched_and_a_stalled_rollout_fails() -> None:
-    api = FakeApi()
+    api = running_cluster()
     assert not places.ClusterEndpoint(api, "none", 10).switch_pod_network(TARGET)
     api.objects[FLANNEL]["status"]["numberAvailable"] = 1
     with pytest.raises(KubeadmError, match="has stalled"):
         places.ClusterEndpoint(api, "flannel", 10, lambda _seconds: None).switch_pod_network(TARGET)
-    ((path, body),) = api.patches
+    ((path, body),) = [(request.path, request.body) for request in api.writes]
     (container,) = body["spec"]["template"]["spec"].pop("initContainers")
     assert (path, body["spec"]["template"]["spec"]) == (FLANNEL, {})
     assert references.configured_endpoint(references.environment(container)) == NEW

@@ -5,164 +5,108 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 from typing import Any
-from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, RefusedError, UnreachableError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import drain_node, find_blocked, set_cordon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_obstacles import SEVERAL_BUDGETS_MESSAGE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import CORDON_ANNOTATION, DrainError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response, SendError
+from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 Object = dict[str, Any]
 OWNER = [{"kind": "ReplicaSet", "name": "web", "uid": "o", "apiVersion": "apps/v1", "controller": True}]
+NODE = "/api/v1/nodes/w1"
+CONFLICT = reply(409, {"message": "the object has been modified"})
 PDB = "This would violate the pod's disruption budget."
 
 
-class DrainedCluster:
+class DrainedCluster(FakeApi):
     """The pods on node w1. `refuse`: the eviction response, as status, message and cause, or None to accept."""
 
     def __init__(self, *pods: str, cordoned: bool = False, ours: bool = False) -> None:
-        self.time = 0.0
-        self.node: Object = {
-            "metadata": {
-                "name": "w1",
-                "resourceVersion": "1",
-                "annotations": {CORDON_ANNOTATION: "true"} if ours else {},
-            },
-            "spec": {"unschedulable": True} if cordoned or ours else {},
-        }
+        metadata = {"name": "w1", "resourceVersion": "1", "annotations": {CORDON_ANNOTATION: "true"} if ours else {}}
+        node = {"metadata": metadata, "spec": {"unschedulable": True} if cordoned or ours else {}}
+        super().__init__({NODE: node}, timeout=5)
         self.pods: dict[str, Object] = {}
         self.budgets: list[Object] = []
         self.refuse: Callable[[str], tuple[int, str, str] | None] = lambda _name: None
         self.ends_after = 1.0
-        self.asked: list[str] = []
-        self.events: list[tuple[float, Callable[[], object]]] = []
-        self.conflicts = 0
-        self.broken = ""
         self.undeletable: set[str] = set()
+        self.on("GET /api/v1/pods", self._list_pods).on("GET */poddisruptionbudgets", lambda _request: self.budgets)
+        self.on("POST */shop/pods/*/eviction", self._leave).on("DELETE */shop/pods/*", self._leave)
         for name in pods:
-            self.add(name)
+            self.add_pod(name)
 
-    def add(self, name: str, **more: Any) -> None:
+    def add_pod(self, name: str, **more: Any) -> None:
         spec = {"terminationGracePeriodSeconds": 30, **more.pop("spec", {})}
         meta: Object = {"namespace": "shop", "name": name, "uid": f"uid-{name}", "labels": {"app": "web"}}
         meta = {**meta, "ownerReferences": OWNER, **more}
         self.pods[name] = {"metadata": meta, "spec": spec, "status": {"phase": "Running"}}
 
     def end(self, name: str) -> None:
-        pod = self.pods[name]
-        pod["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
-        self.events.append((self.time + self.ends_after, lambda: self.pods.pop(name, None)))
+        self.pods[name]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
+        self.clock.after(self.ends_after, lambda: self.pods.pop(name, None))
 
-    def sleep(self, seconds: float) -> None:
-        self.time += seconds
-        due = [event for event in self.events if event[0] <= self.time]
-        self.events = [event for event in self.events if event[0] > self.time]
-        for _when, act in due:
-            act()
+    def _list_pods(self, request: ApiRequest) -> list[Object]:
+        assert request.query["fieldSelector"] == "spec.nodeName=w1"
+        return list(self.pods.values())
 
-    def send(self, _endpoint: str, request: Request) -> Response:
-        target = urlsplit(request.target)
-        dry, body = "dryRun" in parse_qs(target.query), json.loads(request.body or b"{}")
-        words = f"{request.method} {target.path}"
-        self.asked.append(words + (" dry" if dry else ""))
-        if self.broken and self.broken in words:
-            raise SendError("connection refused")
-        return self.answer(words, target.query, body, dry or bool(body.get("dryRun")))
-
-    def answer(self, words: str, query: str, body: Object, dry: bool) -> Response:
-        lists = {
-            "GET /apis/apps/v1/daemonsets": [],
-            "GET /apis/policy/v1/poddisruptionbudgets": self.budgets,
-            "GET /apis/policy/v1/namespaces/shop/poddisruptionbudgets": self.budgets,
-            "GET /api/v1/pods": list(self.pods.values()),
-        }
-        if words in lists:
-            assert words != "GET /api/v1/pods" or parse_qs(query)["fieldSelector"] == ["spec.nodeName=w1"]
-            return say(200, {"items": lists[words]})
-        if words == "GET /version":
-            return say(200, {})
-        if words == "GET /api/v1/nodes/w1":
-            return say(200, self.node)
-        if words == "PATCH /api/v1/nodes/w1":
-            return self.patch(body, dry)
-        if words.startswith(("POST /api/v1/namespaces/shop/pods/", "DELETE /api/v1/namespaces/shop/pods/")):
-            return self.leave(words, body, dry)
-        return say(404, {})
-
-    def patch(self, body: Object, dry: bool) -> Response:
-        if self.conflicts:
-            self.conflicts -= 1
-            return say(409, {"message": "the object has been modified"})
-        annotations = {**self.node["metadata"]["annotations"], **body["metadata"]["annotations"]}
-        metadata = {**self.node["metadata"], "annotations": {k: v for k, v in annotations.items() if v is not None}}
-        after = {"metadata": metadata, "spec": {k: v for k, v in body["spec"].items() if v is not None}}
-        if not dry:
-            self.node = after
-        return say(200, after)
-
-    def leave(self, words: str, body: Object, dry: bool) -> Response:
-        name = words.split("/")[6]
+    def _leave(self, request: ApiRequest) -> Response:
+        name = request.path.split("/")[6]
         if name not in self.pods:
-            return say(404, {})
-        options = body.get("deleteOptions", body)
+            return reply(404)
+        options = request.body.get("deleteOptions", request.body)
         assert options["preconditions"]["uid"] == f"uid-{name}"
-        refusal = self.refuse(name) if words.startswith("POST") else None
-        if words.startswith("DELETE") and name in self.undeletable:
+        refusal = self.refuse(name) if request.method == "POST" else None
+        if request.method == "DELETE" and name in self.undeletable:
             refusal = 400, 'admission webhook "guard.example.org" denied the request: protected', ""
         if refusal:
             status, message, cause = refusal
-            return say(status, {"message": message, "details": {"causes": [{"reason": cause}]}})
-        if not dry:
+            return reply(status, {"message": message, "details": {"causes": [{"reason": cause}]}})
+        if not request.dry_run:
             self.end(name)
-        return say(201, {})
+        return reply(201)
 
     def drain(self, dry_run: bool = False, **options: Any) -> Object:
-        return drain_node(self.api(dry_run), "w1", DrainOptions(**options), self.clock())
+        return drain_node(self.api(dry_run), "w1", DrainOptions(**options), self.clock)
 
-    def api(self, dry_run: bool = False) -> KubeApi:
-        return KubeApi(
-            self, ["https://192.0.2.1:6443"], dry_run=dry_run, timeout=5, clock=lambda: self.time, sleep=self.sleep
-        )
+    def api(self, dry_run: bool = False) -> FakeApi:
+        self.dry_run = dry_run
+        return self
 
-    def clock(self) -> Clock:
-        return Clock(lambda: self.time, self.sleep)
+    @property
+    def asked(self) -> list[str]:
+        return [f"{request} dry" if request.dry_run else str(request) for request in self.requests]
 
     @property
     def cordon(self) -> tuple[bool, bool]:
-        return bool(self.node["spec"].get("unschedulable")), CORDON_ANNOTATION in self.node["metadata"]["annotations"]
-
-
-def say(status: int, body: Object) -> Response:
-    return Response(status, "Reason", json.dumps(body).encode())
+        node = self.objects[NODE]
+        return bool(node["spec"].get("unschedulable")), CORDON_ANNOTATION in node["metadata"]["annotations"]
 
 
 def test_all_are_asked_before_the_first_has_gone() -> None:
     cluster = DrainedCluster("a", "b", "c")
     cluster.ends_after = 20
     assert cluster.drain()["evicted"] == ["shop/a", "shop/b", "shop/c"]
-    assert 20 <= cluster.time < 25
+    assert 20 <= cluster.clock.time < 25
 
 
 def test_one_that_is_refused_does_not_hold_up_the_others() -> None:
     cluster = DrainedCluster("a", "b")
     cluster.refuse = lambda name: (429, PDB, "DisruptionBudget") if name == "a" and "b" in cluster.pods else None
     assert cluster.drain()["evicted"] == ["shop/a", "shop/b"]
-    assert cluster.time < 10
+    assert cluster.clock.time < 10
 
 
 @pytest.mark.parametrize("status", [409, 429, 500, 503])
 def test_answers_that_pass_are_asked_again(status: int) -> None:
     cluster = DrainedCluster("a")
-    cluster.refuse = lambda _name: (status, "not now", "") if cluster.time < 40 else None
+    cluster.refuse = lambda _name: (status, "not now", "") if cluster.clock.time < 40 else None
     assert cluster.drain()["evicted"] == ["shop/a"]
     # The backoff grows to 2 s.
     assert cluster.asked.count("POST /api/v1/namespaces/shop/pods/a/eviction") < 30
@@ -173,7 +117,7 @@ def test_a_namespace_that_is_ending_takes_its_pods_along() -> None:
     cluster.refuse = lambda _name: (403, "namespace shop is being terminated", "NamespaceTerminating")
     assert find_blocked(cluster.api(dry_run=True), ["w1"], DrainOptions()) == []
     assert not cluster.drain(dry_run=True).get("blocked")
-    cluster.events.append((5, cluster.pods.clear))
+    cluster.clock.after(5, cluster.pods.clear)
     assert cluster.drain()["evicted"] == []
 
 
@@ -182,7 +126,7 @@ def test_given_up_after_the_time_and_not_before() -> None:
     cluster.refuse = lambda _name: (429, PDB, "DisruptionBudget")
     with pytest.raises(DrainError) as caught:
         cluster.drain(seconds=60)
-    assert 60 <= cluster.time < 63
+    assert 60 <= cluster.clock.time < 63
     assert "for 60 s" in caught.value.what
     assert caught.value.done["steps"] == ["cordon w1", "uncordon w1"]
     assert cluster.cordon == (False, False)
@@ -203,7 +147,7 @@ def test_two_budgets_that_appear_meanwhile_are_not_waited_for(policy: str) -> No
     cluster.refuse = refuse
     with pytest.raises(DrainError):
         cluster.drain(policy=policy)
-    assert cluster.time < 1
+    assert cluster.clock.time < 1
 
 
 def test_forced_only_after_the_time() -> None:
@@ -212,7 +156,7 @@ def test_forced_only_after_the_time() -> None:
     result = cluster.drain(policy="force", seconds=60)
     assert [row["pod"] for row in result["forced"]] == ["shop/a"]
     assert result["evicted"] == ["shop/b"]
-    assert 60 <= cluster.time < 66
+    assert 60 <= cluster.clock.time < 66
 
 
 def test_an_error_that_does_not_pass_ends_it_and_the_cordon_with_it() -> None:
@@ -226,22 +170,22 @@ def test_an_error_that_does_not_pass_ends_it_and_the_cordon_with_it() -> None:
 
 def test_a_pod_that_never_ends_is_given_its_grace_and_a_minute() -> None:
     cluster = DrainedCluster()
-    cluster.add("a", spec={"terminationGracePeriodSeconds": 100}, finalizers=["example.org/keep"])
+    cluster.add_pod("a", spec={"terminationGracePeriodSeconds": 100}, finalizers=["example.org/keep"])
     cluster.ends_after = 10_000
     with pytest.raises(DrainError) as caught:
         cluster.drain(seconds=10)
-    assert 160 <= cluster.time < 165
+    assert 160 <= cluster.clock.time < 165
     assert "example.org/keep" in caught.value.found
     assert cluster.cordon == (False, False)
 
 
 def test_a_grace_period_that_was_asked_for_shortens_that() -> None:
     cluster = DrainedCluster()
-    cluster.add("a", spec={"terminationGracePeriodSeconds": 100})
+    cluster.add_pod("a", spec={"terminationGracePeriodSeconds": 100})
     cluster.ends_after = 10_000
     with pytest.raises(DrainError):
         cluster.drain(seconds=10, grace=5)
-    assert 65 <= cluster.time < 70
+    assert 65 <= cluster.clock.time < 70
 
 
 def test_a_pod_that_was_just_being_placed_goes_too_and_one_that_ignores_the_cordon_is_not_chased() -> None:
@@ -249,19 +193,19 @@ def test_a_pod_that_was_just_being_placed_goes_too_and_one_that_ignores_the_cord
     cluster.ends_after = 5
 
     def place() -> None:
-        cluster.add("late")
-        cluster.add("stubborn", spec={"tolerations": [{"operator": "Exists"}]})
+        cluster.add_pod("late")
+        cluster.add_pod("stubborn", spec={"tolerations": [{"operator": "Exists"}]})
 
-    cluster.events.append((1, place))
+    cluster.clock.after(1, place)
     assert cluster.drain()["evicted"] == ["shop/a", "shop/late"]
     assert list(cluster.pods) == ["stubborn"]
 
 
 def test_another_writer_of_the_node_is_no_error() -> None:
     cluster = DrainedCluster("a")
-    cluster.conflicts = 3
+    cluster.on(f"PATCH {NODE}", *[CONFLICT] * 3, None)
     assert cluster.drain()["steps"][0] == "cordon w1"
-    cluster.conflicts = 5
+    cluster.on(f"PATCH {NODE}", *[CONFLICT] * 5, None)
     with pytest.raises(ApiError):
         set_cordon(cluster.api(), "w1", "uncordoned")
 
@@ -269,7 +213,7 @@ def test_another_writer_of_the_node_is_no_error() -> None:
 def test_a_refusal_takes_the_cordon_of_a_killed_run_away_but_nobody_elses() -> None:
     for ours, after in ((True, (False, False)), (False, (True, False))):
         cluster = DrainedCluster(cordoned=True, ours=ours)
-        cluster.add("alone", ownerReferences=[])
+        cluster.add_pod("alone", ownerReferences=[])
         with pytest.raises(DrainError):
             cluster.drain()
         assert cluster.cordon == after
@@ -280,7 +224,7 @@ def test_a_cordon_that_cannot_be_taken_back_is_said() -> None:
     cluster = DrainedCluster("a")
 
     def refuse(_name: str) -> tuple[int, str, str]:
-        cluster.broken = "PATCH"
+        cluster.on("PATCH *", SendError("connection refused"))
         return 403, "forbidden", ""
 
     cluster.refuse = refuse
@@ -298,7 +242,7 @@ def test_a_killed_run_is_gone_on_with() -> None:
 
 def test_an_api_that_goes_away_for_good_is_an_error() -> None:
     cluster = DrainedCluster("a")
-    cluster.broken = "POST"
+    cluster.on("POST *", SendError("connection refused"))
     with pytest.raises(UnreachableError):
         cluster.drain()
     assert cluster.cordon == (False, False)
@@ -310,14 +254,14 @@ def test_check_mode_asks_once_and_only_in_dry_run() -> None:
     result = cluster.drain(dry_run=True)
     assert result["steps"] == ["cordon w1", "evict shop/a", "evict shop/b"]
     assert (result["evicted"], [row["pod"] for row in result["blocked"]]) == (["shop/b"], ["shop/a"])
-    assert cluster.time == 0
+    assert cluster.clock.time == 0
     assert all(words.startswith("GET") or words.endswith("dry") for words in cluster.asked)
     assert (len(cluster.pods), cluster.cordon) == (2, (False, False))
 
 
 def test_checked_names_what_would_hold_each_node() -> None:
     cluster = DrainedCluster("a", "b")
-    cluster.add("alone", ownerReferences=[])
+    cluster.add_pod("alone", ownerReferences=[])
     cluster.refuse = lambda name: (429, PDB, "DisruptionBudget") if name == "a" else None
     rows = find_blocked(cluster.api(dry_run=True), ["w1"], DrainOptions())
     assert [(row.node, row.pod) for row in rows] == [("w1", "shop/alone"), ("w1", "shop/a")]

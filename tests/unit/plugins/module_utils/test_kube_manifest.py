@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.discovery import Discovery, Resource
+from tests.unit.doubles.api import FakeApi
 
 Object = dict[str, Any]
 KINDS = st.sampled_from(["Namespace", "CustomResourceDefinition", "ConfigMap", "Secret", "DaemonSet"])
@@ -112,39 +113,25 @@ def test_a_diff_shows_no_value_of_a_secret() -> None:
     assert before["data"]["old"] == "c2VjcmV0"
 
 
-class ApiWithResources:
-    """A fake API that serves these resources by path and counts requests."""
-
-    def __init__(self, **paths: list[Object]) -> None:
-        self.paths = {"/" + name.replace("__", "/"): found for name, found in paths.items()}
-        self.asked: list[str] = []
-
-    def get(self, path: str) -> Object:
-        self.asked.append(path)
-        if path not in self.paths:
-            raise ApiError("not found", status=404)
-        return {"resources": self.paths[path]}
-
-
 PODS = {"name": "pods", "kind": "Pod", "namespaced": True}
 NODES = {"name": "nodes", "kind": "Node", "namespaced": False}
 
 
 def test_a_kind_is_asked_for_once_per_group_and_version() -> None:
-    api = ApiWithResources(api__v1=[{"name": "pods/status", "kind": "Pod", "namespaced": True}, PODS, NODES])
+    api = FakeApi({"/api/v1": {"resources": [{"name": "pods/status", "kind": "Pod", "namespaced": True}, PODS, NODES]}})
     discovery = Discovery(api.get)
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a:b", "namespace": "x y"}}
     assert discovery.resource(pod).path(pod) == "/api/v1/namespaces/x%20y/pods/a%3Ab"
     assert discovery.resource(make("Node")).path(make("Node")) == "/api/v1/nodes/a"
     assert discovery.resource(make("Pod")).path(make("Pod")) == "/api/v1/namespaces/default/pods/a"
-    assert api.asked == ["/api/v1"]
+    assert [request.path for request in api.requests] == ["/api/v1"]
 
 
 def test_a_kind_that_appears_later_is_found_later() -> None:
-    api = ApiWithResources()
+    api = FakeApi()
     discovery = Discovery(api.get)
     thing = {"apiVersion": "x.org/v1", "kind": "Thing", "metadata": {"name": "a"}}
     with pytest.raises(ApiError, match=r"does not know the kind Thing in x\.org/v1"):
         discovery.resource(thing)
-    api.paths["/apis/x.org/v1"] = [{"name": "things", "kind": "Thing", "namespaced": False}]
+    api.objects["/apis/x.org/v1"] = {"resources": [{"name": "things", "kind": "Thing", "namespaced": False}]}
     assert discovery.resource(thing) == Resource("/apis/x.org/v1", "things", namespaced=False)

@@ -5,17 +5,14 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Mapping
-from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node, read_node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.spread import spread
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.dns import check_dns
+from tests.unit.doubles.api import FakeApi, reply
 
 Object = dict[str, Any]
 LABELS = {"k8s-app": "kube-dns"}
@@ -23,7 +20,8 @@ LABELS = {"k8s-app": "kube-dns"}
 
 def pod(name: str, node: str, ends: bool = False) -> Object:
     times = {"deletionTimestamp": "2026-01-01T00:00:00Z"} if ends else {}
-    return {"metadata": {"namespace": "kube-system", "name": name, "uid": name, **times}, "spec": {"nodeName": node}}
+    metadata = {"namespace": "kube-system", "name": name, "uid": name, "labels": LABELS, **times}
+    return {"metadata": metadata, "spec": {"nodeName": node}}
 
 
 def node(name: str, ready: bool = True, cordoned: bool = False) -> Object:
@@ -31,42 +29,28 @@ def node(name: str, ready: bool = True, cordoned: bool = False) -> Object:
     return {"metadata": {"name": name}, "spec": {"unschedulable": cordoned}, "status": {"conditions": conditions}}
 
 
-class FakeApi:
-    """Serves pods and nodes. late: the number of node queries before the second node is ready."""
+def cluster(pods: list[Object], nodes: list[Object]) -> FakeApi:
+    other = {**pod("other", "cp1"), "metadata": {"name": "other", "namespace": "kube-system", "uid": "other"}}
+    api = FakeApi().add("/api/v1/namespaces/kube-system/pods", *pods, other).add("/api/v1/nodes", *nodes)
+    return api.on("POST */eviction", reply(201))
 
-    def __init__(self, pods: list[Object], nodes: list[Object], *, late: int = 0, refuses: bool = False) -> None:
-        self.pods, self.nodes, self.late, self.refuses = pods, nodes, late, refuses
-        self.evicted: list[str] = []
-        self.seconds = 0.0
 
-    def list(self, path: str, query: Mapping[str, str] | None = None) -> list[Object]:
-        if path == "/api/v1/nodes":
-            self.late -= 1
-            return self.nodes if self.late < 0 else self.nodes[:1]
-        assert (path, query) == ("/api/v1/namespaces/kube-system/pods", {"labelSelector": "k8s-app=kube-dns"})
-        return self.pods
+def spread_dns(api: FakeApi) -> Object:
+    return spread(api, "kube-system", LABELS, 30, api.clock.sleep)
 
-    def raw(self, method: str, path: str, body: Object, *, retry: bool) -> Any:
-        assert (method, path.rpartition("/")[2]) == ("POST", "eviction")
-        if self.refuses:
-            return SimpleNamespace(status=429, reason="", body=json.dumps({"message": "budget"}).encode())
-        self.evicted.append(body["metadata"]["name"])
-        return SimpleNamespace(status=201, body=b"{}")
 
-    def sleep(self, seconds: float) -> None:
-        self.seconds += seconds
-
-    def spread(self) -> Object:
-        return spread(cast("KubeApi", self), "kube-system", LABELS, 30, self.sleep)
+def evictions(api: FakeApi) -> list[str]:
+    assert api.writes == api.sent("POST */eviction")
+    return [request.body["metadata"]["name"] for request in api.writes]
 
 
 @pytest.mark.parametrize(("count", "evicted"), [(2, ["dns-0"]), (3, ["dns-0"]), (5, ["dns-0", "dns-1"])])
 def test_half_of_the_pods_leave_the_node_that_has_all(count: int, evicted: list[str]) -> None:
-    api = FakeApi([pod(f"dns-{number}", "cp1") for number in range(count)], [node("cp1"), node("cp2")])
-    assert api.spread() == {
+    api = cluster([pod(f"dns-{number}", "cp1") for number in range(count)], [node("cp1"), node("cp2")])
+    assert spread_dns(api) == {
         "changed": True, "node": "cp1", "evicted": [f"kube-system/{name}" for name in evicted], "refused": [],
     }  # fmt: skip
-    assert api.evicted == evicted
+    assert evictions(api) == evicted
 
 
 @pytest.mark.parametrize(
@@ -81,9 +65,9 @@ def test_half_of_the_pods_leave_the_node_that_has_all(count: int, evicted: list[
     ids=["none", "one", "on two nodes", "one is ending", "one is not scheduled yet"],
 )
 def test_others_stay(pods: list[Object]) -> None:
-    api = FakeApi(pods, [node("cp1"), node("cp2")])
-    assert api.spread()["changed"] is False
-    assert (api.evicted, api.seconds) == ([], 0), "nothing to wait for, either"
+    api = cluster(pods, [node("cp1"), node("cp2")])
+    assert spread_dns(api)["changed"] is False
+    assert (evictions(api), api.clock.time) == ([], 0), "nothing to wait for, either"
 
 
 def test_pods_that_a_shutdown_has_ended_are_not_replicas() -> None:
@@ -100,21 +84,24 @@ BOTH = [pod("dns-0", "cp1"), pod("dns-1", "cp1")]
 
 
 def test_a_node_that_has_just_joined_is_waited_for() -> None:
-    api = FakeApi(BOTH, [node("cp1"), node("cp2")], late=5)
-    assert api.spread()["changed"] is True
-    assert api.seconds == 5
+    api = cluster(BOTH, [node("cp1")])
+    api.clock.after(5, lambda: api.add("/api/v1/nodes", node("cp2")))
+    assert spread_dns(api)["changed"] is True
+    assert api.clock.time == 5
 
 
 @pytest.mark.parametrize("other", [[], [node("cp2", ready=False)], [node("cp2", cordoned=True)]])
 def test_without_another_node_they_stay(other: list[Object]) -> None:
-    api = FakeApi(BOTH, [node("cp1"), *other])
-    assert api.spread()["changed"] is False
-    assert api.seconds == 30
-    assert check_dns(BOTH, nodes(*api.nodes)) == []
+    api = cluster(BOTH, [node("cp1"), *other])
+    assert spread_dns(api)["changed"] is False
+    assert api.clock.time == 30
+    assert check_dns(BOTH, nodes(node("cp1"), *other)) == []
 
 
 def test_a_refused_eviction_is_told() -> None:
-    found = FakeApi(BOTH, [node("cp1"), node("cp2")], refuses=True).spread()
+    found = spread_dns(
+        cluster(BOTH, [node("cp1"), node("cp2")]).on("POST */eviction", reply(429, {"message": "budget"}))
+    )
     assert (found["changed"], found["refused"]) == (False, ["kube-system/dns-0"])
 
 

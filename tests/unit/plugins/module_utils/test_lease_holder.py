@@ -5,41 +5,26 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lease_holder import LeaseHolder
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import RunIdentity
-from tests.unit.plugins.module_utils.fake_lease import FakeLease
+from tests.unit.doubles.clock import FakeClock
+from tests.unit.lease_api import LeaseApi
 
 ALICE = RunIdentity("alice@laptop:10:aaaa", "upgrade.yml")
 CP1, CP2 = RunIdentity("root@cp1:7:bbbb", "timer"), RunIdentity("root@cp2:7:cccc", "timer")
 
 
-class Clock:
-    """A host's clock, which advances only while a caller waits."""
-
-    def __init__(self) -> None:
-        self.now = 100.0
-
-    def __call__(self) -> float:
-        return self.now
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-
-
-def holding(api: FakeLease, me: RunIdentity = CP1) -> tuple[LeaseHolder, Clock]:
-    clock = Clock()
-    opened: Any = lambda: api  # noqa: E731 - as short as the real one
-    return LeaseHolder(opened, me, clock, clock.sleep), clock
+def holding(api: LeaseApi, me: RunIdentity = CP1) -> tuple[LeaseHolder, FakeClock]:
+    clock = FakeClock(100.0)
+    return LeaseHolder(lambda: api, me, clock.now, clock.sleep), clock
 
 
 def test_only_one_playbook_or_timer_has_the_lock() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, ALICE)
     mine, _clock = holding(api)
     assert mine.acquire() == run_lease.read_holder(api), "it is told whose it is"
@@ -57,15 +42,15 @@ def test_only_one_playbook_or_timer_has_the_lock() -> None:
 
 
 def test_a_timer_changes_nothing_after_an_interrupted_run() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, ALICE)
-    api.pass_seconds(120)
+    api.clock.sleep(120)
     before = api.lease
     mine, _clock = holding(api)
     late = mine.acquire()
     assert late is not None, "it may only be late, while an API server restarts"
     assert late.run == ALICE.id
-    api.pass_seconds(3600)
+    api.clock.sleep(3600)
     with pytest.raises(RefusedError, match="An earlier run was aborted and has not been completed") as caught:
         mine.acquire()
     assert "upgrade.yml" in caught.value.found
@@ -73,9 +58,9 @@ def test_a_timer_changes_nothing_after_an_interrupted_run() -> None:
 
 
 def test_an_interrupted_timer_run_continues_only_on_the_same_host() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, CP1)
-    api.pass_seconds(3600)
+    api.clock.sleep(3600)
     with pytest.raises(RefusedError):
         holding(api, CP2)[0].acquire()
     mine, _clock = holding(api, RunIdentity("root@cp1:99:dddd", "timer"))
@@ -84,11 +69,11 @@ def test_an_interrupted_timer_run_continues_only_on_the_same_host() -> None:
 
 
 def test_a_run_that_lost_the_lock_changes_nothing_more() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     mine, _clock = holding(api)
     mine.acquire()
     mine.require()
-    api.pass_seconds(60)
+    api.clock.sleep(60)
     run_lease.acquire_or_renew(api, ALICE)
     mine.renew()
     with pytest.raises(RefusedError, match="has lost the cluster lock") as caught:
@@ -101,18 +86,18 @@ def test_a_run_that_lost_the_lock_changes_nothing_more() -> None:
 
 
 def test_a_lock_that_cannot_be_renewed_is_retried_and_then_given_up() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     mine, clock = holding(api)
     mine.acquire()
-    clock.now += 25
+    clock.time += 25
     with pytest.raises(RefusedError, match="could not be renewed"):
         mine.require()
     mine.release()
 
 
 def test_without_an_api_there_is_no_lock() -> None:
-    api = FakeLease()
-    api.away = True
+    api = LeaseApi()
+    api.down = True
     mine, _clock = holding(api)
     with pytest.raises(UnreachableError):
         mine.acquire()
@@ -120,14 +105,13 @@ def test_without_an_api_there_is_no_lock() -> None:
 
 
 def test_the_release_is_retried() -> None:
-    api = FakeLease()
+    api = LeaseApi()
 
     def back(_seconds: float) -> None:
-        api.away = False
+        api.down = False
 
-    opened: Any = lambda: api  # noqa: E731 - as short as the real one
-    mine = LeaseHolder(opened, CP1, lambda: 0.0, back)
+    mine = LeaseHolder(lambda: api, CP1, lambda: 0.0, back)
     mine.acquire()
-    api.away = True
+    api.down = True
     mine.release()
     assert run_lease.read_holder(api) is None

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
 from dataclasses import replace
@@ -25,8 +24,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record impor
     ObjectRef,
     config_map,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import addon_main, velero
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.addon_status import (
     FILE,
@@ -37,26 +34,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.addon_st
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.cron import next_run
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software import host_program
+from tests.unit.doubles.api import FakeApi, reply
 
 Object = dict[str, Any]
 
 
-class Objects:
-    """An API server that has these objects or lists, by path."""
-
-    def __init__(self, answers: dict[str, Any]) -> None:
-        self.answers = answers
-
-    def send(self, _endpoint: str, request: Request) -> Response:
-        assert request.method == "GET"
-        found = self.answers.get(request.target.partition("?")[0])
-        body = {"items": found} if isinstance(found, list) else found
-        return Response(status=404 if found is None else 200, reason="", headers={}, body=json.dumps(body).encode())
-
-
-def api(answers: dict[str, Any]) -> KubeApi:
-    empty: dict[str, Any] = {f"/apis/apps/v1/{kind}": [] for kind in ("deployments", "daemonsets", "statefulsets")}
-    return KubeApi(Objects({RECORDS: [], **empty, **answers}), ["https://192.0.2.1"])
+def api(answers: dict[str, Any]) -> FakeApi:
+    """An API that has these objects or lists, by path. Other lists are empty, unless their kind is a custom one."""
+    fake = FakeApi().on("GET /apis/*.io/*", reply(404)).read_only()
+    for path, answer in answers.items():
+        fake.on(f"GET {path}", answer)
+    return fake
 
 
 def workload(name: str, status: Object, **spec: int) -> Object:

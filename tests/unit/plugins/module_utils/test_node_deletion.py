@@ -5,18 +5,15 @@
 
 from __future__ import annotations
 
-import json
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timezone
 from typing import Any
-from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, InputError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import node_deletion, volume_release
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import volume_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node_deletion import delete_node
+from tests.unit.doubles.api import FakeApi, reply
 
 NODES = "/api/v1/nodes"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
@@ -25,16 +22,13 @@ NOW = datetime(2026, 1, 1, 12, 0, 0, tzinfo=timezone.utc)
 Object = dict[str, Any]
 
 
-class ApiWithNodes:
+class ApiWithNodes(FakeApi):
     """Nodes w1 and w10, each with a Lease and a pod."""
 
     def __init__(self, ready: bool = True, cordoned: bool = False, renewed: str = "11:59:55") -> None:
-        self.deleted: list[tuple[str, Object]] = []
-        self.objects: dict[str, Object] = {}
-        self.changes_before_deletion = ""
-        self.attachments: list[Object] = []
-        self.log: list[str] = []
-        self.now = NOW
+        super().__init__()
+        self.start_time = NOW
+        self.on(f"GET {ATTACHMENTS}", lambda _request: self.detach())
         for name in ("w1", "w10"):
             status = {"conditions": [{"type": "Ready", "status": "True" if ready else "Unknown"}]}
             self.objects[f"{NODES}/{name}"] = {
@@ -49,51 +43,34 @@ class ApiWithNodes:
             pod = {"metadata": {"namespace": "shop", "name": f"db-{name}", "uid": f"pod-{name}"}}
             self.objects[f"/api/v1/namespaces/shop/pods/db-{name}"] = {**pod, "spec": {"nodeName": name}}
 
-    def send(self, _endpoint: str, request: Request) -> Response:
-        parts = urlsplit(request.target)
-        headers = {"date": self.now.strftime("%a, %d %b %Y %H:%M:%S GMT")}
-        if parts.path == "/api/v1/pods":
-            name = parse_qs(parts.query)["fieldSelector"][0].removeprefix("spec.nodeName=")
-            pods = [one for one in self.objects.values() if one.get("spec", {}).get("nodeName") == name]
-            return Response(200, "OK", json.dumps({"items": pods}).encode(), headers)
-        if parts.path == ATTACHMENTS:
-            self.detach()
-            return Response(200, "OK", json.dumps({"items": self.attachments}).encode(), headers)
-        if request.method != "GET":
-            self.log.append(f"{request.method} {parts.path.rpartition('/')[2]}")
-        found = self.objects.get(parts.path)
-        if found is None:
-            return Response(404, "Not Found", b"{}", headers)
-        if request.method == "PATCH" and "dryRun" not in parse_qs(parts.query):
-            found["spec"].update(json.loads(request.body or b"{}")["spec"])
-        if request.method == "DELETE" and not self.delete(parts.path, json.loads(request.body or b"{}")):
-            return Response(409, "Conflict", b'{"message": "the UID in the precondition"}', headers)
-        return Response(200, "OK", json.dumps(found).encode(), headers)
+    @property
+    def deleted(self) -> list[tuple[str, Object]]:
+        return [(request.path, request.body) for request in self.sent("DELETE *")]
 
-    def delete(self, path: str, body: Object) -> bool:
-        if self.changes_before_deletion == path:
-            return False
-        self.deleted.append((path, body))
-        if not body.get("dryRun"):
-            del self.objects[path]
-        return True
+    @property
+    def log(self) -> list[str]:
+        return [f"{request.method} {request.path.rpartition('/')[2]}" for request in self.writes]
+
+    @property
+    def attachments(self) -> list[Object]:
+        return [obj for path, obj in self.objects.items() if path.startswith(ATTACHMENTS)]
 
     def attach(self, node: str) -> None:
         source = {"persistentVolumeName": f"pv-{node}"}
-        self.attachments.append({"metadata": {"name": f"csi-{node}"}, "spec": {"nodeName": node, "source": source}})
+        self.add(ATTACHMENTS, {"metadata": {"name": f"csi-{node}"}, "spec": {"nodeName": node, "source": source}})
 
     def detach(self) -> None:
         """Detach immediately, as Kubernetes does once no pod uses the volume and the node is out of service."""
-        for attachment in list(self.attachments):
+        for attachment in self.attachments:
             node = attachment["spec"]["nodeName"]
             taints = self.objects.get(f"{NODES}/{node}", {"spec": {}})["spec"].get("taints") or []
             in_use = f"/api/v1/namespaces/shop/pods/db-{node}" in self.objects
             if not in_use and any(taint["key"] == "node.kubernetes.io/out-of-service" for taint in taints):
-                self.attachments.remove(attachment)
+                del self.objects[f"{ATTACHMENTS}/{attachment['metadata']['name']}"]
 
     def forget(self, name: str, *, dry_run: bool = False, **words: Any) -> Object:
-        api = KubeApi(self, ["https://192.0.2.1:6443"], dry_run=dry_run)
-        return delete_node(api, name, **{"drained": False, "dead": False, **words})
+        self.dry_run = dry_run
+        return delete_node(self, name, **{"drained": False, "dead": False, **words})
 
 
 def test_a_drained_node_and_its_lease_the_very_ones_that_were_seen() -> None:
@@ -127,7 +104,7 @@ def test_the_volumes_of_a_dead_machine_are_detached_before_its_node_goes() -> No
     api.attach("w1")
     api.attach("w10")
     predicted = api.forget("w1", dry_run=True, dead=True)
-    api.log.clear()
+    api.requests.clear()
     result = api.forget("w1", dead=True)
     assert result == predicted
     assert api.log == ["PATCH w1", "DELETE db-w1", "DELETE w1", "DELETE w1"]
@@ -197,19 +174,18 @@ def test_ready_with_an_old_lease_is_dead() -> None:
 def test_a_lease_shows_after_a_while_whether_the_machine_is_dead(
     monkeypatch: pytest.MonkeyPatch, lease: str, renewals: list[int], wait: int, dead: bool
 ) -> None:
-    api, clock = ApiWithNodes(), [0]
+    api = ApiWithNodes()
     path = f"{LEASES}/w1"
     if lease == "missing":
         del api.objects[path]
 
-    def sleep(seconds: float) -> None:
-        clock[0] += int(seconds)
-        api.now = NOW + timedelta(seconds=clock[0])
-        if clock[0] in renewals:
-            spec = {"renewTime": api.now.strftime("%Y-%m-%dT%H:%M:%S.000000Z")}
-            api.objects[path] = {"metadata": {"name": "w1", "uid": "lease-w1"}, "spec": spec}
+    def renew() -> None:
+        spec = {"renewTime": api.time.strftime("%Y-%m-%dT%H:%M:%S.000000Z")}
+        api.objects[path] = {"metadata": {"name": "w1", "uid": "lease-w1"}, "spec": spec}
 
-    monkeypatch.setattr(node_deletion.time, "sleep", sleep)
+    for seconds in renewals:
+        api.clock.after(seconds, renew)
+    monkeypatch.setattr("time.sleep", api.clock.sleep)
     if dead:
         assert "delete the Node w1" in api.forget("w1", dead=True, wait=wait)["steps"]
     else:
@@ -226,10 +202,11 @@ def test_a_lease_and_pods_without_their_node_go_too() -> None:
 
 def test_a_node_that_is_another_one_by_now_is_not_deleted() -> None:
     api = ApiWithNodes(ready=False)
-    api.changes_before_deletion = f"{NODES}/w1"
+    api.on(f"DELETE {NODES}/w1", reply(409, {"message": "the UID in the precondition"}))
+    before = set(api.objects)
     with pytest.raises(ApiError, match="409"):
         api.forget("w1", dead=True)
-    assert api.deleted == []
+    assert set(api.objects) == before
 
 
 @pytest.mark.parametrize("name", ["", "w1/status", "../pods", "w*", "W1"])

@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import EtcdApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_settled import MIRROR_ANNOTATION
+from tests.unit.doubles.api import FakeApi
 from tests.unit.plugins.module_utils.fake_etcd import Fake, client
 
 CONFIG = TimerConfig("e1", ("control_plane", "etcd"), "192.0.2.1", ("https://192.0.2.10:6443",), gate_seconds=0)
@@ -40,11 +41,10 @@ class Cluster:
     def __post_init__(self) -> None:
         self.etcd = Fake(voters=self.size)
 
-    def list(self, path: str, _query: dict[str, str]) -> list[dict[str, Any]]:
-        numbers = range(1, self.size + 1)
-        if path == "/api/v1/nodes":
-            return [self._node(number) for number in numbers]
-        return [self._pod(number, part) for number in numbers for part in ("kube-controller-manager", "kube-scheduler")]
+    def api(self) -> FakeApi:
+        numbers, parts = range(1, self.size + 1), ("kube-controller-manager", "kube-scheduler")
+        pods = [self._pod(number, part) for number in numbers for part in parts]
+        return FakeApi().on("GET /api/v1/nodes", list(map(self._node, numbers))).on("GET */pods", pods)
 
     def _node(self, number: int) -> dict[str, Any]:
         ready = {"type": "Ready", "status": "Unknown" if number in self.lost else "True"}
@@ -66,11 +66,10 @@ class Cluster:
 
     def gate(self, config: TimerConfig = CONFIG) -> RestartSafetyCheck:
         silent = {f"192.0.2.{number}" for number in self.silent}
-        api: Any = self
         urls = [client(number) for number in range(1, self.size + 1)]
         connect = lambda url: EtcdApi(url, self.etcd)  # noqa: E731 - as short as the one of the modules
         return RestartSafetyCheck(
-            ClusterClients(api, connect, urls, lambda address: address not in silent, self.served_serial), config
+            ClusterClients(self.api(), connect, urls, lambda address: address not in silent, self.served_serial), config
         )
 
 

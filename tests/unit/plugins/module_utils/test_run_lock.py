@@ -17,14 +17,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiEr
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import RunIdentity
-from tests.unit.plugins.module_utils.fake_lease import FakeLease
+from tests.unit.lease_api import LeaseApi
 
 ALICE, BOB = RunIdentity("alice@laptop:10:aaaa", "site.yml"), RunIdentity("bob@ci:20:bbbb", "upgrade.yml")
 
 
 def test_the_lock_is_acquired_renewed_released_and_acquired_by_the_next_run() -> None:
-    api = FakeLease()
-    assert (run_lease.acquire_or_renew(api, ALICE).outcome, api.requests) == ("acquired", 2)
+    api = LeaseApi()
+    assert (run_lease.acquire_or_renew(api, ALICE).outcome, len(api.requests)) == ("acquired", 2)
     assert api.lease
     assert api.lease["spec"] == {
         "holderIdentity": ALICE.id,
@@ -33,7 +33,7 @@ def test_the_lock_is_acquired_renewed_released_and_acquired_by_the_next_run() ->
         "renewTime": "2026-01-01T00:00:00.000000Z",
         "leaseTransitions": 1,
     }
-    api.pass_seconds(10)
+    api.clock.sleep(10)
     step = run_lease.acquire_or_renew(api, ALICE, token=1)
     assert (step.outcome, step.token) == ("renewed", 1)
     assert api.lease["spec"]["acquireTime"] == "2026-01-01T00:00:00.000000Z"
@@ -46,9 +46,9 @@ def test_the_lock_is_acquired_renewed_released_and_acquired_by_the_next_run() ->
 
 
 def test_the_second_run_is_refused_and_sees_the_holder() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, ALICE)
-    api.pass_seconds(29)
+    api.clock.sleep(29)
     before = api.lease
     step = run_lease.acquire_or_renew(api, BOB)
     assert (step.outcome, step.body) == ("refused", None)
@@ -61,9 +61,9 @@ def test_the_second_run_is_refused_and_sees_the_holder() -> None:
 
 
 def test_an_expired_lease_is_taken_over() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, ALICE)
-    api.pass_seconds(30)
+    api.clock.sleep(30)
     assert run_lease.read_holder(api) is None
     step = run_lease.acquire_or_renew(api, BOB)
     assert (step.outcome, step.token) == ("taken over", 2)
@@ -73,9 +73,9 @@ def test_an_expired_lease_is_taken_over() -> None:
 
 @pytest.mark.parametrize("removed", [True, False])
 def test_a_run_does_not_reacquire_a_lock_that_others_may_have_had(removed: bool) -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, ALICE)
-    api.pass_seconds(60)
+    api.clock.sleep(60)
     run_lease.acquire_or_renew(api, BOB)
     run_lease.release(api, BOB)
     if removed:
@@ -84,14 +84,14 @@ def test_a_run_does_not_reacquire_a_lock_that_others_may_have_had(removed: bool)
 
 
 def test_an_expired_lease_that_no_run_has_taken_is_renewed() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.acquire_or_renew(api, ALICE)
-    api.pass_seconds(300)
+    api.clock.sleep(300)
     assert run_lease.acquire_or_renew(api, ALICE, token=1).outcome == "renewed"
 
 
 def test_the_second_of_two_concurrent_writers_is_refused() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     api.meanwhile = lambda: run_lease.acquire_or_renew(api, ALICE)
     assert run_lease.acquire_or_renew(api, BOB).outcome == "refused"
     run_lease.release(api, ALICE)
@@ -100,7 +100,7 @@ def test_the_second_of_two_concurrent_writers_is_refused() -> None:
 
 
 def test_a_run_releases_only_its_own_lock() -> None:
-    api = FakeLease()
+    api = LeaseApi()
     run_lease.release(api, ALICE)
     run_lease.acquire_or_renew(api, ALICE)
     run_lease.release(api, BOB)
@@ -109,7 +109,7 @@ def test_a_run_releases_only_its_own_lock() -> None:
 
 
 def test_other_api_errors_are_raised(monkeypatch: pytest.MonkeyPatch) -> None:
-    api = FakeLease()
+    api = LeaseApi()
 
     def forbidden(_path: str, _body: object) -> None:
         raise ApiError("no", status=403)
@@ -137,7 +137,7 @@ class Held:
     over: bool = False
     tokens: list[int] = field(default_factory=list)
 
-    def hold(self, api: FakeLease) -> None:
+    def hold(self, api: LeaseApi) -> None:
         if self.over:
             return
         asked = api.time
@@ -166,12 +166,12 @@ STEPS = st.lists(
 def test_two_runs_never_hold_the_lock_at_once_and_the_token_only_grows(
     steps: list[tuple[str, int, int, float]],
 ) -> None:
-    api = FakeLease()
+    api = LeaseApi()
     runs = [Held(RunIdentity(f"user@host{number}:{number}:x")) for number in range(3)]
     token = 0
     for kind, one, other, seconds in steps:
         if kind == "wait":
-            api.pass_seconds(seconds)
+            api.clock.sleep(seconds)
         elif kind == "back":
             run_lease.release(api, runs[one].run)
             runs[one].over = True

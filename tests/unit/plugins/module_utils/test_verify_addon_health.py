@@ -5,8 +5,7 @@
 
 from __future__ import annotations
 
-import json
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -25,12 +24,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record impor
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.addon_report import AddonVerification
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_network import WebClient
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.web_request import fetch
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.certificate import make_certificate
+from tests.unit.doubles.api import FakeApi
 
 Object = dict[str, Any]
 RECORD = AddonRecord("lb", "1.0.0")
@@ -39,18 +37,13 @@ POOL = Condition("The pool is ready", "/apis/a/v1/pools/main", "ready", "reason"
 TIMEOUT = 120
 
 
-@dataclass
-class Cluster:
-    """An API that serves `objects` by path."""
+class Cluster(FakeApi):
+    """A cluster in which `verify` may only read."""
 
-    objects: dict[str, Object] = field(default_factory=dict)
-    now: float = 0.0
-    down: bool = False
-    notes: list[str] = field(default_factory=list)
-
-    def add(self, path: str, obj: Object) -> Cluster:
-        self.objects.setdefault(path, {"items": []})["items"].append(obj)
-        return self
+    def __init__(self, objects: dict[str, Object] | None = None) -> None:
+        super().__init__(objects)
+        self.read_only()
+        self.notes: list[str] = []
 
     def record(self, **changes: Any) -> Cluster:
         return self.add(RECORDS, config_map(replace(RECORD, **changes)))
@@ -64,21 +57,10 @@ class Cluster:
         status = {"observedGeneration": 1, **counts, **more}
         return self.add(f"/apis/apps/v1/{kind.lower()}s", {"metadata": metadata, "spec": spec, "status": status})
 
-    def send(self, _endpoint: str, request: Request) -> Response:
-        assert request.method == "GET"
-        if self.down:
-            raise SendError("connection refused")
-        path, _, query = request.target.partition("?")
-        found = self.objects.get(path, {} if query else None)
-        return Response(404, "Not Found", b"") if found is None else Response(200, "OK", json.dumps(found).encode())
-
-    def sleep(self, _seconds: float) -> None:
-        self.now += 10
-
     def verify(self, *addons: RenderedAddon, advisory: bool = False, proofs: bool = False) -> list[Row]:
-        api, client = KubeApi(self, ["https://api.invalid"], timeout=0), WebClient(fetch, make_certificate)
+        client = WebClient(fetch, make_certificate)
         run = AddonVerification(
-            api, client, "", TIMEOUT, lambda _name: advisory, lambda: self.now, self.sleep, self.notes
+            self, client, "", TIMEOUT, lambda _name: advisory, self.clock.now, self.clock.sleep, self.notes
         )
         return run.run(addons, {"lb": [VolumeProof("a")]} if proofs else {})
 
@@ -108,7 +90,7 @@ def test_missing_pods_are_tolerated_if_a_node_is_down(kind: str, ready: int, dow
     (row,) = cluster.verify(ADDON)
     assert row.status == status
     assert f"speaker: {ready} of 3 ready" in row.found
-    assert cluster.now == (TIMEOUT if status == "fail" else 0)
+    assert cluster.clock.time == (TIMEOUT if status == "fail" else 0)
 
 
 def test_a_daemon_set_without_a_status_is_not_ready() -> None:
@@ -130,7 +112,7 @@ def test_an_unfinished_addon_is_reported_at_once_and_not_proven(
 ) -> None:
     cluster = Cluster().record(**changes)
     (row,) = cluster.verify(ADDON, proofs=True)
-    assert (row.status, cluster.now) == (status, 0)
+    assert (row.status, cluster.clock.time) == (status, 0)
     assert words in row.found
     assert f"quorum.kubeadm.{step}" in row.next_step
     assert cluster.notes == ["add-on proofs: not run for lb; see the rows of the check add-ons"]
@@ -174,19 +156,20 @@ def test_another_version_is_checked_with_its_own_conditions() -> None:
 def test_a_run_about_something_else_warns_and_hardly_waits() -> None:
     cluster = Cluster().record().workload("Deployment", 0)
     assert [row.status for row in cluster.verify(ADDON, advisory=True)] == ["warn"]
-    assert cluster.now == 20
+    assert cluster.clock.time == 20
     assert "failures are warnings here" in cluster.notes[0]
 
 
 def test_an_api_that_is_down_is_not_waited_for_again() -> None:
-    cluster = Cluster(down=True)
+    cluster = Cluster()
+    cluster.down = True
     (row,) = cluster.verify(ADDON)
-    assert (row.status, cluster.now) == ("fail", 0)
+    assert (row.status, cluster.clock.time) == ("fail", 0)
     assert "connection refused" in row.found
 
 
 def test_a_damaged_record_is_reported() -> None:
-    (row,) = Cluster().add(RECORDS, {"metadata": {"name": "quorum-addon-lb"}, "data": {}}).verify(ADDON)
+    (row,) = Cluster().add(RECORDS, {**config_map(RECORD), "data": {}}).verify(ADDON)
     assert row.status == "fail"
     assert "kube-system/quorum-addon-lb" in row.found
 

@@ -8,30 +8,17 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response, SendError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import clients as subject
+from tests.unit.doubles.api import FakeApi
 
 URL = "https://192.0.2.11:6443"
-
-
-class Answers:
-    """A transport that returns the same response to every request."""
-
-    def __init__(self, answer: Response | SendError) -> None:
-        self.answer = answer
-        self.asked: list[tuple[str, str, str]] = []
-
-    def send(self, endpoint: str, request: Request) -> Response:
-        self.asked.append((endpoint, request.method, request.target))
-        if isinstance(self.answer, SendError):
-            raise self.answer
-        return self.answer
 
 
 class Connections(subject.ApiClients):
     """API clients that need no kubeconfig."""
 
-    def __init__(self, transport: Answers) -> None:
+    def __init__(self, transport: FakeApi) -> None:
         self._endpoints = ("https://192.0.2.10:6443", URL)
         self.transport = transport
         self.opened: list[tuple[str, ...]] = []
@@ -60,16 +47,18 @@ BODY = b"[+]ping ok\n[-]etcd failed: reason withheld\n[-]poststarthook/rbac fail
     ],
 )
 def test_readyz_at_exactly_one_address(answer: Response | SendError, status: int, found: str) -> None:
-    transport = Answers(answer)
+    transport = FakeApi().on("*", answer)
     seen = Connections(transport).check_readyz("cp1", URL)
     assert (seen.subject, seen.url, seen.status) == ("cp1", URL, status)
     assert seen.found.startswith(found)
     assert URL not in seen.found
-    assert transport.asked == [(URL, "GET", "/readyz")]
+    assert [(request.endpoint, request.method, request.target) for request in transport.requests] == [
+        (URL, "GET", "/readyz")
+    ]
 
 
 def test_concurrent_requests_use_the_working_endpoint_and_deletions_any() -> None:
-    connections = Connections(Answers(Response(200, "OK", b"{}")))
+    connections = Connections(FakeApi().on("*", Response(200, "OK", b"{}")))
     assert connections.new_client() is not connections.client()
     assert connections.persistent_client() is not connections.client()
     assert connections.opened[1:] == [("https://192.0.2.10:6443",), ("https://192.0.2.10:6443", URL)]

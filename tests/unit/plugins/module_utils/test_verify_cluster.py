@@ -21,21 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     ReadyzResponse,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods, ProbeSpec
-
-
-class Time:
-    """A clock that only advances when the code sleeps."""
-
-    def __init__(self) -> None:
-        self.now = 100.0
-        self.slept: list[float] = []
-
-    def clock(self) -> float:
-        return self.now
-
-    def sleep(self, seconds: float) -> None:
-        self.slept.append(seconds)
-        self.now += seconds
+from tests.unit.doubles.api import FakeApi
+from tests.unit.doubles.clock import FakeClock
 
 
 def fail(check: str, patience: float) -> Row:
@@ -46,48 +33,50 @@ def well(check: str) -> Row:
     return Row(check, "w1", "ok", "x")
 
 
-def settle(run_checks: Callable[[float], list[Row]], timeout: float = 60) -> tuple[subject.VerificationResult, Time]:
-    time = Time()
-    return subject.wait_until_settled(run_checks, time.clock, time.sleep, timeout), time
+def settle(
+    run_checks: Callable[[float], list[Row]], timeout: float = 60
+) -> tuple[subject.VerificationResult, FakeClock]:
+    clock = FakeClock(100.0)
+    return subject.wait_until_settled(run_checks, clock.now, clock.sleep, timeout), clock
 
 
 def test_no_waiting_when_all_checks_pass() -> None:
-    outcome, time = settle(lambda _elapsed: [well("nodes")])
-    assert time.slept == []
+    outcome, clock = settle(lambda _elapsed: [well("nodes")])
+    assert clock.slept == []
     assert outcome.seconds == {"nodes": 0.0}
 
 
 def test_checks_that_may_recover_are_repeated() -> None:
-    outcome, time = settle(lambda elapsed: [well("api"), fail("nodes", 999) if elapsed < 3 else well("nodes")])
-    assert sum(time.slept) == pytest.approx(3, abs=0.5)
+    outcome, clock = settle(lambda elapsed: [well("api"), fail("nodes", 999) if elapsed < 3 else well("nodes")])
+    assert sum(clock.slept) == pytest.approx(3, abs=0.5)
     assert outcome.seconds["api"] == 0.0
     assert outcome.seconds["nodes"] >= 3
     assert all(row.status == "ok" for row in outcome.rows)
 
 
 def test_checks_that_cannot_recover_are_not_repeated() -> None:
-    outcome, time = settle(lambda _elapsed: [fail("tokens", 0), well("api")])
-    assert time.slept == []
+    outcome, clock = settle(lambda _elapsed: [fail("tokens", 0), well("api")])
+    assert clock.slept == []
     assert outcome.seconds == {"api": 0.0}
 
 
 @pytest.mark.parametrize(("patience", "timeout", "waited"), [(999, 10, 10), (20, 60, 20)])
 def test_waiting_ends_with_the_patience_or_the_timeout(patience: float, timeout: float, waited: float) -> None:
-    outcome, time = settle(lambda _elapsed: [fail("nodes", patience)], timeout)
-    assert sum(time.slept) == pytest.approx(waited, abs=0.5)
+    outcome, clock = settle(lambda _elapsed: [fail("nodes", patience)], timeout)
+    assert sum(clock.slept) == pytest.approx(waited, abs=0.5)
     assert outcome.rows[0].status == "fail"
 
 
 def test_a_slow_round_is_not_the_last_one() -> None:
-    time = Time()
+    clock = FakeClock(100.0)
     looks = []
 
     def run_checks(_elapsed: float) -> list[Row]:
-        time.now += 30
-        looks.append(time.now)
+        clock.time += 30
+        looks.append(clock.time)
         return [fail("api", 20)]
 
-    subject.wait_until_settled(run_checks, time.clock, time.sleep, 600)
+    subject.wait_until_settled(run_checks, clock.now, clock.sleep, 600)
     assert len(looks) == subject.MIN_ROUNDS
 
 
@@ -124,29 +113,8 @@ def test_a_token_is_parsed_without_its_secret() -> None:
     assert subject.parse_token(broken) == BootstrapTokenStatus("abcdef", expires=0.0), "it has expired"
 
 
-class FakeApi:
-    """Serves nodes, tokens and Secrets. With `lost`, it raises an error instead."""
-
-    def __init__(self, nodes: list[dict[str, Any]], *, tokens: list[dict[str, Any]] | None = None) -> None:
-        self.nodes, self.tokens = nodes, tokens or []
-        self.certs: Exception | None = ApiError("x", status=404)
-        self.lost: Exception | None = None
-        self.leases: list[dict[str, Any]] = []
-
-    def get(self, path: str) -> dict[str, Any]:
-        if self.lost:
-            raise self.lost
-        if path == subject.CERTS and self.certs:
-            raise self.certs
-        if path.startswith("/api/v1/nodes"):
-            return {"items": self.nodes}
-        return {"items": self.tokens if path == subject.TOKENS else self.leases if path == subject.LEASES else []}
-
-    def create(self, path: str, body: dict[str, Any]) -> dict[str, Any]:
-        raise AssertionError(f"nothing is created here: {path} {body}")
-
-    def delete(self, path: str) -> object:
-        raise AssertionError(f"nothing is deleted here: {path}")
+def api_with(nodes: list[dict[str, Any]]) -> FakeApi:
+    return FakeApi().add("/api/v1/nodes", *nodes).read_only()
 
 
 def node(name: str, address: str, ready: bool = True) -> dict[str, Any]:
@@ -177,7 +145,7 @@ NODES = [node("cp1", "192.0.2.11"), node("cp2", "2001:db8::12"), node("w1", "192
 
 
 def test_one_round_on_a_healthy_cluster() -> None:
-    made, asked = checks(FakeApi(NODES))
+    made, asked = checks(api_with(NODES))
     rows = made.run_checks(0)
     assert {row.status for row in rows} == {"ok"}
     assert [row.check for row in rows] == ["nodes", "api", "api", "api", "leases", "tokens", "kubeadm-certs"]
@@ -190,8 +158,8 @@ def test_one_round_on_a_healthy_cluster() -> None:
 
 
 def test_leftovers_are_reported() -> None:
-    api = FakeApi(NODES, tokens=[{"data": encoded(token_id="abcdef", description="quorum.kubeadm")}])
-    api.certs = None
+    api = api_with(NODES).on("GET */secrets", [{"data": encoded(token_id="abcdef", description="quorum.kubeadm")}])
+    api.objects[subject.CERTS] = {}
     rows = checks(api)[0].run_checks(0)
     assert [(row.check, row.status) for row in rows if row.status == "fail"] == [
         ("tokens", "fail"),
@@ -200,8 +168,11 @@ def test_leftovers_are_reported() -> None:
 
 
 def test_leftovers_of_removed_machines_fail_and_others_are_warnings() -> None:
-    api = FakeApi([*NODES, node("w2", "192.0.2.22"), node("w20", "192.0.2.23")])
-    api.leases = [{"metadata": {"name": name}} for name in ("cp1", "w3", "w30")]
+    api = api_with([*NODES, node("w2", "192.0.2.22"), node("w20", "192.0.2.23")])
+    api.add(
+        "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases",
+        *({"metadata": {"name": name}} for name in ("cp1", "w3", "w30")),
+    )
     made, _asked = checks(api)
     made.expected = replace(made.expected, absent=("w2", "w3"))
     rows = [row for row in made.run_checks(0) if row.status != "ok"]
@@ -218,10 +189,10 @@ def test_leftovers_of_removed_machines_fail_and_others_are_warnings() -> None:
     [UnreachableError("No API endpoint answered", where="https://x", found="refused"), ApiError("x", status=403)],
 )
 def test_an_unreachable_api_is_one_row_and_the_servers_are_still_checked(lost: Exception) -> None:
-    api = FakeApi(NODES)
+    api = api_with(NODES)
     made, asked = checks(api)
     made.run_checks(0)
-    api.lost = lost
+    api.on("*", lost)
     asked.clear()
     rows = made.run_checks(1)
     assert [row.check for row in rows] == ["api"] * 4
@@ -239,7 +210,7 @@ class Seen(ProbePods):
 
 
 def probed(nodes: list[dict[str, Any]], elapsed: float, *joined: str) -> Any:
-    api = FakeApi(nodes)
+    api = api_with(nodes)
     probe = Seen(lambda: api, ProbeSpec("x", "y"))
     made = checks(api, probe)[0]
     made.joined = joined

@@ -5,34 +5,34 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import performance
+from tests.unit.doubles.api import ApiRequest, FakeApi
 
 
-class TimedApi:
-    """Each request takes the next of these durations, and then 10 ms."""
+def timed_api(*seconds: float) -> FakeApi:
+    """Each request takes the next of these durations, and then 10 ms. A negative one fails."""
+    api, durations = FakeApi(), iter(seconds)
 
-    def __init__(self, *seconds: float, pods: Any = (), pulling: Any = ()) -> None:
-        self.seconds, self.now, self.requests = list(seconds), 0.0, 0
-        self.items = {"pods": pods, performance.PULLS: [{"involvedObject": {"name": name}} for name in pulling]}
-
-    def get(self, path: str) -> dict[str, Any]:
-        duration = self.seconds.pop(0) if self.seconds else 0.01
+    def answer(_request: ApiRequest) -> dict[str, Any]:
+        duration = next(durations, 0.01)
         if duration < 0:
             raise UnreachableError("The API does not respond")
-        self.now += duration
-        self.requests += 1
-        return {"items": self.items.get(path.rpartition("/")[2])}
+        api.clock.time += duration
+        return {}
 
-    def create(self, path: str, body: dict[str, Any]) -> dict[str, Any]:
-        raise AssertionError("a measurement only reads")
+    return api.on("GET *", answer).read_only()
 
-    def delete(self, path: str) -> object:
-        raise AssertionError("a measurement only reads")
+
+def api_with(pods: list[Any], pulling: Sequence[str] = ()) -> FakeApi:
+    events = [{"metadata": {"name": name}, "reason": "Pulling", "involvedObject": {"name": name}} for name in pulling]
+    namespace = "/api/v1/namespaces/probes"
+    return FakeApi().add(f"{namespace}/pods", *pods).add(f"{namespace}/events", *events).read_only()
 
 
 @pytest.mark.parametrize(
@@ -47,8 +47,8 @@ class TimedApi:
     ids=["handshake and one outlier", "at the target", "two slow reads", "slow API", "failed request"],
 )
 def test_api_latency(seconds: tuple[float, ...], status: str, found: str) -> None:
-    api = TimedApi(*seconds)
-    (row,) = performance.check_api_latency(api, "https://10.0.0.100:6443", lambda: api.now)
+    api = timed_api(*seconds)
+    (row,) = performance.check_api_latency(api, "https://10.0.0.100:6443", api.clock.now)
     assert (row.status, bool(row.next_step)) == (status, status == "warn")
     assert found in row.found
 
@@ -77,9 +77,9 @@ def pod(node: str, second: int | None, restarts: int = 0) -> dict[str, Any]:
     ],
 )
 def test_pod_startup(pods: list[Any], pulling: list[str], expected: tuple[str, str, str]) -> None:
-    (row,) = performance.check_pod_startup(TimedApi(pods=pods, pulling=pulling), "probes")
+    (row,) = performance.check_pod_startup(api_with(pods, pulling), "probes")
     assert (row.status, row.subject, row.found) == expected
 
 
 def test_pods_that_never_started_have_no_figure() -> None:
-    assert performance.check_pod_startup(TimedApi(pods=[pod("w1", None)]), "probes") == []
+    assert performance.check_pod_startup(api_with([pod("w1", None)]), "probes") == []

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
-from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
@@ -16,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiEr
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import old_probes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import probe_pods as subject
+from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 NAMESPACE = "quorum-verify-1"
 BASE = f"/api/v1/namespaces/{NAMESPACE}"
@@ -111,44 +111,30 @@ def test_connection_errors(answer: Mapping[str, Any], error: str) -> None:
     assert subject.connection_error(answer) == error
 
 
-class FakeApi:
-    """Stores created objects. Pods are ready at once unless their node is in `stuck`. `deaf`: failing connections."""
+class ProbeCluster(FakeApi):
+    """Pods are ready at once unless their node is in `stuck`. `deaf`: the answers of failing connections."""
 
     def __init__(self) -> None:
-        self.objects: dict[str, dict[str, Any]] = {}
-        self.deleted: list[str] = []
+        super().__init__()
         self.dialled: list[tuple[str, str]] = []
         self.stuck: dict[str, str] = {}
         self.deaf: dict[tuple[str, str], Exception | dict[str, Any]] = {}
-        self.undeletable: Exception | None = None
-        self.hanging: set[str] = set()
-        self.refuse: dict[str, Exception] = {}
+        self.on("GET */proxy/dial", self._dial)
+        self.on(f"GET {BASE}/pods", lambda _request: [self._shown(pod) for pod in self.pods])
+        self.on(
+            f"GET {BASE}/services/probe",
+            lambda request: {**self.objects[request.path], "spec": {"clusterIP": "10.96.0.9"}},
+        )
 
-    def create(self, path: str, body: dict[str, Any]) -> dict[str, Any]:
-        if body["kind"] in self.refuse:
-            raise self.refuse[body["kind"]]
-        self.objects[f"{path}/{body['metadata']['name']}"] = body
-        return body
+    @property
+    def pods(self) -> list[dict[str, Any]]:
+        return [obj for obj in self.objects.values() if obj["kind"] == "Pod"]
 
-    def delete(self, path: str) -> object:
-        if self.undeletable:
-            raise self.undeletable
-        self.deleted.append(path)
-        if path not in self.hanging:
-            self.objects.pop(path, None)
-        return True
+    @property
+    def deleted(self) -> list[str]:
+        return [request.path for request in self.sent("DELETE *")]
 
-    def get(self, path: str) -> dict[str, Any]:
-        parts = urlsplit(path)
-        if parts.path.endswith("/proxy/dial"):
-            return self.dial(parts.path.split("/")[6].partition(":")[0], parse_qs(parts.query)["host"][0])
-        if path == f"{BASE}/pods":
-            return {"items": [self.shown(obj) for obj in self.objects.values() if obj["kind"] == "Pod"]}
-        if path == f"{BASE}/services/probe":
-            return {**self.objects[path], "spec": {"clusterIP": "10.96.0.9"}}
-        return {"items": list(self.objects.values())}
-
-    def shown(self, pod: dict[str, Any]) -> dict[str, Any]:
+    def _shown(self, pod: dict[str, Any]) -> dict[str, Any]:
         where = pod["spec"]["nodeName"]
         if where in self.stuck:
             waiting = {"state": {"waiting": {"reason": self.stuck[where]}}, "ready": False}
@@ -156,24 +142,22 @@ class FakeApi:
         address = f"10.244.0.{pod['metadata']['name'][-1]}"
         return {**pod, "status": {"phase": "Running", "podIP": address, "containerStatuses": [{"ready": True}]}}
 
-    def dial(self, source: str, host: str) -> dict[str, Any]:
+    def _dial(self, request: ApiRequest) -> Exception | dict[str, Any]:
+        source, host = request.path.split("/")[6].partition(":")[0], request.query["host"]
         self.dialled.append((source, host))
-        answer = self.deaf.get((source, host), {"responses": [host]})
-        if isinstance(answer, Exception):
-            raise answer
-        return answer
+        return self.deaf.get((source, host), {"responses": [host]})
 
 
 @pytest.fixture
-def api() -> FakeApi:
-    return FakeApi()
+def api() -> ProbeCluster:
+    return ProbeCluster()
 
 
-def start(api: FakeApi) -> subject.ProbePods:
+def start(api: ProbeCluster) -> subject.ProbePods:
     return subject.ProbePods(lambda: api, SPEC)
 
 
-def test_all_connections_work(api: FakeApi) -> None:
+def test_all_connections_work(api: ProbeCluster) -> None:
     probe = start(api)
     rows = probe.rows(["cp1", "w1", "w2"], READY, late=False)
     assert [(row.check, row.status) for row in rows] == [
@@ -188,11 +172,11 @@ def test_all_connections_work(api: FakeApi) -> None:
     assert api.deleted == [BASE]
 
 
-def placed(api: FakeApi) -> list[str]:
+def placed(api: ProbeCluster) -> list[str]:
     return [obj["spec"]["nodeName"] for obj in api.objects.values() if obj["kind"] == "Pod"]
 
 
-def test_the_number_of_pods_that_start_at_once_is_limited(api: FakeApi) -> None:
+def test_the_number_of_pods_that_start_at_once_is_limited(api: ProbeCluster) -> None:
     probe = subject.ProbePods(lambda: api, replace(SPEC, at_once=1))
     api.stuck["cp1"] = "ContainerCreating"
     for _look in range(2):
@@ -211,17 +195,17 @@ def test_the_number_of_pods_that_start_at_once_is_limited(api: FakeApi) -> None:
     assert all(row.status == "ok" for row in rows)
 
 
-def test_the_number_of_pods_that_end_at_once_is_limited(api: FakeApi, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_number_of_pods_that_end_at_once_is_limited(api: ProbeCluster, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(subject, "DELETE_SECONDS", 0.5)
     probe = subject.ProbePods(lambda: api, replace(SPEC, at_once=1))
     for _look in range(3):
         probe.rows(["cp1", "w1", "w2"], READY, late=False)
-    api.hanging = {f"{BASE}/pods/probe-1"}
+    api.on(f"DELETE {BASE}/pods/probe-1", reply(200))
     probe.close(api)
     assert api.deleted == [f"{BASE}/pods/probe-0", f"{BASE}/pods/probe-1", BASE]
 
 
-def test_a_hanging_pod_does_not_block_the_others(api: FakeApi) -> None:
+def test_a_hanging_pod_does_not_block_the_others(api: ProbeCluster) -> None:
     probe = subject.ProbePods(lambda: api, replace(SPEC, at_once=1))
     api.stuck["cp1"] = "ContainerCreating"
     probe.rows(["cp1", "w1", "w2"], READY, late=False)
@@ -229,7 +213,7 @@ def test_a_hanging_pod_does_not_block_the_others(api: FakeApi) -> None:
     assert (row.subject, placed(api)) == ("cp1", ["cp1", "w1", "w2"])
 
 
-def test_successful_tests_are_not_repeated_and_nothing_is_created_twice(api: FakeApi) -> None:
+def test_successful_tests_are_not_repeated_and_nothing_is_created_twice(api: ProbeCluster) -> None:
     probe = start(api)
     broken = ("probe-1", f"probe.{NAMESPACE}.svc.cluster.local.")
     api.deaf[broken] = {"errors": ["no such host"]}
@@ -247,7 +231,7 @@ def test_successful_tests_are_not_repeated_and_nothing_is_created_twice(api: Fak
     assert api.objects == created
 
 
-def test_the_reason_why_a_pod_does_not_start_is_reported(api: FakeApi) -> None:
+def test_the_reason_why_a_pod_does_not_start_is_reported(api: ProbeCluster) -> None:
     api.stuck["w1"] = "ContainerCreating"
     (row,) = start(api).rows(["cp1", "w1"], READY, late=False)
     assert (row.check, row.subject, row.status, row.found) == ("probe pods", "w1", "fail", "ContainerCreating")
@@ -256,7 +240,7 @@ def test_the_reason_why_a_pod_does_not_start_is_reported(api: FakeApi) -> None:
     assert not api.dialled
 
 
-def test_a_missing_image_is_not_waited_for(api: FakeApi) -> None:
+def test_a_missing_image_is_not_waited_for(api: ProbeCluster) -> None:
     api.stuck["w1"] = "ImagePullBackOff"
     (row,) = start(api).rows(["cp1", "w1"], READY, late=False)
     assert row.patience < 60
@@ -264,7 +248,7 @@ def test_a_missing_image_is_not_waited_for(api: FakeApi) -> None:
     assert "kube_verify_image" in row.next_step
 
 
-def test_a_node_that_is_not_ready_is_waited_for_with_a_limit(api: FakeApi) -> None:
+def test_a_node_that_is_not_ready_is_waited_for_with_a_limit(api: ProbeCluster) -> None:
     api.stuck["w2"] = "ContainerCreating"
     probe = start(api)
     chosen = ["cp1", "w1", "w2"]
@@ -274,7 +258,7 @@ def test_a_node_that_is_not_ready_is_waited_for_with_a_limit(api: FakeApi) -> No
     assert rows[0].subject == "cp1, w1"
 
 
-def test_no_node_at_all(api: FakeApi) -> None:
+def test_no_node_at_all(api: ProbeCluster) -> None:
     assert start(api).rows([], set(), late=False)[0].status == "fail"
     (row,) = start(api).rows(["w1"], set(), late=True)
     assert (row.status, row.found) == ("fail", "no node is Ready")
@@ -288,38 +272,38 @@ def test_no_node_at_all(api: FakeApi) -> None:
         (UnreachableError("x", found="refused"), "the API server cannot reach the pod: refused"),
     ],
 )
-def test_a_pod_that_cannot_be_reached_through_the_api(api: FakeApi, error: Exception, found: str) -> None:
+def test_a_pod_that_cannot_be_reached_through_the_api(api: ProbeCluster, error: Exception, found: str) -> None:
     api.deaf["probe-0", "10.96.0.9"] = error
     rows = start(api).rows(["cp1", "w1"], READY, late=False)
     assert [(row.check, row.subject, row.found) for row in rows if row.status == "fail"] == [("service", "cp1", found)]
 
 
-def test_creation_continues_after_an_error(api: FakeApi) -> None:
-    api.refuse["Pod"] = ApiError("refused", status=403, found="serviceaccount default not found")
+def test_creation_continues_after_an_error(api: ProbeCluster) -> None:
+    api.on("POST */pods", ApiError("refused", status=403, found="serviceaccount default not found"))
     probe = start(api)
     (row,) = probe.rows(["cp1", "w1"], READY, late=False)
     assert (row.status, row.found) == ("fail", "serviceaccount default not found")
     assert 0 < row.patience < 60
-    del api.refuse["Pod"]
+    api.on("POST */pods", api.serve)
     assert all(row.status == "ok" for row in probe.rows(["cp1", "w1"], READY, late=False))
 
 
-def test_a_namespace_is_deleted_even_if_the_response_to_its_creation_was_lost(api: FakeApi) -> None:
-    api.refuse["Namespace"] = UnreachableError("x", found="connection reset")
+def test_a_namespace_is_deleted_even_if_the_response_to_its_creation_was_lost(api: ProbeCluster) -> None:
+    api.on("POST */namespaces", UnreachableError("x", found="connection reset"))
     probe = start(api)
     assert probe.rows(["cp1"], READY, late=False)[0].status == "fail"
     probe.close(api)
     assert api.deleted == [BASE]
 
 
-def test_a_failed_deletion_is_left_to_a_later_run(api: FakeApi) -> None:
+def test_a_failed_deletion_is_left_to_a_later_run(api: ProbeCluster) -> None:
     probe = start(api)
     probe.rows(["cp1"], READY, late=False)
-    api.undeletable = UnreachableError("x", found="refused")
+    api.on("DELETE *", UnreachableError("x", found="refused"))
     probe.close(api)
 
 
-def test_nothing_is_deleted_that_was_not_created(api: FakeApi) -> None:
+def test_nothing_is_deleted_that_was_not_created(api: ProbeCluster) -> None:
     start(api).close(api)
     assert api.deleted == []
 
@@ -339,7 +323,7 @@ def namespace(name: str, created: str, label: str | None = "probe") -> dict[str,
 )
 def test_old_namespaces_of_killed_runs_are_deleted(item: dict[str, Any], seconds: int, left: list[str]) -> None:
     assert old_probes.old_namespaces([item], OLD_EPOCH + seconds) == left
-    api = FakeApi()
-    api.objects["x"] = item
+    api = ProbeCluster()
+    api.add("/api/v1/namespaces", item)
     assert old_probes.delete_old_namespaces(api, OLD_EPOCH + seconds) == left
     assert api.deleted == [f"/api/v1/namespaces/{name}" for name in left]

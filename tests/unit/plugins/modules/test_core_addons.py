@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import copy
 import json
-from collections.abc import Mapping
-from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
@@ -18,10 +16,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.plan im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.rollout import CoreAddonsRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.settings import parse_core_addons
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import coredns_deployment as stock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.cluster import addons
 from ansible_collections.quorum.kubeadm.plugins.modules import core_addons
+from tests.unit.doubles.api import ApiRequest, FakeApi
 from tests.unit.upgrade_world import inspection, planned
 
 COREFILE = ".:53 {\n    health {\n       lameduck 5s\n    }\n    forward . /etc/resolv.conf\n    reload\n}\n"
@@ -36,24 +35,11 @@ class KilledError(Exception):
     pass
 
 
-def merge(target: dict[str, Any], patch: Mapping[str, Any]) -> None:
-    for key, value in patch.items():
-        if value is None:
-            target.pop(key, None)
-        elif key == "containers":
-            merge(target[key][0], value[0])
-        elif isinstance(value, Mapping):
-            merge(target.setdefault(key, {}), value)
-        else:
-            target[key] = value
-
-
-class Cluster:
-    dry_run = False
-
+class Cluster(FakeApi):
     def __init__(self) -> None:
+        super().__init__()
         pod = {**stock.SCHEDULING, "containers": [{"name": "coredns", "resources": stock.RESOURCES}]}
-        self.objects: dict[str, Any] = {
+        self.objects |= {
             DNS: {"spec": {"replicas": 2, "template": {"spec": copy.deepcopy(pod)}}},
             DAEMONS: {"spec": {"template": {}}},
             f"{CONFIG_MAPS}/coredns": {"metadata": {"resourceVersion": "1"}, "data": {"Corefile": COREFILE}},
@@ -61,43 +47,28 @@ class Cluster:
         }
         self.ready = "True"
         self.stalls = self.crashes = False
-        self.writes = 0
-        self.killed_at = -1
+        self.on(f"GET {DNS}", self._workload).on(f"GET {DAEMONS}", self._workload)
+        self.on("GET */nodes", self._nodes).on("GET */pods", self._pods)
+        self.on("GET */log", Response(200, "OK", b"invalid configuration\n"))
 
-    def find(self, path: str) -> dict[str, Any] | None:
-        found: dict[str, Any] | None = copy.deepcopy(self.objects.get(path))
-        if found and path in (DNS, DAEMONS):
-            wanted = found["spec"].get("replicas", 3)
-            updated = 1 if self.stalls and stock.RESTART_ANNOTATION in str(found) else wanted
-            found["status"] = {"desiredNumberScheduled": 3, "updatedReplicas": updated, "availableReplicas": wanted}
-        return found
+    def _workload(self, request: ApiRequest) -> dict[str, Any]:
+        workload = self.objects[request.path]
+        wanted = workload["spec"].get("replicas", 3)
+        updated = 1 if self.stalls and stock.RESTART_ANNOTATION in str(workload) else wanted
+        return {
+            **workload,
+            "status": {"desiredNumberScheduled": 3, "updatedReplicas": updated, "availableReplicas": wanted},
+        }
 
-    get = find
+    def _nodes(self, _request: ApiRequest) -> list[dict[str, Any]]:
+        return [{"metadata": {"name": "w1"}, "status": {"conditions": [{"type": "Ready", "status": self.ready}]}}]
 
-    def list(self, path: str, _query: object = None) -> list[dict[str, Any]]:
-        node = {"metadata": {"name": "w1"}, "status": {"conditions": [{"type": "Ready", "status": self.ready}]}}
-        status = {"containerStatuses": [{"restartCount": 2}]}
+    def _pods(self, _request: ApiRequest) -> list[dict[str, Any]]:
         crashing = self.crashes and stock.RESTART_ANNOTATION in str(self.objects[DAEMONS])
-        return [node] if path.endswith("/nodes") else [{"metadata": {"name": "new"}, "status": status}] * crashing
-
-    def raw(self, *_request: str, **_options: object) -> SimpleNamespace:
-        return SimpleNamespace(status=200, body=b"invalid configuration\n")
-
-    def create(self, path: str, body: dict[str, Any]) -> None:
-        self.patch(f"{path}/{body['metadata']['name']}", body)
-
-    def patch(self, path: str, body: dict[str, Any], _content_type: str = "") -> None:
-        if self.writes == self.killed_at:
-            self.killed_at = -1
-            raise KilledError
-        self.writes += 1
-        merge(self.objects.setdefault(path, {}), json.loads(json.dumps(body)))
-        merge(self.objects[path], {"metadata": {"resourceVersion": str(self.writes + 1)}})
+        return [{"metadata": {"name": "new"}, "status": {"containerStatuses": [{"restartCount": 2}]}}] * crashing
 
     def site(self, **options: Any) -> dict[str, Any]:
-        return CoreAddonsRunner(cast(KubeApi, self), 10, lambda _seconds: None).run(
-            parse_core_addons(DEFAULTS | options)
-        )
+        return CoreAddonsRunner(self, 10, self.clock.sleep).run(parse_core_addons(DEFAULTS | options))
 
     @property
     def resources(self) -> Any:
@@ -145,7 +116,7 @@ def test_manual_changes_that_the_inventory_does_not_mention_are_kept() -> None:
     cluster = Cluster()
     cluster.resources["limits"]["memory"] = "1Gi"
     cluster.objects[DNS]["spec"]["replicas"] = 5
-    assert (cluster.site()["changed"], cluster.writes) == (False, 0)
+    assert (cluster.site()["changed"], cluster.writes) == (False, [])
     assert cluster.site(resources={"requests": {"cpu": 0.2}})["steps"] == ["coredns: requests.cpu 100m -> 0.2"]
     assert (cluster.resources["limits"], cluster.objects[DNS]["spec"]["replicas"]) == ({"memory": "1Gi"}, 5)
 
@@ -172,17 +143,16 @@ def test_a_stalled_rollout_is_rolled_back(option: str) -> None:
 def test_a_crashing_pod_stops_the_rollout_before_the_timeout() -> None:
     cluster = Cluster()
     cluster.stalls = cluster.crashes = True
-    pauses: list[float] = []
     settings = parse_core_addons(DEFAULTS | {"kube_proxy": {"mode": "nftables"}})
     with pytest.raises(KubeadmError, match="new: invalid configuration"):
-        CoreAddonsRunner(cast(KubeApi, cluster), 180, pauses.append).run(settings)
-    assert (len(pauses), cluster.config("kube-proxy")) == (1, PROXY)
+        CoreAddonsRunner(cluster, 180, cluster.clock.sleep).run(settings)
+    assert (len(cluster.clock.slept), cluster.config("kube-proxy")) == (1, PROXY)
 
 
 @pytest.mark.parametrize("write", range(8))
 def test_the_next_run_finishes_a_killed_one(write: int) -> None:
     cluster = Cluster()
-    cluster.killed_at = write
+    cluster.on("P*", *[None] * write, KilledError(), None)
     with pytest.raises(KilledError):
         cluster.site(**EVERYTHING)
     cluster.site(**EVERYTHING)
@@ -203,14 +173,14 @@ def test_kube_proxy_is_left_alone_with_a_reason(ready: str, config: dict[str, An
     cluster = Cluster()
     cluster.ready = ready
     (note,) = cluster.site(kube_proxy=config)["notes"]
-    assert (words in note, cluster.writes) == (True, 0)
+    assert (words in note, cluster.writes) == (True, [])
 
 
 def test_a_dns_server_that_kubeadm_does_not_manage_is_left_alone() -> None:
     cluster = Cluster()
     cluster.objects[f"{CONFIG_MAPS}/kubeadm-config"] = {"data": {"ClusterConfiguration": "dns:\n  disabled: true\n"}}
     (note,) = cluster.site(replicas=3)["notes"]
-    assert ("do not apply" in note, cluster.writes) == (True, 0)
+    assert ("do not apply" in note, cluster.writes) == (True, [])
 
 
 @pytest.mark.parametrize(

@@ -11,28 +11,18 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.modules import kube_node
+from tests.unit.doubles.api import FakeApi
 
 
-class SlowKubeletApi:
+def slow_registration() -> FakeApi:
     """An API in which w3 appears on the third request."""
-
-    endpoint = "https://192.0.2.100:6443"
-
-    def __init__(self) -> None:
-        self.requests = 0
-        self.node = {"metadata": {"name": "w3", "resourceVersion": "1"}, "spec": {}}
-
-    def list(self, _path: str) -> Any:
-        self.requests += 1
-        return [self.node] if self.requests >= 3 else []
-
-    def patch(self, _path: str, patch: dict[str, Any]) -> dict[str, Any]:
-        return {**self.node, "metadata": {**self.node["metadata"], **patch["metadata"]}}
+    node = {"metadata": {"name": "w3", "resourceVersion": "1"}, "spec": {}}
+    return FakeApi().add("/api/v1/nodes", node).on("GET /api/v1/nodes", [], [], None)
 
 
 def label(wait_seconds: int) -> dict[str, Any]:
     params = {"nodes": {"w3": {"labels": {"tier": "slow"}}}, "wait_seconds": wait_seconds, "missing": "fail"}
-    return kube_node.ensure(SlowKubeletApi(), params)
+    return kube_node.ensure(slow_registration(), params)
 
 
 def test_the_labels_are_applied_once_the_node_has_registered(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import parse_pod_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from ansible_collections.quorum.kubeadm.plugins.modules import pod_network_info
+from tests.unit.doubles.api import FakeApi
 
 POOL = "10.245.0.0/16"
 Object = dict[str, Any]
@@ -25,34 +26,26 @@ def daemon(image: str) -> Object:
     return {"spec": {"template": {"spec": {"containers": [{"name": "agent", "image": image}]}}}}
 
 
-class NetworkObjects:
+def running(config: Mapping[str, str] | None = None, **images: str) -> FakeApi:
     """An API with DaemonSets that run these images."""
-
-    def __init__(self, config: Mapping[str, str] | None = None, **images: str) -> None:
-        self.config = config
-        self.images = images
-        self.lists: dict[str, list[Object]] = {}
-
-    def find(self, path: str) -> Object | None:
-        if path == subject.CILIUM_CONFIG:
-            return {"data": dict(self.config or {})}
-        name = next(
-            name
-            for name, place in subject.DAEMONS.items()
-            if path.endswith("/".join((place[0], "daemonsets", place[1])))
-        )
-        return daemon(self.images[name]) if name in self.images else None
-
-    def list(self, path: str, _query: Mapping[str, str] | None = None) -> list[Object]:
-        return self.lists.get(path, [])
+    api = FakeApi({subject.CILIUM_CONFIG: {"data": dict(config or {})}})
+    for provider, image in images.items():
+        namespace, name = subject.DAEMONS[provider]
+        api.objects[f"/apis/apps/v1/namespaces/{namespace}/daemonsets/{name}"] = daemon(image)
+    return api
 
 
-def read(api: NetworkObjects, pool: str = "", *, nodes: bool = False) -> subject.RunningNetworks:
+def serve_lists(api: FakeApi, lists: Mapping[str, list[Object]]) -> None:
+    for path, items in lists.items():
+        api.on(f"GET {path}", items)
+
+
+def read(api: FakeApi, pool: str = "", *, nodes: bool = False) -> subject.RunningNetworks:
     return subject.parse_networks(subject.read_networks(api, pool, nodes=nodes))
 
 
 def test_the_versions_are_those_of_the_images() -> None:
-    api = NetworkObjects(cilium="quay.io/cilium/cilium:v1.19.6@sha256:00", flannel="mirror.example/flannel@sha256:00")
+    api = running(cilium="quay.io/cilium/cilium:v1.19.6@sha256:00", flannel="mirror.example/flannel@sha256:00")
     assert read(api).versions == {"flannel": "", "cilium": "1.19.6"}
     assert subject.read_networks(api)["other_releases"] == ["cilium"]
 
@@ -63,27 +56,30 @@ def pod(node: str, address: str, **spec: Any) -> Object:
 
 def test_each_node_says_which_network_its_pods_use() -> None:
     config = {"ipam": "cluster-pool", "cluster-pool-ipv4-cidr": POOL, "custom-cni-conf": "true"}
-    api = NetworkObjects(config, cilium="cilium:v1.20.5", flannel="flannel:v0.28.4")
-    api.lists = {
-        "/api/v1/nodes": [
-            {
-                "metadata": {
-                    "name": "w1",
-                    "labels": {subject.SERVED_LABEL: "true"},
-                    "annotations": {CORDON_ANNOTATION: "true"},
-                }
-            },
-            {"metadata": {"name": "w2"}},
-        ],
-        "/api/v1/pods": [
-            pod("w1", "10.245.0.9"),
-            pod("w1", "10.244.0.9"),
-            pod("w2", "10.244.1.9"),
-            pod("w2", "10.0.0.42", hostNetwork=True),
-            {"spec": {}, "status": {"phase": "Pending"}},
-        ],
-        subject.POLICIES: [{}, {}],
-    }
+    api = running(config, cilium="cilium:v1.20.5", flannel="flannel:v0.28.4")
+    serve_lists(
+        api,
+        {
+            "/api/v1/nodes": [
+                {
+                    "metadata": {
+                        "name": "w1",
+                        "labels": {subject.SERVED_LABEL: "true"},
+                        "annotations": {CORDON_ANNOTATION: "true"},
+                    }
+                },
+                {"metadata": {"name": "w2"}},
+            ],
+            "/api/v1/pods": [
+                pod("w1", "10.245.0.9"),
+                pod("w1", "10.244.0.9"),
+                pod("w2", "10.244.1.9"),
+                pod("w2", "10.0.0.42", hostNetwork=True),
+                {"spec": {}, "status": {"phase": "Pending"}},
+            ],
+            subject.POLICIES: [{}, {}],
+        },
+    )
     found = read(api, nodes=True)
     assert (found.pool, found.is_second, found.policies) == (POOL, True, 2)
     assert found.nodes == {
@@ -93,23 +89,29 @@ def test_each_node_says_which_network_its_pods_use() -> None:
 
 
 def test_ciliums_taint_and_a_broken_agent_are_read() -> None:
-    api = NetworkObjects()
+    api = running()
     agent = {"metadata": {"namespace": "kube-system", "labels": {"k8s-app": "cilium"}}}
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
-    api.lists = {
-        "/api/v1/nodes": [
-            {"metadata": {"name": "w1"}, "spec": {"taints": [{"key": subject.AGENT_TAINT}]}},
-            {"metadata": {"name": "w2"}, "spec": {"taints": [{"key": "gpu"}]}},
-        ],
-        "/api/v1/pods": [{**agent, "spec": {"nodeName": "w1"}}, {**agent, "spec": {"nodeName": "w2"}, "status": ready}],
-        subject.POLICIES: [],
-    }
+    serve_lists(
+        api,
+        {
+            "/api/v1/nodes": [
+                {"metadata": {"name": "w1"}, "spec": {"taints": [{"key": subject.AGENT_TAINT}]}},
+                {"metadata": {"name": "w2"}, "spec": {"taints": [{"key": "gpu"}]}},
+            ],
+            "/api/v1/pods": [
+                {**agent, "spec": {"nodeName": "w1"}},
+                {**agent, "spec": {"nodeName": "w2"}, "status": ready},
+            ],
+            subject.POLICIES: [],
+        },
+    )
     broken = subject.NodeNetwork(tainted=True, agent_down=True)
     assert read(api, nodes=True).nodes == {"w1": broken, "w2": subject.NodeNetwork()}
 
 
 def test_the_module_asks_the_api(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pod_network_info, "open_api", lambda _params, dry_run: NetworkObjects(calico="node:v3.32.1"))
+    monkeypatch.setattr(pod_network_info, "open_api", lambda _params, dry_run: running(calico="node:v3.32.1"))
     found = pod_network_info.call({"pool": "", "nodes": False, "workload_image": ""}, check_mode=False)
     assert (found["changed"], found["network"]["versions"]) == (False, {"calico": "3.32.1"})
 

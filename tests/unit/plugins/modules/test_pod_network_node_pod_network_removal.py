@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, CommandError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.discovery import Resource
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.node_switch import NodeSwitch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.removal import remove_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import (
@@ -21,27 +19,42 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running
     SERVED_LABEL,
 )
 from ansible_collections.quorum.kubeadm.plugins.modules import pod_network_node, pod_network_removal
+from tests.unit.doubles.api import Answer, ApiRequest, FakeApi
 
 Object = dict[str, Any]
 POOL = "10.245.0.0/16"
 OWNER = [{"kind": "DaemonSet", "name": "log", "uid": "d", "apiVersion": "apps/v1", "controller": True}]
+NODE = "/api/v1/nodes/w1"
+RESOURCES = [{"kind": kind, "name": f"{kind.lower()}s", "namespaced": False} for kind in ("Namespace", "ClusterRole")]
 
 
-class TwoNetworks:
+def daemon_set(provider: str) -> str:
+    namespace, name = DAEMONS[provider]
+    return f"/apis/apps/v1/namespaces/{namespace}/daemonsets/{name}"
+
+
+class TwoNetworks(FakeApi):
     """Node w1 in a cluster with both networks. New pods use the one that the label named at the last agent start."""
 
     def __init__(self, *, switched: bool = False, second: bool = True) -> None:
-        self.time = 0.0
-        self.dry_run = False
-        self.labels: dict[str, str] = {SERVED_LABEL: "true"} if switched else {}
+        super().__init__({"/api/v1": {"resources": RESOURCES}})
+        self.on(
+            "GET /apis/cilium.io/*",
+            {"resources": [{"kind": "CiliumNodeConfig", "name": "configs", "namespaced": True}]},
+        )
+        labels = {SERVED_LABEL: "true"} if switched else {}
+        self.objects[NODE] = {"metadata": {"name": "w1", "resourceVersion": "1", "labels": labels}}
         self.serves = "cilium" if switched else "flannel"
         self.config = {"ipam": "cluster-pool", "cluster-pool-ipv4-cidr": POOL, "custom-cni-conf": str(second).lower()}
-        self.daemons = {"flannel", "cilium"}
-        self.pods: dict[str, Object] = {}
-        self.deleted: list[str] = []
+        self.objects[CILIUM_CONFIG] = {"data": self.config}
         self.count = 0
-        for provider in self.daemons:
+        for provider in ("flannel", "cilium"):
+            self.objects[daemon_set(provider)] = {
+                "metadata": {},
+                "spec": {"selector": {"matchLabels": {"app": provider}}},
+            }
             self.start(provider, DAEMONS[provider][0], host=True)
+        self.on("DELETE *", {}).on("DELETE */pods/*", self._replace_pod)
         self.start("log", "logs")
 
     def start(self, app: str, space: str, *, host: bool = False) -> None:
@@ -50,57 +63,33 @@ class TwoNetworks:
         meta = {"namespace": space, "name": f"{app}-{self.count}", "uid": str(self.count), "labels": {"app": app}}
         status = {"phase": "Running", "podIP": address, "conditions": [{"type": "Ready", "status": "True"}]}
         spec = {"nodeName": "w1", "hostNetwork": host}
-        self.pods[str(self.count)] = {"metadata": {**meta, "ownerReferences": OWNER}, "spec": spec, "status": status}
+        pod = {"metadata": {**meta, "ownerReferences": OWNER}, "spec": spec, "status": status}
+        self.add(f"/api/v1/namespaces/{space}/pods", pod)
 
-    def get(self, path: str) -> Object:
-        if path == "/api/v1/nodes/w1":
-            return {"metadata": {"name": "w1", "labels": dict(self.labels)}}
-        return {"spec": {"selector": {"matchLabels": {"app": path.rpartition("/")[2]}}}}
+    @property
+    def labels(self) -> Any:
+        return self.objects[NODE]["metadata"]["labels"]
 
-    def find(self, path: str) -> Object | None:
-        if path == CILIUM_CONFIG:
-            return {"data": self.config}
-        provider = next((name for name, (_space, daemon) in DAEMONS.items() if path.endswith(f"/{daemon}")), "")
-        return {"metadata": {}} if provider in self.daemons else None
+    @property
+    def pods(self) -> dict[str, Object]:
+        """By path, the newest last."""
+        return {path: obj for path, obj in self.objects.items() if "/pods/" in path}
 
-    def list(self, path: str, query: Mapping[str, str] | None = None) -> list[Object]:
-        if path == "/api/v1/nodes":
-            return [self.get("/api/v1/nodes/w1")]
-        app = (query or {}).get("labelSelector", "").partition("=")[2]
-        return [pod for pod in self.pods.values() if app in ("", pod["metadata"]["labels"]["app"])]
+    @property
+    def deleted(self) -> list[str]:
+        return [request.path for request in self.sent("DELETE *")]
 
-    def patch(self, path: str, body: Object) -> Object:
-        assert path == "/api/v1/nodes/w1"
-        for name, value in body["metadata"]["labels"].items():
-            if value is None:
-                self.labels.pop(name, None)
-            else:
-                self.labels[name] = value
-        return body
-
-    def delete(self, path: str, uid: str = "") -> bool:
-        if self.dry_run:
-            return True
-        if not uid:
-            self.deleted.append(path)
-            return True
-        pod = self.pods.pop(uid)
-        app, space = pod["metadata"]["labels"]["app"], pod["metadata"]["namespace"]
-        if app == "cilium":
-            self.serves = "cilium" if self.labels else "flannel"
-        self.start(app, space, host=pod["spec"]["hostNetwork"])
-        return True
-
-    def resource(self, obj: Object) -> Resource:
-        if obj["kind"] == "Gone":
-            raise ApiError("unknown kind", status=404)
-        return Resource("/api", obj["kind"].lower(), "namespace" in obj["metadata"])
-
-    def sleep(self, seconds: float) -> None:
-        self.time += seconds
+    def _replace_pod(self, request: ApiRequest) -> Answer:
+        pod, answer = self.objects[request.path], self.serve(request)
+        if request.path not in self.objects:
+            app, space = pod["metadata"]["labels"]["app"], pod["metadata"]["namespace"]
+            if app == "cilium":
+                self.serves = "cilium" if self.labels else "flannel"
+            self.start(app, space, host=pod["spec"]["hostNetwork"])
+        return answer
 
     def switch(self, target: str) -> NodeSwitch:
-        return NodeSwitch(self, "w1", target, POOL, 60.0, lambda: self.time, self.sleep)
+        return NodeSwitch(self, "w1", target, POOL, 60.0, self.clock.now, self.clock.sleep)
 
     def address(self) -> str:
         (pod,) = self.list("/api/v1/pods", {"labelSelector": "app=log"})
@@ -137,7 +126,7 @@ class BrokenAgent(TwoNetworks):
     def start(self, app: str, space: str, *, host: bool = False) -> None:
         super().start(app, space, host=host)
         if app == "cilium" and self.fails:
-            self.pods[str(self.count)]["status"]["conditions"] = []
+            list(self.pods.values())[-1]["status"]["conditions"] = []
 
 
 @pytest.mark.parametrize(("was_ready", "waited"), [(True, 60), (False, 0)])
@@ -145,53 +134,37 @@ def test_a_rollback_needs_no_working_agent(was_ready: bool, waited: int) -> None
     cluster = BrokenAgent(switched=True)
     cluster.fails = True
     if not was_ready:
-        cluster.delete("", next(uid for uid, pod in cluster.pods.items() if "cilium" in pod["metadata"]["name"]))
+        cluster.delete(next(path for path in cluster.pods if "cilium" in path))
     switch = cluster.switch("flannel")
     switch.switch_agents()
-    assert cluster.time == waited
+    assert cluster.clock.time == waited
     switch.move_pods()
     assert cluster.address().startswith("10.244.")
     with pytest.raises(CommandError, match="cilium's new pod is not ready"):
         cluster.switch("cilium").switch_agents()
 
 
-def test_a_rollback_waits_for_the_old_agent_to_stop(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_rollback_waits_for_the_old_agent_to_stop() -> None:
     """It would rename flannel's CNI configuration again."""
     cluster = TwoNetworks(switched=True)
-    monkeypatch.setattr(cluster, "delete", lambda _path, _uid: True)
+    cluster.on("DELETE */pods/*", {})
     with pytest.raises(CommandError, match="cilium's old pod has not stopped"):
         cluster.switch("flannel").switch_agents()
 
 
-class Tainted(TwoNetworks):
-    """The first patch of the node's taints conflicts with another client's."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.taints = [{"key": AGENT_TAINT, "effect": "NoSchedule"}]
-        self.version = "1"
-
-    def node(self) -> Object:
-        return {"metadata": {"name": "w1", "resourceVersion": self.version}, "spec": {"taints": self.taints}}
-
-    def find(self, path: str) -> Object | None:
-        return self.node() if path == "/api/v1/nodes/w1" else super().find(path)
-
-    def list(self, path: str, query: Mapping[str, str] | None = None) -> Any:
-        return [self.node()] if path == "/api/v1/nodes" else super().list(path, query)
-
-    def patch(self, path: str, body: Object) -> Object:
-        if body["metadata"]["resourceVersion"] == "1":
-            self.version, self.taints = "2", [*self.taints, {"key": "gpu", "effect": "NoSchedule"}]
-            raise ApiError("conflict", status=409)
-        self.taints = body["spec"]["taints"]
-        return body
-
-
 def test_removing_cilium_removes_its_taint_and_no_other() -> None:
-    cluster = Tainted()
+    cluster = TwoNetworks()
+    node = cluster.objects[NODE]
+    node["spec"] = {"taints": [{"key": AGENT_TAINT, "effect": "NoSchedule"}]}
+
+    def another_client_taints_first(request: ApiRequest) -> None:
+        if "taints" in str(request.body) and node["metadata"]["resourceVersion"] == "1":
+            node["metadata"]["resourceVersion"] = "2"
+            node["spec"]["taints"].append({"key": "gpu", "effect": "NoSchedule"})
+
+    cluster.on(f"PATCH {NODE}", another_client_taints_first)
     assert remove_network(cluster, "cilium", [])[-1] == f"remove the taint {AGENT_TAINT} from w1"
-    assert cluster.taints == [{"key": "gpu", "effect": "NoSchedule"}]
+    assert cluster.objects[NODE]["spec"]["taints"] == [{"key": "gpu", "effect": "NoSchedule"}]
 
 
 def test_pods_that_nothing_would_start_again_are_left_to_the_user() -> None:
@@ -206,7 +179,7 @@ def test_an_agent_that_does_not_take_over_is_not_waited_for_for_ever() -> None:
     cluster = TwoNetworks()
     with pytest.raises(CommandError, match=r"does not use cilium after 60 s. It stays cordoned.*log-"):
         cluster.switch("cilium").move_pods()
-    assert cluster.time == 60
+    assert cluster.clock.time == 60
 
 
 def test_a_dry_run_waits_for_nothing() -> None:
@@ -215,7 +188,7 @@ def test_a_dry_run_waits_for_nothing() -> None:
     switch = cluster.switch("cilium")
     switch.switch_agents()
     switch.move_pods()
-    assert cluster.time == 0
+    assert cluster.clock.time == 0
     assert switch.steps[-1] == "delete logs/log-3"
 
 
@@ -229,7 +202,7 @@ FLANNEL = [named("Namespace", "kube-flannel"), named("Gone", "x"), named("Cluste
 def test_a_network_goes_when_no_pod_uses_it_and_its_namespace_last() -> None:
     cluster = TwoNetworks(switched=True, second=False)
     steps = remove_network(cluster, "flannel", FLANNEL)
-    assert cluster.deleted[1:] == ["/api/clusterrole/flannel", "/api/namespace/kube-flannel"]
+    assert cluster.deleted[1:] == ["/api/v1/clusterroles/flannel", "/api/v1/namespaces/kube-flannel"]
     assert steps[0] == "delete CiliumNodeConfig kube-system/cilium-default"
     assert cluster.labels == {}
 
@@ -251,7 +224,7 @@ def test_a_network_that_is_used_stays(provider: str, switched: bool, second: boo
 
 def test_the_only_network_is_never_removed() -> None:
     cluster = TwoNetworks(second=False)
-    cluster.daemons = {"cilium"}
+    del cluster.objects[daemon_set("flannel")]
     with pytest.raises(RefusedError, match="no other pod network"):
         remove_network(cluster, "cilium", [])
 

@@ -5,8 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timezone
 from typing import Any
 
 import pytest
@@ -19,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.rollout
     workloads_of,
 )
 from ansible_collections.quorum.kubeadm.plugins.modules import pod_network_rollout
+from tests.unit.doubles.api import ApiRequest, FakeApi
 
 Object = dict[str, Any]
 OBJECTS = [
@@ -27,33 +27,35 @@ OBJECTS = [
     {"kind": "Deployment", "namespace": "kube-system", "name": "cilium-operator"},
 ]
 BEGAN = datetime(2026, 1, 1, tzinfo=timezone.utc)
+APPS = "/apis/apps/v1/namespaces/kube-system"
 
 
-class RollingCluster:
+class RollingCluster(FakeApi):
     """Each sleep replaces the pod on the next of five nodes, until it reaches the pod that does not start."""
 
     def __init__(self, stuck: int = 5) -> None:
-        self.time = 0.0
+        status = {"observedGeneration": 2, "replicas": 2, "updatedReplicas": 2, "availableReplicas": 2}
+        operator = {"metadata": {"generation": 2}, "spec": {"replicas": 2}, "status": status}
+        super().__init__({f"{APPS}/deployments/cilium-operator": operator})
         self.stuck = stuck
         self.new = 0
-        self.patches: list[tuple[str, Object]] = []
+        self.start_time, self.clock.on_sleep = BEGAN, self._replace_pod
+        self.on(f"GET {APPS}/daemonsets/cilium", self._daemon_set).on("GET */pods", self._pods).on("PATCH *", {})
 
-    def sleep(self, seconds: float) -> None:
-        self.time += seconds
+    def _replace_pod(self) -> None:
         self.new = min(self.new + 1, self.stuck)
 
-    def get(self, path: str) -> Object:
+    def _daemon_set(self, _request: ApiRequest) -> Object:
         meta = {"generation": 2}
-        if path.endswith("deployments/cilium-operator"):
-            status = {"observedGeneration": 2, "replicas": 2, "updatedReplicas": 2, "availableReplicas": 2}
-            return {"metadata": meta, "spec": {"replicas": 2}, "status": status}
-        assert path == "/apis/apps/v1/namespaces/kube-system/daemonsets/cilium"
         status = {"desiredNumberScheduled": 5, "updatedNumberScheduled": self.new, "numberAvailable": 5}
         selector = {"matchLabels": {"k8s-app": "cilium"}}
         return {"metadata": meta, "spec": {"selector": selector}, "status": {"observedGeneration": 2, **status}}
 
-    def list(self, path: str, query: Mapping[str, str] | None = None) -> list[Object]:
-        assert (path, query) == ("/api/v1/namespaces/kube-system/pods", {"labelSelector": "k8s-app=cilium"})
+    def _pods(self, request: ApiRequest) -> list[Object]:
+        assert (request.path, request.query) == (
+            "/api/v1/namespaces/kube-system/pods",
+            {"labelSelector": "k8s-app=cilium"},
+        )
         ready = {"conditions": [{"type": "Ready", "status": "True"}]}
         meta = {"name": "cilium-x", "creationTimestamp": "2026-01-01T00:00:00Z"}
         waiting = {"conditions": [{"type": "Ready", "status": "False", "message": "containers with unready status"}]}
@@ -62,15 +64,12 @@ class RollingCluster:
             for number in range(1, 6)
         ]
 
-    def patch(self, path: str, body: Object) -> Object:
-        self.patches.append((path.rpartition("/")[2], body))
-        return body
-
-    def now(self) -> datetime:
-        return BEGAN + timedelta(seconds=self.time)
+    @property
+    def patches(self) -> list[tuple[str, Object]]:
+        return [(request.path.rpartition("/")[2], request.body) for request in self.writes]
 
     def watch(self, clients: Any = str, *, can_pause: bool = True) -> RolloutWatch:
-        return RolloutWatch(self, workloads_of(OBJECTS), clients, can_pause, lambda: self.time, self.sleep)
+        return RolloutWatch(self, workloads_of(OBJECTS), clients, can_pause, self.clock.now, self.clock.sleep)
 
 
 def test_it_waits_for_all_nodes_in_slices() -> None:
@@ -101,7 +100,7 @@ def test_a_manifest_of_the_users_own_is_not_stopped_for_good() -> None:
 def test_a_pod_that_does_not_start_is_named() -> None:
     cluster = RollingCluster(stuck=3)
     assert not cluster.watch().wait(60.0)["finished"]
-    cluster.time = LATE_SECONDS
+    cluster.clock.time = LATE_SECONDS
     with pytest.raises(RefusedError, match="cilium-x on w4: containers with unready status"):
         cluster.watch().wait(60.0)
 

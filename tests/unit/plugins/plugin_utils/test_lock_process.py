@@ -15,18 +15,17 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import TRUST_SECONDS, RunIdentity
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import controller_lock, lock_process
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import state as run_state
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_process import LockJob, LockProcess
-from tests.unit.plugins.module_utils.fake_lease import FakeLease
+from tests.unit.lease_api import LeaseApi
 
 CLUSTER = "https://192.0.2.100:6443"
 BOB = RunIdentity("bob@ci:20:bbbb", "upgrade.yml")
@@ -37,7 +36,7 @@ class Controller:
 
     def __init__(self, path: Path) -> None:
         self.path = path
-        self.api = FakeLease()
+        self.api = LeaseApi()
         self.seconds = 100.0
         self.state = path / "state"
         self.state.mkdir()
@@ -59,7 +58,7 @@ class Controller:
         }
 
     def keeper(self, **changes: Any) -> LockProcess:
-        return LockProcess(LockJob(**self.job(**changes)), lambda: cast(KubeApi, self.api), clock=lambda: self.seconds)
+        return LockProcess(LockJob(**self.job(**changes)), lambda: self.api, clock=lambda: self.seconds)
 
     def begin(self) -> None:
         """Simulate cluster creation by writing its kubeconfig on the controller."""
@@ -67,7 +66,7 @@ class Controller:
 
     def wait(self, seconds: float) -> None:
         self.seconds += seconds
-        self.api.pass_seconds(seconds)
+        self.api.clock.sleep(seconds)
 
     def require(self) -> dict[str, Any] | None:
         return run_state.require_held(str(self.state), clock=lambda: self.seconds, sleep=self.wait)
@@ -81,7 +80,7 @@ def _world(tmp_path: Path) -> Controller:
 def test_with_an_api_the_lock_is_a_lease_and_needs_two_requests(world: Controller) -> None:
     world.begin()
     held = world.keeper().acquire()
-    assert (held["level"], held["token"], held["warning"], world.api.requests) == ("lease", 1, "", 2)
+    assert (held["level"], held["token"], held["warning"], len(world.api.requests)) == ("lease", 1, "", 2)
     required = world.require()
     assert required
     assert (required["run"], required["confirmed"]) == ("alice@laptop:10:aaaa", 100.0)
@@ -143,7 +142,7 @@ def test_lock_files_are_replaced_by_the_lease_once_there_is_an_api(world: Contro
     assert keeper.seconds_until_renewal() == lock_process.RETRY_SECONDS
     required = world.require()
     assert required
-    assert (required["level"], world.api.requests) == ("controller", 0)
+    assert (required["level"], len(world.api.requests)) == ("controller", 0)
     world.begin()
     keeper.renew()
     assert keeper.seconds_until_renewal() == 10
@@ -154,14 +153,14 @@ def test_lock_files_are_replaced_by_the_lease_once_there_is_an_api(world: Contro
 
 def test_an_unreachable_api_is_recorded_and_retried(world: Controller) -> None:
     world.begin()
-    world.api.away = True
+    world.api.down = True
     keeper = world.keeper()
     held = keeper.acquire()
     assert held["level"] == "controller"
     assert (
         "Until the API responds, the lock is only valid on this controller. No API endpoint answered" in held["warning"]
     )
-    world.api.away = False
+    world.api.down = False
     keeper.renew()
     assert keeper.seconds_until_renewal() == 10
 
@@ -179,7 +178,7 @@ def test_a_task_waits_while_the_api_is_unreachable(world: Controller) -> None:
     world.begin()
     keeper = world.keeper()
     keeper.acquire()
-    world.api.away = True
+    world.api.down = True
     world.wait(TRUST_SECONDS - 0.1)
     keeper.renew()
     assert keeper.seconds_until_renewal() == lock_process.RETRY_SECONDS
@@ -190,7 +189,7 @@ def test_a_task_waits_while_the_api_is_unreachable(world: Controller) -> None:
     def until_it_is_back(seconds: float) -> None:
         world.wait(seconds)
         if world.seconds - began > 20:
-            world.api.away = False
+            world.api.down = False
             keeper.renew()
 
     assert run_state.require_held(str(world.state), clock=lambda: world.seconds, sleep=until_it_is_back)
@@ -233,14 +232,14 @@ def test_lock_files_replace_the_api_and_then_the_lease_is_acquired_again(world: 
     assert taken
     older = {**taken, "spec": {**taken["spec"], "holderIdentity": "x:1:y"}}
     run_state.note_lock_files(str(world.state))
-    world.api.away = True
+    world.api.down = True
     world.wait(300)
     keeper.renew()
     assert keeper.seconds_until_renewal() == lock_process.RETRY_SECONDS
     required = world.require()
     assert required
     assert required["level"] == "claims"
-    world.api.away, world.api.lease = False, older
+    world.api.down, world.api.lease = False, older
     keeper.renew()
     assert keeper.seconds_until_renewal() == 10
     required = world.require()
@@ -253,8 +252,8 @@ def test_the_end_releases_the_lease_and_stops_remaining_processes(world: Control
     world.begin()
     keeper = world.keeper()
     keeper.acquire()
-    world.api.away = True
-    keeper.end("the run has ended", sleep=lambda _seconds: setattr(world.api, "away", False))
+    world.api.down = True
+    keeper.end("the run has ended", sleep=lambda _seconds: setattr(world.api, "down", False))
     assert run_lease.acquire_or_renew(world.api, BOB).outcome == "acquired"
     with pytest.raises(RefusedError, match="the run has ended"):
         world.require()
