@@ -28,6 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     certificate_locations,
     key_path,
 )
+from tests.unit.doubles.clock import FakeClock
 
 NOW = datetime(2026, 11, 28, 12, 0, tzinfo=timezone.utc)
 STACKED = ("control_plane", "etcd")
@@ -100,12 +101,8 @@ class FakeRenewalHost:
 
     def run(self, stages: Sequence[str], *, renew_all: bool = False) -> HostRenewalPlan:
         plan = self.plan(renew_all=renew_all)
-        now = [0.0]
-
-        def sleep(seconds: float) -> None:
-            now[0] += seconds
-
-        RenewalRunner(self, 60.0, clock=lambda: now[0], sleep=sleep).run(plan, stages)
+        clock = FakeClock()
+        RenewalRunner(self, 60.0, clock=clock.now, sleep=clock.sleep).run(plan, stages)
         return plan
 
     def _named(self, path: str) -> InstalledCertificate | None:

@@ -35,10 +35,6 @@ COMMIT
 """
 
 
-class Killed(BaseException):
-    """The run was killed at this point."""
-
-
 class ResetHost(FakeHost):
     """die: called before every change to the host."""
 

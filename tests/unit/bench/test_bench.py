@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -18,6 +19,7 @@ from bench.goals import SCENARIOS, Goal
 from bench.report import SECTIONS, SUMMARY, TARGET, render, summary, write
 from bench.tables import figure_row
 from lab.errors import LabError
+from tests.unit.doubles.clock import FakeClock
 
 MACHINE = {"cores": 2, "memory_gib": 24, "processor": "p", "kernel": "6.1", "system": "Debian", "python": "3.11"}
 
@@ -280,25 +282,12 @@ def test_sources_are_compared_by_their_medians() -> None:
     assert "- public 1: packets tried to leave the lab" in text
 
 
-class Clock:
-    """A fake clock that advances only on sleep, so that results do not depend on machine load."""
-
-    def __init__(self) -> None:
-        self.now = 100.0
-
-    def monotonic(self) -> float:
-        return self.now
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-
-
 class Balancers:
     """Two load balancers. The second starts responding some time after the first is killed."""
 
     settings = None
 
-    def __init__(self, clock: Clock, after: float) -> None:
+    def __init__(self, clock: FakeClock, after: float) -> None:
         self.clock = clock
         self.after = after
         self.killed = 0.0
@@ -307,15 +296,15 @@ class Balancers:
         return "lb1"
 
     def answers(self, _timeout: float) -> bool:
-        return self.clock.now - self.killed > self.after
+        return self.clock.time - self.killed > self.after
 
 
 def test_a_takeover_lasts_until_somebody_answers(monkeypatch: pytest.MonkeyPatch) -> None:
-    clock = Clock()
-    monkeypatch.setattr(vrrp, "time", clock)
+    clock = FakeClock(100.0)
+    monkeypatch.setattr(vrrp, "time", SimpleNamespace(monotonic=clock.now, sleep=clock.sleep))
     started: list[list[str]] = []
     pair: Any = Balancers(clock, 0.25)
-    monkeypatch.setattr(vrrp.faults, "kill", lambda _settings, _names: setattr(pair, "killed", clock.now))
+    monkeypatch.setattr(vrrp.faults, "kill", lambda _settings, _names: setattr(pair, "killed", clock.time))
 
     def start(_settings: Any, names: list[str]) -> None:
         # Booting a machine takes longer than any takeover.

@@ -234,7 +234,7 @@ def test_the_table_decides_which_playbook_runs_during_a_ca_rotation(
     controller: Controller, playbook: str, expected: int
 ) -> None:
     with lease_server(controller.home) as server:
-        server.config_maps[ROTATION_CONFIG_MAP] = {"data": {}}
+        server.store.objects[ROTATION_CONFIG_MAP] = {"data": {}}
         status, text = controller.run(lock_of(server, controller.home, playbook=playbook))
     assert status == expected, text
     assert (f"delete configmap {ROTATION_CONFIG_MAP.rpartition('/')[2]}" in text) is bool(expected)

@@ -19,10 +19,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run
     MembershipRunner,
     MembershipTimeouts,
 )
-
-
-class Killed(BaseException):
-    """The calling process was killed, so none of its code may run afterwards."""
+from tests.unit.doubles.clock import FakeClock
+from tests.unit.doubles.killed import Killed
 
 
 def client(number: int) -> str:
@@ -39,7 +37,6 @@ class Fake:
 
     voters: int = 3
     index: int = 1000
-    now: float = 0
     members: dict[int, dict[str, Any]] = field(default_factory=dict)
     keys: dict[str, tuple[str, int, int]] = field(default_factory=dict)
     leases: dict[int, tuple[int, float]] = field(default_factory=dict)
@@ -54,6 +51,7 @@ class Fake:
     after: dict[str, Callable[[], None]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
+        self.clock = FakeClock(on_sleep=self._expire_leases)
         self._ids = itertools.count(0x100)
         self._lock = threading.RLock()
         for number in range(1, self.voters + 1):
@@ -73,10 +71,9 @@ class Fake:
             if 0 <= self.kill_before < self.count:
                 raise Killed
 
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
+    def _expire_leases(self) -> None:
         for lease, (_granted, end) in list(self.leases.items()):
-            if end <= self.now:
+            if end <= self.clock.time:
                 self._end(lease)
 
     def by_number(self, number: int) -> dict[str, Any] | None:
@@ -96,8 +93,8 @@ class Fake:
             timeouts=settings,
             service=unit,
             host=host,
-            clock=lambda: self.now,
-            sleep=self.sleep,
+            clock=self.clock.now,
+            sleep=self.clock.sleep,
         )
 
     def __call__(self, url: str, body: bytes, _timeout: float) -> tuple[int, bytes]:
@@ -139,7 +136,7 @@ class Fake:
         number = int(body["peerURLs"][0].rpartition(":")[0].rpartition(".")[2])
         if self.by_number(number):
             return "etcdserver: Peer URLs already exists"
-        made_of = (number, int(self.now))
+        made_of = (number, int(self.clock.time))
         if made_of in self.removed:
             return "etcdserver: member not found"
         identity = next(self._ids)
@@ -201,17 +198,17 @@ class Fake:
 
     def _lease_grant(self, _own: int, body: dict[str, Any]) -> dict[str, Any]:
         lease = next(self._ids)
-        self.leases[lease] = (int(body["TTL"]), self.now + int(body["TTL"]))
+        self.leases[lease] = (int(body["TTL"]), self.clock.time + int(body["TTL"]))
         return {"ID": str(lease)}
 
     def _lease_timetolive(self, _own: int, body: dict[str, Any]) -> dict[str, Any]:
-        granted, end = self.leases.get(int(body["ID"]), (0, self.now - 1))
-        return {"TTL": str(int(end - self.now)), "grantedTTL": str(granted)}
+        granted, end = self.leases.get(int(body["ID"]), (0, self.clock.time - 1))
+        return {"TTL": str(int(end - self.clock.time)), "grantedTTL": str(granted)}
 
     def _lease_keepalive(self, _own: int, body: dict[str, Any]) -> dict[str, Any]:
         granted, _end = self.leases.get(int(body["ID"]), (0, 0))
         if granted:
-            self.leases[int(body["ID"])] = (granted, self.now + granted)
+            self.leases[int(body["ID"])] = (granted, self.clock.time + granted)
         return {"result": {"ID": body["ID"], **({"TTL": str(granted)} if granted else {})}}
 
     def _lease_revoke(self, _own: int, body: dict[str, Any]) -> dict[str, Any] | str:

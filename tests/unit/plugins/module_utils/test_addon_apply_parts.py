@@ -24,6 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.sharing import refuse_skipped_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.waiting import NotReady, Waiter
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from tests.unit.doubles.clock import FakeClock
 
 Object = dict[str, Any]
 
@@ -119,31 +120,27 @@ def test_the_problem_of_a_pod_is_read_from_its_status() -> None:
     assert pod_problem({"status": {"containerStatuses": [starting]}}) == ""
 
 
-class Clock:
-    def __init__(self) -> None:
-        self.now = 0.0
-        self.said: list[str] = []
-        self.waiter = Waiter(100, self.said.append, clock=lambda: self.now, sleep=self.sleep)
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
+def waiter(clock: FakeClock, said: list[str]) -> Waiter:
+    return Waiter(100, said.append, clock=clock.now, sleep=clock.sleep)
 
 
 def test_a_wait_lasts_as_long_as_there_is_progress() -> None:
-    clock = Clock()
+    clock, said = FakeClock(), list[str]()
     with pytest.raises(KubeadmError, match=r"Slow after 100 s \(addon_wait_seconds\)\. Where: here\. Found: pods"):
-        clock.waiter.until("here", "Slow", lambda: [NotReady("pods", remaining=max(5 - int(clock.now // 60), 1))])
-    assert 340 <= clock.now < 350
-    assert clock.said == ["here: waiting: pods"]
+        waiter(clock, said).until(
+            "here", "Slow", lambda: [NotReady("pods", remaining=max(5 - int(clock.time // 60), 1))]
+        )
+    assert 340 <= clock.time < 350
+    assert said == ["here: waiting: pods"]
 
 
 def test_a_wait_ends_at_once_if_waiting_cannot_help() -> None:
-    clock = Clock()
+    clock, said = FakeClock(), list[str]()
     with pytest.raises(KubeadmError, match=r"Found: the Job failed; pods\. Next: Delete it"):
-        clock.waiter.until(
+        waiter(clock, said).until(
             "here", "Slow", lambda: [NotReady("pods"), NotReady("the Job failed", "Delete it", final=True)]
         )
-    assert clock.now == 0
+    assert clock.time == 0
 
 
 def test_a_wait_ends_when_the_run_loses_its_lock() -> None:

@@ -62,7 +62,7 @@ def test_lock_expires_with_the_lease(etcd: Fake) -> None:
     one = coordinator(etcd, 2)
     assert one.take_turn()
     one._renewal.stop()
-    etcd.sleep(subject.LEASE_SECONDS + 1)
+    etcd.clock.sleep(subject.LEASE_SECONDS + 1)
     assert coordinator(etcd, 3).read_status().holder == ""
 
 

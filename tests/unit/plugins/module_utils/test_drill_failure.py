@@ -18,14 +18,16 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback imp
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
-from tests.unit.plugins.module_utils.test_static_pods import OLD, Killed, Kubelet
+from tests.unit.doubles.killed import Killed
+from tests.unit.doubles.static_pods import FakeStaticPods
+from tests.unit.plugins.module_utils.test_static_pods import OLD
 
 
 class Machine:
     """A machine with services, a kubelet and its static pods."""
 
     def __init__(self, pods: dict[str, str]) -> None:
-        self.pods = Kubelet(pods)
+        self.pods = FakeStaticPods(pods)
         self.state: ArmedDrill | None = None
         self.problem = ""
         self.stopped: set[str] = set()
@@ -81,7 +83,7 @@ class Machine:
         self.pods.effect(f"uncordon {drill.node}")
 
     def runner(self) -> DrillRunner:
-        return DrillRunner(self, clock=lambda: self.pods.time, sleep=self.pods.sleep)
+        return DrillRunner(self, clock=self.pods.clock.now, sleep=self.pods.clock.sleep)
 
 
 def armed(name: str) -> ArmedDrill:
@@ -167,11 +169,11 @@ def test_a_stopped_control_plane_stays_stopped() -> None:
 def test_etcd_comes_back_first_and_is_not_waited_for_for_ever() -> None:
     machine = started("control_plane")
     machine.pods.ill.add(OLD[ETCD])
-    began = machine.pods.time
+    began = machine.pods.clock.time
     machine.runner().end(armed("control_plane"))
     log = machine.log
-    assert log.index(f"place {ETCD}") < log.index(f"place {API}")
-    assert 30 <= machine.pods.time - began < 35
+    assert log.index(f"start {ETCD}") < log.index(f"start {API}")
+    assert 30 <= machine.pods.clock.time - began < 35
     assert machine.pods.files == OLD, "no pod stays away because another one is ill"
 
 

@@ -10,9 +10,7 @@ import itertools
 import json
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, cast
 
 import pytest
 
@@ -24,10 +22,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
     API,
-    StaticPodIo,
     StaticPodRunner,
 )
 from ansible_collections.quorum.kubeadm.plugins.modules import encryption_enable as module
+from tests.unit.doubles.api import FakeApi
+from tests.unit.doubles.static_pods import FakeStaticPods
 
 # What kubeadm wrote for a cluster that was created with encryption.
 FILES = Path(__file__).parents[2] / "kubeadm_files"
@@ -80,71 +79,36 @@ def test_a_manifest_that_cannot_be_edited_is_refused(text: str, words: str) -> N
         edits.encrypting_manifest(text)
 
 
+KUBEADM_CONFIG = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
+
+
 class PowerLossError(Exception):
     """The host stops in the middle of a step."""
 
 
-@dataclass
-class Pods:
-    """A kubelet that starts the API server as soon as it has a manifest, and stops it as soon as it has none."""
+class Pods(FakeStaticPods):
+    """An API server that loads the encryption configuration when it starts. `tick` is called at every change."""
 
-    path: Path
-    tick: Callable[[], None]
-    active: dict[str, str] = field(default_factory=lambda: {API: PLAIN_MANIFEST})
-    saved: dict[str, str] = field(default_factory=dict)
-    loaded: EncryptionConfig | None = NO_KEYS
-    rejects: str = "nothing"
+    def __init__(self, path: Path, tick: Callable[[], None]) -> None:
+        super().__init__({API: PLAIN_MANIFEST}, instant=True)
+        self.path, self.tick = path, tick
+        self.loaded: EncryptionConfig | None = NO_KEYS
 
-    def manifests(self) -> dict[str, str]:
-        return dict(self.active)
-
-    def saved_manifests(self) -> dict[str, str]:
-        return dict(self.saved)
-
-    def save_manifest(self, component: str) -> None:
-        self.saved.setdefault(component, self.active[component])
-        self.remove(component)
-
-    def remove(self, component: str) -> None:
-        self.active.pop(component, None)
-        self.loaded = None
+    def effect(self, words: str) -> None:
+        super().effect(words)
+        if API not in self.running:
+            self.loaded = None
+        elif words == f"start {API}":
+            self.loaded = read_config(str(self.path), enabling=True) if edits.FLAG in self.files[API] else NO_KEYS
         self.tick()
 
     def write_manifest(self, component: str, text: str) -> None:
         self.tick()
-        self.active[component] = text
-        self.loaded = read_config(str(self.path), enabling=True) if edits.FLAG in text else NO_KEYS
-        self.tick()
-
-    def delete_saved(self) -> None:
-        self.saved.clear()
-        self.tick()
-
-    def is_running(self, component: str) -> bool:
-        return component in self.active
-
-    def health_problem(self, _component: str, manifest: str) -> str:
-        return "it exits" if self.rejects in manifest else ""
-
-    def recent_log(self, _component: str) -> str:
-        return ""
+        super().write_manifest(component, text)
 
     def host(self, *, effects: bool = True) -> EnablingHost:
-        runner = StaticPodRunner(cast("StaticPodIo", self), 0)
+        runner = StaticPodRunner(self, 0)
         return EnablingHost(runner, effects, str(self.path), f"{self.path.parent}/enabling", lambda _path: self.loaded)
-
-
-@dataclass
-class ConfigMap:
-    text: str = PLAIN_STORED
-
-    def get(self, _path: str) -> dict[str, Any]:
-        return {"metadata": {"resourceVersion": "7"}, "data": {"ClusterConfiguration": self.text}}
-
-    def patch(self, _path: str, body: dict[str, Any]) -> dict[str, Any]:
-        assert body["metadata"] == {"resourceVersion": "7"}
-        self.text = body["data"]["ClusterConfiguration"]
-        return body
 
 
 class Cluster:
@@ -152,7 +116,9 @@ class Cluster:
 
     def __init__(self, folder: Path, kills: tuple[int, ...] = ()) -> None:
         self.pods = {name: Pods(folder / name / "config.yaml", self.tick) for name in ("cp1", "cp2", "cp3")}
-        self.stored, self.kills, self.steps = ConfigMap(), kills, itertools.count()
+        config_map = {"metadata": {"resourceVersion": "7"}, "data": {"ClusterConfiguration": PLAIN_STORED}}
+        self.stored = FakeApi({KUBEADM_CONFIG: config_map})
+        self.kills, self.steps = kills, itertools.count()
         self.used: set[object] = set()
 
     def tick(self) -> None:
@@ -161,8 +127,9 @@ class Cluster:
         assert len(running) >= len(self.pods) - 1
         assert all(self.used <= set(one.keys) for one in running)
         if self.used:
-            assert self.stored.text == STORED
-            assert all(edits.FLAG in text for pods in self.pods.values() for text in pods.saved.values())
+            assert self.stored.objects[KUBEADM_CONFIG]["data"]["ClusterConfiguration"] == STORED
+            assert [request.body["metadata"] for request in self.stored.writes] == [{"resourceVersion": "7"}]
+            assert all(edits.FLAG in text for pods in self.pods.values() for text in pods.aside.values())
         if next(self.steps) in self.kills:
             raise PowerLossError
 
@@ -195,7 +162,7 @@ def test_a_run_that_is_killed_anywhere_is_finished_by_the_next(tmp_path: Path, k
     cluster.run()
     assert len({pods.path.read_text() for pods in cluster.pods.values()}) == 1
     for pods in cluster.pods.values():
-        assert (pods.active, pods.saved) == ({API: MANIFEST}, {})
+        assert (pods.files, pods.aside) == ({API: MANIFEST}, {})
         assert read_config(str(pods.path)).keys == tuple(cluster.used), "a rotation accepts the file"
         assert [(file.name, file.stat().st_mode & 0o777) for file in pods.path.parent.iterdir()] == [
             ("config.yaml", 0o600)
@@ -207,15 +174,15 @@ def test_a_run_that_is_killed_anywhere_is_finished_by_the_next(tmp_path: Path, k
 def test_check_mode_changes_nothing(tmp_path: Path) -> None:
     pods = Cluster(tmp_path).pods["cp1"]
     assert pods.host(effects=False).decrypt(None)
-    assert (pods.active, list(tmp_path.iterdir())) == ({API: PLAIN_MANIFEST}, [])
+    assert (pods.files, list(tmp_path.iterdir())) == ({API: PLAIN_MANIFEST}, [])
 
 
 def test_an_api_server_that_does_not_start_is_rolled_back(tmp_path: Path) -> None:
     pods = Cluster(tmp_path).pods["cp1"]
-    pods.rejects = edits.FLAG
+    pods.ill.add(MANIFEST)
     with pytest.raises(CommandError, match="rolled back"):
         pods.host().decrypt(None)
-    assert (pods.active, pods.host().mode()) == ({API: PLAIN_MANIFEST}, plans.PLAINTEXT)
+    assert (pods.files, pods.host().mode()) == ({API: PLAIN_MANIFEST}, plans.PLAINTEXT)
 
 
 def test_no_step_is_taken_early(tmp_path: Path) -> None:
@@ -259,6 +226,6 @@ def test_a_key_in_use_is_never_replaced(tmp_path: Path) -> None:
 
 def test_another_unfinished_operation_is_refused(tmp_path: Path) -> None:
     pods = Cluster(tmp_path).pods["cp1"]
-    pods.saved["etcd"] = "a manifest"
+    pods.aside["etcd"] = "a manifest"
     with pytest.raises(RefusedError, match="Another operation"):
         pods.host().mode()

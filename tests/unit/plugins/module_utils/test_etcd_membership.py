@@ -24,7 +24,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_pla
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run import MembershipResult
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.operations import is_transient
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.orphan_cleanup import remove_orphans
-from tests.unit.plugins.module_utils.fake_etcd import Fake, FakeUnit, Killed, peer
+from tests.unit.doubles.killed import Killed
+from tests.unit.plugins.module_utils.fake_etcd import Fake, FakeUnit, peer
 
 WANT = JoinRequest("e4", (peer(4),))
 CLAIM, RECORD = etcd_claims.LOCKS + peer(4), etcd_claims.RECORDS + peer(4)
@@ -117,11 +118,11 @@ def test_a_learner_removed_in_the_same_second_is_added_again_one_second_later() 
     with pytest.raises(KubeadmError, match="the disk is broken"):
         join(etcd.world(FakeUnit(etcd, 4, broken="the disk is broken")), WANT, True)
     assert etcd.by_number(4) is None
-    began, unit = etcd.now, FakeUnit(etcd, 4)
+    began, unit = etcd.clock.time, FakeUnit(etcd, 4)
     assert (4, int(began)) in etcd.removed, "the two joins are within one second"
     join(etcd.world(unit), WANT, True)
     joined(etcd, unit)
-    assert etcd.now > began
+    assert etcd.clock.time > began
 
 
 def test_an_addition_with_a_lost_response_counts() -> None:
@@ -161,7 +162,7 @@ def test_a_learner_that_never_catches_up_is_removed_and_the_voters_stay(unit: di
         join(etcd.world(host), WANT, True)
     assert words in caught.value.found
     assert "the learner was removed and the voters were not affected (3 of 3 voters healthy)" in caught.value.found
-    assert etcd.now <= 60 + 16, "the wait is bounded"
+    assert etcd.clock.time <= 60 + 16, "the wait is bounded"
     assert len(etcd.members) == 3
     assert etcd.keys == {}
     assert host.data is host.marker is False
@@ -178,7 +179,7 @@ def test_a_member_with_a_lag_is_promoted_when_it_has_caught_up_in_two_samples() 
     lags: list[int] = []
 
     def sleep(seconds: float) -> None:
-        etcd.sleep(seconds)
+        etcd.clock.sleep(seconds)
         own = etcd.by_number(4)
         if own is not None and own["up"] and own["lag"]:
             own["lag"] = max(own["lag"] - 1500, 0)
@@ -197,7 +198,7 @@ def test_the_lock_of_another_join_is_waited_for_and_then_refused() -> None:
     with pytest.raises(RefusedError, match="Another join or a cleanup"):
         join(etcd.world(FakeUnit(etcd, 4)), WANT, True)
     assert len(etcd.members) == 3
-    etcd.leases[99] = (20, etcd.now + 20)
+    etcd.leases[99] = (20, etcd.clock.time + 20)
     unit = FakeUnit(etcd, 4)
     join(etcd.world(unit), WANT, True)
     joined(etcd, unit)
@@ -211,7 +212,7 @@ def test_the_lock_of_a_watcher_or_of_this_hosts_killed_call_is_taken_over(kind: 
     unit = FakeUnit(etcd, 4)
     join(etcd.world(unit), WANT, True)
     joined(etcd, unit)
-    assert etcd.now < 10
+    assert etcd.clock.time < 10
 
 
 def test_a_join_that_lost_its_lock_changes_nothing_more(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -230,13 +231,13 @@ def test_a_join_lock_is_renewed_until_its_lease_ends() -> None:
     assert claim.acquire()
     claim.keep_renewing()
     first = etcd.leases[claim.lease]
-    etcd.now = 0.5
+    etcd.clock.time = 0.5
     deadline = 100
     while etcd.leases[claim.lease] == first and deadline:
         time.sleep(0.05)
         deadline -= 1
     assert etcd.leases[claim.lease][1] == 1.5
-    etcd.sleep(10)
+    etcd.clock.sleep(10)
     while not claim.lost and deadline:
         time.sleep(0.05)
         deadline -= 1
@@ -250,7 +251,7 @@ def test_a_learner_that_others_start_is_kept_for_one_lease() -> None:
     join(etcd.world(host="here"), JoinRequest("e4", (peer(4),), vote=False), True)
     assert {CLAIM, RECORD} == set(etcd.keys)
     outcome = remove_orphans(etcd.world(host="another"), (), True)
-    assert etcd.now > 119, "its claim was waited for"
+    assert etcd.clock.time > 119, "its claim was waited for"
     assert len(outcome.steps) == 1
     assert etcd.keys == {}
     join(etcd.world(host="here"), JoinRequest("e4", (peer(4),), vote=False), True)
@@ -264,11 +265,11 @@ def test_a_learner_without_its_data_is_removed_after_two_samples_and_added_again
     unit = FakeUnit(etcd, 4)
     join(etcd.world(unit), JoinRequest("e4", (peer(4),), vote=False), True)
     old = next(i for i, m in etcd.members.items() if m["number"] == 4)
-    unit.data, began = False, etcd.now
+    unit.data, began = False, etcd.clock.time
     etcd.members[old]["up"] = False
     done = join(etcd.world(unit), WANT, True)
     assert [step.split()[0] for step in done.steps] == ["remove", "add", "start", "promote"]
-    assert etcd.now - began >= 5
+    assert etcd.clock.time - began >= 5
     assert old not in etcd.members
     joined(etcd, unit)
 
@@ -282,7 +283,7 @@ def test_a_leader_moves_its_leadership_before_it_is_removed() -> None:
         f'remove the member "e1" with the ID {leader}',
     )
     assert etcd.voting() == {"e2", "e3", "e4", "e5"}
-    assert etcd.now >= 5, "two samples"
+    assert etcd.clock.time >= 5, "two samples"
 
 
 def test_a_removal_of_a_missing_member_succeeds() -> None:
@@ -309,7 +310,7 @@ def test_without_a_member_there_is_nothing_to_remove(chosen: dict[str, object]) 
     etcd = Fake()
     outcome = remove_member(etcd.world(), **chosen)
     assert outcome.result()["changed"] is False
-    assert etcd.now == 0
+    assert etcd.clock.time == 0
 
 
 def test_nothing_is_removed_when_two_samples_differ() -> None:
@@ -319,7 +320,7 @@ def test_nothing_is_removed_when_two_samples_differ() -> None:
     assert member is not None
 
     def sleep(seconds: float) -> None:
-        etcd.sleep(seconds)
+        etcd.clock.sleep(seconds)
         member["up"] = not member["up"]
 
     world.sleep = sleep
@@ -343,7 +344,7 @@ def test_an_orphan_without_a_record_is_watched_for_a_lease_and_then_removed() ->
     predicted = swept(etcd, effects=False)
     assert etcd.keys == {}
     done = swept(etcd)
-    assert etcd.now >= 120 + 5
+    assert etcd.clock.time >= 120 + 5
     assert done.steps == predicted.steps
     assert len(done.steps) == 1
     assert len(etcd.members) == 3
@@ -355,7 +356,7 @@ def test_a_record_of_another_member_proves_nothing() -> None:
     orphan(etcd)
     etcd.keys[RECORD] = (json.dumps({"kind": "join", "member": "abc"}), 0, 1)
     swept(etcd)
-    assert etcd.now >= 120
+    assert etcd.clock.time >= 120
 
 
 def test_a_record_without_a_lock_proves_an_orphan_at_once() -> None:
@@ -364,7 +365,7 @@ def test_a_record_without_a_lock_proves_an_orphan_at_once() -> None:
     etcd.keys[RECORD] = (json.dumps({"kind": "join", "name": "e4", "member": format(identity, "x")}), 0, 1)
     assert swept(etcd, True, "e4").steps == (), "it joins"
     assert swept(etcd, True, "e5", "e40").steps, "others join"
-    assert etcd.now < 60
+    assert etcd.clock.time < 60
 
 
 def test_a_member_that_responds_or_starts_meanwhile_is_kept() -> None:
@@ -376,8 +377,8 @@ def test_a_member_that_responds_or_starts_meanwhile_is_kept() -> None:
     world = etcd.world()
 
     def sleep(seconds: float) -> None:
-        etcd.sleep(seconds)
-        if etcd.now > 60:
+        etcd.clock.sleep(seconds)
+        if etcd.clock.time > 60:
             etcd.members[identity].update(name="e4", up=True)
 
     world.sleep = sleep
@@ -395,7 +396,7 @@ def test_a_join_that_comes_back_at_the_last_moment_wins() -> None:
     def claimed_late() -> Sample:
         looks.append(1)
         if len(looks) == 3:
-            etcd.leases[99] = (120, etcd.now + 120)
+            etcd.leases[99] = (120, etcd.clock.time + 120)
             etcd.keys[CLAIM] = (json.dumps({"kind": "join", "host": "here"}), 99, 5)
         return look()
 

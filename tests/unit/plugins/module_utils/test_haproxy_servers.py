@@ -9,7 +9,6 @@ from dataclasses import replace
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.haproxy_servers import (
     BackendServer,
@@ -18,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.hapro
     report,
     set_state,
 )
+from tests.unit.doubles.clock import FakeClock
 
 STATES = "1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_fqdn\n"
 STATS = "# pxname,svname,scur,status,check_status,check_code,last_chk,check_desc,\nkube_api,FRONTEND,9,OPEN,,,,,\n"
@@ -32,7 +32,7 @@ class HAProxy:
         self.after = list(after)
         self.refusal = refusal
         self.orders: list[str] = []
-        self.time = 0.0
+        self.clock = FakeClock(on_sleep=self._next_state)
 
     def __call__(self, command: str) -> str:
         if command == "show servers state kube_api":
@@ -54,14 +54,13 @@ class HAProxy:
         name, state = command.split()[2].partition("/")[2], command.split()[4]
         self.servers[name] = replace(self.servers[name], admin=state)
 
-    def sleep(self, seconds: float) -> None:
-        self.time += seconds
+    def _next_state(self) -> None:
         if self.after:
             server = self.after.pop(0)
             self.servers[server.name] = server
 
     def set_state(self, server: str, state: str, wait: float = 5, effects: bool = True) -> dict[str, object]:
-        return set_state(self, ServerRequest(server, state, wait=wait), Clock(lambda: self.time, self.sleep), effects)
+        return set_state(self, ServerRequest(server, state, wait=wait), self.clock, effects)
 
 
 UP = BackendServer("cp1", "UP", "ready", up=True, sessions=2, check="Layer7 check passed")
@@ -89,13 +88,13 @@ def test_drained_waits_for_its_sessions() -> None:
     result = haproxy.set_state("cp1", "drained")
     assert haproxy.orders == ["set server kube_api/cp1 state drain"]
     assert (result["changed"], result["sessions"], result["backends_up"]) == (True, 0, 1)
-    assert 0 < haproxy.time < 1
+    assert 0 < haproxy.clock.time < 1
 
 
 def test_sessions_that_remain_are_no_error() -> None:
     haproxy = HAProxy(UP)
     assert haproxy.set_state("cp1", "drained", wait=2)["sessions"] == 2
-    assert 2 <= haproxy.time < 3
+    assert 2 <= haproxy.clock.time < 3
 
 
 @pytest.mark.parametrize("state", ["drained", "ready"])

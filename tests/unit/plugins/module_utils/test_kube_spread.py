@@ -73,7 +73,7 @@ def test_others_stay(pods: list[Object]) -> None:
 def test_pods_that_a_shutdown_has_ended_are_not_replicas() -> None:
     ended = {**pod("dns-0", "cp2"), "status": {"phase": "Succeeded"}}
     nodes = [node("cp1"), node("cp2")]
-    assert FakeApi([ended, pod("dns-1", "cp2")], nodes).spread()["changed"] is False
+    assert spread_dns(cluster([ended, pod("dns-1", "cp2")], nodes))["changed"] is False
     pods = [ended, pod("dns-1", "cp1"), pod("dns-2", "cp1")]
     assert FakeApi(pods, nodes).spread()["evicted"] == ["kube-system/dns-1"]
     (row,) = check_dns(pods, [read_node(raw) for raw in nodes])

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node_heartbeat
     settled_ages,
     silent_nodes,
 )
+from tests.unit.doubles.clock import FakeClock
 
 NOW = datetime(2026, 1, 1, 12, 0, 41, tzinfo=timezone.utc)
 
@@ -55,15 +56,12 @@ class AgeingLeases:
     def __init__(self, ages: dict[str, float], renewed: dict[str, float] | None = None) -> None:
         self.ages = ages
         self.renewed = renewed or {}
-        self.waited = 0.0
-
-    def sleep(self, seconds: float) -> None:
-        self.waited += seconds
+        self.clock = FakeClock()
 
     def read(self) -> dict[str, float | None]:
         last = {name: -age for name, age in self.ages.items()}
-        last |= {name: at for name, at in self.renewed.items() if at <= self.waited}
-        return {name: self.waited - at for name, at in last.items()}
+        last |= {name: at for name, at in self.renewed.items() if at <= self.clock.time}
+        return {name: self.clock.time - at for name, at in last.items()}
 
 
 @pytest.mark.parametrize(
@@ -77,16 +75,16 @@ class AgeingLeases:
     ],
 )
 def test_a_lease_is_waited_for(age: float, renewed: dict[str, float], waited: float, served: bool) -> None:
-    clock = AgeingLeases({"w1": age, "w10": 20.0}, renewed)
-    ages = settled_ages(clock.read, ["w1", "nobody"], clock.sleep)
-    assert clock.waited == waited
+    leases = AgeingLeases({"w1": age, "w10": 20.0}, renewed)
+    ages = settled_ages(leases.read, ["w1", "nobody"], leases.clock.sleep)
+    assert leases.clock.time == waited
     assert is_served(True, ages["w1"]) is served
 
 
 def test_a_lease_that_stays_late_is_not_waited_for_without_end() -> None:
-    clock = AgeingLeases({})
+    clock = FakeClock()
     assert settled_ages(lambda: {"w1": 20.0}, ["w1"], clock.sleep) == {"w1": 20.0}
-    assert clock.waited == 52
+    assert clock.time == 52
 
 
 def test_a_node_without_a_fresh_lease_is_silent() -> None:

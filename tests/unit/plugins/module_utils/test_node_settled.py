@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_settle
     unready_pods,
     wait_until_settled,
 )
+from tests.unit.doubles.clock import FakeClock
 
 # 2026-01-01T00:00:00Z
 NEW_YEAR = 1767225600
@@ -115,11 +116,11 @@ def test_unready_pods(pods: list[dict[str, object]], unready: list[str]) -> None
 # Staying healthy
 
 
-class Time:
-    """A clock that advances a little with each check."""
+class Probes:
+    """Returns these results in turn. The last repeats."""
 
     def __init__(self, *looks: NodeHealth) -> None:
-        self.now = 100.0
+        self.clock = FakeClock(100.0)
         self.looks = list(looks)
         self.count = 0
 
@@ -127,12 +128,9 @@ class Time:
         self.count += 1
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-
     def settle(self, stable: float, timeout: float) -> float:
         return wait_until_settled(
-            self.look, stable, timeout, lambda: "its log", clock=lambda: self.now, sleep=self.sleep
+            self.look, stable, timeout, lambda: "its log", clock=self.clock.now, sleep=self.clock.sleep
         )
 
 
@@ -145,80 +143,80 @@ WELL, RESTARTED, ILL = (
 
 
 def test_one_good_check_is_not_enough() -> None:
-    time = Time(WELL)
-    assert time.settle(15, 60) == 0.0
-    assert time.now - 100 == 15
-    assert time.count == 15 / POLL_SECONDS + 1
+    probes = Probes(WELL)
+    assert probes.settle(15, 60) == 0.0
+    assert probes.clock.time - 100 == 15
+    assert probes.count == 15 / POLL_SECONDS + 1
 
 
 def test_reports_seconds_until_healthy() -> None:
-    time = Time(ILL, ILL, WELL)
-    assert time.settle(5, 60) == 2 * POLL_SECONDS
-    assert time.now - 100 == 5 + 2 * POLL_SECONDS
+    probes = Probes(ILL, ILL, WELL)
+    assert probes.settle(5, 60) == 2 * POLL_SECONDS
+    assert probes.clock.time - 100 == 5 + 2 * POLL_SECONDS
 
 
 def test_problem_restarts_the_wait() -> None:
-    time = Time(*[WELL] * 9, ILL, WELL)
-    assert time.settle(5, 60) == 10 * POLL_SECONDS
+    probes = Probes(*[WELL] * 9, ILL, WELL)
+    assert probes.settle(5, 60) == 10 * POLL_SECONDS
 
 
 def test_new_process_restarts_the_wait() -> None:
-    time = Time(*[WELL] * 9, RESTARTED)
-    assert time.settle(5, 60) == 9 * POLL_SECONDS
+    probes = Probes(*[WELL] * 9, RESTARTED)
+    assert probes.settle(5, 60) == 9 * POLL_SECONDS
 
 
 def test_late_process_restarts_the_wait() -> None:
-    time = Time(NodeHealth((), {"kubelet": (1,)}), NodeHealth((), {"kubelet": (1,), "etcd": (2,)}))
-    assert time.settle(5, 60) == POLL_SECONDS
+    probes = Probes(NodeHealth((), {"kubelet": (1,)}), NodeHealth((), {"kubelet": (1,), "etcd": (2,)}))
+    assert probes.settle(5, 60) == POLL_SECONDS
 
 
 def test_pending_reports_do_not_restart_the_wait() -> None:
-    time = Time(*[LATE] * 8, WELL)
-    assert time.settle(5, 60) == 0.0
-    assert time.now - 100 == 5
+    probes = Probes(*[LATE] * 8, WELL)
+    assert probes.settle(5, 60) == 0.0
+    assert probes.clock.time - 100 == 5
 
 
 def test_waits_for_pending_reports() -> None:
-    time = Time(*[LATE] * 20, WELL)
-    assert time.settle(5, 60) == 0.0
-    assert time.now - 100 == 20 * POLL_SECONDS
+    probes = Probes(*[LATE] * 20, WELL)
+    assert probes.settle(5, 60) == 0.0
+    assert probes.clock.time - 100 == 20 * POLL_SECONDS
 
 
 def test_missing_report_fails() -> None:
     with pytest.raises(CommandError) as caught:
-        Time(LATE).settle(5, 60)
+        Probes(LATE).settle(5, 60)
     assert caught.value.found == "the API does not show etcd as ready\nits log"
 
 
 def test_last_problem_is_reported_with_the_log() -> None:
-    time = Time(NodeHealth(("the node is not Ready",)), ILL)
+    probes = Probes(NodeHealth(("the node is not Ready",)), ILL)
     with pytest.raises(CommandError, match="was not stable within 60 s") as caught:
-        time.settle(15, 60)
+        probes.settle(15, 60)
     assert caught.value.found == "etcd: 503\nits log"
-    assert time.now - 100 == 60
+    assert probes.clock.time - 100 == 60
 
 
 def test_may_become_healthy_just_in_time() -> None:
-    time = Time(*[ILL] * int(59 / POLL_SECONDS), WELL)
-    assert time.settle(15, 60) == 59.0
-    assert time.now - 100 == 59 + 15
+    probes = Probes(*[ILL] * int(59 / POLL_SECONDS), WELL)
+    assert probes.settle(15, 60) == 59.0
+    assert probes.clock.time - 100 == 59 + 15
 
 
 def test_restarting_processes_are_named() -> None:
-    time = Time(*[WELL, RESTARTED] * 500)
+    probes = Probes(*[WELL, RESTARTED] * 500)
     with pytest.raises(CommandError) as caught:
-        time.settle(5, 60)
+        probes.settle(5, 60)
     assert caught.value.found.startswith("etcd was restarted\n")
-    assert time.now - 100 == 65
+    assert probes.clock.time - 100 == 65
 
 
 @given(st.lists(st.sampled_from([WELL, RESTARTED, ILL, LATE]), max_size=200), st.integers(0, 20), st.integers(1, 60))
 def test_ends_in_time_and_only_after_good_checks(looks: list[NodeHealth], stable: int, timeout: int) -> None:
-    time, taken = Time(*looks, WELL), []
-    real = time.look
-    time.look = lambda: taken.append(real()) or taken[-1]
+    probes, taken = Probes(*looks, WELL), []
+    real = probes.look
+    probes.look = lambda: taken.append(real()) or taken[-1]
     try:
-        time.settle(stable, timeout)
+        probes.settle(stable, timeout)
     except CommandError:
         pass
     else:
@@ -226,4 +224,4 @@ def test_ends_in_time_and_only_after_good_checks(looks: list[NodeHealth], stable
         assert not any(seen.problems for seen in last)
         assert not last[-1].pending
         assert len({str(seen.processes) for seen in last}) == 1
-    assert time.now - 100 <= timeout + stable
+    assert probes.clock.time - 100 <= timeout + stable

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any
@@ -25,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_run import Documents, run
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
+from tests.unit.doubles.clock import FakeClock
 from tests.unit.fake_renewal_host import NOW, PODS, STACKED, FakeRenewalHost
 
 CONFIG = TimerConfig("cp1", STACKED, "192.0.2.21", ("https://192.0.2.10:6443",), wait_minutes=1)
@@ -41,8 +42,7 @@ class FakeTimerHost:
     claimed: int = 0  # number of checks during which another run holds the host
     validity: str = "8760h"
     done: list[str] = field(default_factory=list)
-    seconds: float = 0.0
-    meanwhile: Callable[[], Any] = lambda: None
+    clock: FakeClock = field(default_factory=FakeClock)
 
     def now(self) -> datetime:
         return NOW
@@ -89,12 +89,8 @@ class FakeTimerHost:
     def wait_until_stable(self) -> None:
         self.done.append("settle")
 
-    def sleep(self, seconds: float) -> None:
-        self.seconds += seconds
-        self.meanwhile()
-
     def run(self) -> Any:
-        return run(self, CONFIG, lambda: self.seconds, self.sleep)
+        return run(self, CONFIG, self.clock.now, self.clock.sleep)
 
 
 GATE = f"gate {' '.join(PODS)}"
@@ -141,7 +137,7 @@ def test_second_run_has_nothing_to_do() -> None:
 
 def test_plans_again_once_it_has_the_lock() -> None:
     host = FakeTimerHost(locked=1)
-    host.meanwhile = lambda: host.fake.run(TIMER_STAGES)
+    host.clock.on_sleep = lambda: host.fake.run(TIMER_STAGES)
     assert (host.run().result, host.done) == ("nothing", ["lock", "release"])
 
 
@@ -172,7 +168,9 @@ def test_renewal_is_postponed_during_a_ca_rotation(monkeypatch: pytest.MonkeyPat
     host = FakeTimerHost(locked=1)
     soon = NOW + timedelta(days=10)
     due = replace(host.facts(), certificates=tuple(replace(one, expires=soon) for one in host.facts().certificates))
-    monkeypatch.setattr(host, "facts", lambda: replace(due, is_rotating=host.seconds > 0 or not starts_while_waiting))
+    monkeypatch.setattr(
+        host, "facts", lambda: replace(due, is_rotating=host.clock.time > 0 or not starts_while_waiting)
+    )
     report = host.run()
     assert (report.result, report.failed) == ("rotating", False)
     assert host.done == (["lock", "release"] if starts_while_waiting else [])

@@ -6,6 +6,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import resumed_join as subject
+from tests.unit.doubles.clock import FakeClock
 
 JOIN = [{"kind": "JoinConfiguration", "nodeRegistration": {"name": "w1"}}]
 
@@ -14,7 +15,7 @@ class FakeCluster:
     """A kubelet, and a node controller that marks the node as lost some time after the kubelet's last report."""
 
     def __init__(self, grace: float = 50.0) -> None:
-        self.now = 0.0
+        self.clock = FakeClock(on_sleep=self._report)
         self.grace = grace
         self.runs = True
         self.last_report = 0.0
@@ -25,15 +26,11 @@ class FakeCluster:
     def start(self) -> None:
         self.runs = True
 
-    def clock(self) -> float:
-        return self.now
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-        self.last_report = self.now if self.runs else self.last_report
+    def _report(self) -> None:
+        self.last_report = self.clock.time if self.runs else self.last_report
 
     def node_ready(self) -> bool:
-        return self.now - self.last_report <= self.grace
+        return self.clock.time - self.last_report <= self.grace
 
     def kubeadm_join(self, works: bool = True) -> None:
         """Behave like kubeadm's kubelet-start phase."""
@@ -50,7 +47,9 @@ def cluster() -> FakeCluster:
 
 
 def join(cluster: FakeCluster, works: bool = True) -> None:
-    with subject.stopped_kubelet(cluster, JOIN, lambda _join: cluster.node_ready(), cluster.clock, cluster.sleep):
+    with subject.stopped_kubelet(
+        cluster, JOIN, lambda _join: cluster.node_ready(), cluster.clock.now, cluster.clock.sleep
+    ):
         cluster.kubeadm_join(works)
 
 
@@ -59,13 +58,13 @@ def test_a_ready_node_is_joined_again_when_the_cluster_has_lost_it(cluster: Fake
         cluster.kubeadm_join()
     join(cluster)
     assert cluster.runs
-    assert cluster.now < 60
+    assert cluster.clock.time < 60
 
 
 def test_a_node_that_is_not_ready_is_joined_at_once(cluster: FakeCluster) -> None:
-    cluster.now = 100
+    cluster.clock.time = 100
     join(cluster)
-    assert (cluster.runs, cluster.now) == (True, 100)
+    assert (cluster.runs, cluster.clock.time) == (True, 100)
 
 
 def test_the_kubelet_runs_again_after_a_join_that_failed_early(cluster: FakeCluster) -> None:
@@ -79,5 +78,5 @@ def test_a_cluster_that_notices_nothing_is_waited_for_a_bounded_time() -> None:
     with pytest.raises(CommandError, match="still reports this node as Ready") as caught:
         join(cluster)
     assert cluster.runs
-    assert cluster.now <= subject.LOST_SECONDS + subject.POLL_SECONDS
+    assert cluster.clock.time <= subject.LOST_SECONDS + subject.POLL_SECONDS
     assert "kubectl delete node w1" in caught.value.next_step

@@ -19,6 +19,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     StaticPodRunner,
     plan_static_pods,
 )
+from tests.unit.doubles.killed import Killed
+from tests.unit.doubles.static_pods import FakeStaticPods
 
 MANAGER, SCHEDULER = "kube-controller-manager", "kube-scheduler"
 OLD = {name: f"{name} 1" for name in COMPONENTS}
@@ -26,108 +28,11 @@ NEW = {name: f"{name} 2" for name in COMPONENTS}
 TIMEOUT = 20.0
 
 
-class Killed(BaseException):
-    """Simulates SIGKILL, which the run cannot handle."""
-
-
-class Kubelet:
-    """Simulates manifests, processes and time.
-
-    A process starts or exits shortly after its manifest appears or disappears. Like the real kubelet, this one is slow
-    to notice a manifest that is replaced while its process is running.
-    """
-
-    ends_after, starts_after, replaces_after = 1.0, 1.0, 12.0
-
-    def __init__(self, running: Mapping[str, str]) -> None:
-        self.time = 0.0
-        self.files: dict[str, str] = dict(running)
-        self.aside: dict[str, str] = {}
-        self.running: dict[str, str] = dict(running)
-        self.due: dict[str, float] = {}
-        self.ill: set[str] = set()
-        self.stuck: set[str] = set()
-        self.frozen: set[str] = set()
-        self.log: list[str] = []
-        self.effects = 0
-        self.dies_after = -1
-
-    def effect(self, words: str) -> None:
-        self.log.append(words)
-        self.effects += 1
-        if self.effects == self.dies_after:
-            raise Killed
-
-    def manifests(self) -> dict[str, str]:
-        return dict(self.files)
-
-    def saved_manifests(self) -> dict[str, str]:
-        return dict(self.aside)
-
-    def save_manifest(self, component: str) -> None:
-        self.aside.setdefault(component, self.files[component])
-        self.effect(f"copy {component}")
-        del self.files[component]
-        self.effect(f"keep {component}")
-
-    def remove(self, component: str) -> None:
-        self.files.pop(component, None)
-        self.effect(f"remove {component}")
-
-    def write_manifest(self, component: str, text: str) -> None:
-        assert component not in self.running, f"the old {component} still runs"
-        self.files[component] = text
-        self.effect(f"place {component}")
-
-    def delete_saved(self) -> None:
-        self.aside.clear()
-        self.effect("forget")
-
-    def is_running(self, component: str) -> bool:
-        return component in self.running
-
-    def stop_processes(self, component: str, *, by_force: bool) -> None:
-        self.log.append(f"{'kill' if by_force else 'tell'} {component}")
-        if by_force or component not in self.frozen:
-            del self.running[component]
-
-    def health_problem(self, component: str, manifest: str) -> str:
-        running = self.running.get(component)
-        return "it is not running" if running is None else "503" if running in self.ill else ""
-
-    def recent_log(self, component: str) -> str:
-        return f"the log of {component}"
-
-    def sleep(self, seconds: float) -> None:
-        self.time += seconds
-        for name in COMPONENTS:
-            if self.running.get(name) == self.files.get(name) or name in self.stuck:
-                self.due.pop(name, None)
-                continue
-            wait = self.ends_after if name not in self.files else self.starts_after
-            if name in self.files and name in self.running:
-                wait = self.replaces_after
-            if self.time >= self.due.setdefault(name, self.time + wait):
-                self.due.pop(name)
-                self.change(name)
-
-    def change(self, name: str) -> None:
-        if name in self.running:
-            del self.running[name]
-            self.log.append(f"end {name}")
-        else:
-            self.running[name] = self.files[name]
-            self.log.append(f"begin {name}")
-
-    def wait_until_healthy(self, seconds: float) -> None:
-        for _ in range(int(seconds / 0.1)):
-            self.sleep(0.1)
-
-    def bring(self, want: Mapping[str, str], restart: tuple[str, ...] = ()) -> StaticPodRunner:
-        plan = plan_static_pods(self.manifests(), want, restart)
-        change = StaticPodRunner(self, TIMEOUT, clock=lambda: self.time, sleep=self.sleep)
-        change.run(plan, lambda: self.effect("between"))
-        return change
+def bring(kubelet: FakeStaticPods, want: Mapping[str, str], restart: tuple[str, ...] = ()) -> StaticPodRunner:
+    plan = plan_static_pods(kubelet.manifests(), want, restart)
+    change = StaticPodRunner(kubelet, TIMEOUT, clock=kubelet.clock.now, sleep=kubelet.clock.sleep)
+    change.run(plan, lambda: kubelet.effect("between"))
+    return change
 
 
 # The plan
@@ -171,13 +76,13 @@ def test_external_etcd_has_no_manifest() -> None:
 
 
 def test_all_stop_before_any_starts() -> None:
-    kubelet = Kubelet(OLD)
-    change = kubelet.bring(NEW)
+    kubelet = FakeStaticPods(OLD)
+    change = bring(kubelet, NEW)
     assert (kubelet.files, kubelet.running, kubelet.aside) == (NEW, NEW, {})
     log = kubelet.log
     assert max(log.index(f"end {name}") for name in (API, MANAGER, SCHEDULER)) < log.index(f"copy {ETCD}")
-    assert log.index(f"end {ETCD}") < log.index("between") < log.index(f"place {ETCD}")
-    assert [words for words in log if words.startswith("place")] == [f"place {name}" for name in COMPONENTS]
+    assert log.index(f"end {ETCD}") < log.index("between") < log.index(f"start {ETCD}")
+    assert [words for words in log if words.startswith("start")] == [f"start {name}" for name in COMPONENTS]
     assert log[-1] == "forget"
     assert change.seconds["stop"] >= 2.0
     # etcd starts first, then the others in parallel.
@@ -185,39 +90,39 @@ def test_all_stop_before_any_starts() -> None:
 
 
 def test_api_server_starts_after_its_etcd() -> None:
-    kubelet = Kubelet(OLD)
-    kubelet.bring(NEW)
-    assert kubelet.log.index(f"begin {ETCD}") < kubelet.log.index(f"place {API}")
+    kubelet = FakeStaticPods(OLD)
+    bring(kubelet, NEW)
+    assert kubelet.log.index(f"begin {ETCD}") < kubelet.log.index(f"start {API}")
 
 
 def test_rollback_starts_etcd_first_too() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.ill.add(NEW[API])
     with pytest.raises(CommandError):
-        kubelet.bring(NEW)
+        bring(kubelet, NEW)
     log = kubelet.log[kubelet.log.index(f"remove {ETCD}") :]
-    assert log.index(f"begin {ETCD}") < log.index(f"place {API}")
+    assert log.index(f"begin {ETCD}") < log.index(f"start {API}")
     assert kubelet.running == OLD
 
 
 def test_unchanged_components_are_untouched() -> None:
-    kubelet = Kubelet(OLD)
-    kubelet.bring({**OLD, API: NEW[API]})
+    kubelet = FakeStaticPods(OLD)
+    bring(kubelet, {**OLD, API: NEW[API]})
     assert not [words for words in kubelet.log if any(name in words for name in (ETCD, MANAGER, SCHEDULER))]
     assert kubelet.running == {**OLD, API: NEW[API]}
 
 
 def test_without_steps_only_health_is_checked() -> None:
-    kubelet = Kubelet(OLD)
-    kubelet.bring(OLD)
+    kubelet = FakeStaticPods(OLD)
+    bring(kubelet, OLD)
     assert kubelet.log == ["forget"]
 
 
 def test_unhealthy_components_are_rolled_back() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.ill = {NEW[API]}
     with pytest.raises(CommandError) as caught:
-        kubelet.bring(NEW)
+        bring(kubelet, NEW)
     assert (
         caught.value.what == "kube-apiserver did not become healthy within 20 s; "
         "the control plane was rolled back to its previous manifests"
@@ -229,16 +134,16 @@ def test_unhealthy_components_are_rolled_back() -> None:
 
 
 def test_rollback_restores_only_changed_manifests() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.ill = {NEW[MANAGER]}
     with pytest.raises(CommandError, match="rolled back to its previous manifests"):
-        kubelet.bring({**OLD, MANAGER: NEW[MANAGER]})
+        bring(kubelet, {**OLD, MANAGER: NEW[MANAGER]})
     assert kubelet.running == OLD
     assert not [words for words in kubelet.log if ETCD in words or API in words]
 
 
 def test_error_between_stop_and_start_is_rolled_back() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
 
     def fails() -> None:
         raise CommandError("kubeadm could not renew the certificates", next_step="mend it")
@@ -246,15 +151,15 @@ def test_error_between_stop_and_start_is_rolled_back() -> None:
     with pytest.raises(
         CommandError, match="renew the certificates; the control plane was rolled back to its previous manifests"
     ):
-        StaticPodRunner(kubelet, TIMEOUT, lambda: kubelet.time, kubelet.sleep).run(plan_static_pods(OLD, NEW), fails)
+        StaticPodRunner(kubelet, TIMEOUT, kubelet.clock.now, kubelet.clock.sleep).run(plan_static_pods(OLD, NEW), fails)
     assert (kubelet.files, kubelet.running) == (OLD, OLD)
 
 
 def test_fault_42_change_and_rollback_fail() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.ill = {NEW[API], OLD[ETCD]}
     with pytest.raises(CommandError) as caught:
-        kubelet.bring(NEW)
+        bring(kubelet, NEW)
     error = caught.value
     assert error.what == "The control plane did not start with the new manifests, and the rollback also failed"
     first, back = error.found.split("--- rolling back")
@@ -269,58 +174,58 @@ def test_fault_42_change_and_rollback_fail() -> None:
     assert kubelet.aside == OLD
     # Once the cause is fixed, the same call succeeds.
     kubelet.ill = set()
-    kubelet.bring(NEW)
+    bring(kubelet, NEW)
     assert (kubelet.files, kubelet.running, kubelet.aside) == (NEW, NEW, {})
 
 
 def test_kubelet_that_stops_nothing_is_reported() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.stuck = {MANAGER}
     with pytest.raises(CommandError, match="The kubelet did not stop kube-controller-manager within 20 s") as caught:
-        kubelet.bring(NEW)
+        bring(kubelet, NEW)
     assert "journalctl -u kubelet" in caught.value.next_step
-    assert not [words for words in kubelet.log if words.startswith("place")]
+    assert not [words for words in kubelet.log if words.startswith("start")]
     assert ETCD in kubelet.running
     kubelet.stuck = set()
-    kubelet.bring(NEW)
+    bring(kubelet, NEW)
     assert kubelet.running == NEW
 
 
 @pytest.mark.parametrize("frozen", [False, True])
 def test_pods_that_the_kubelet_leaves_running_are_stopped(frozen: bool) -> None:
     """A kubelet that started without an API server does not stop static pods when their manifest disappears."""
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.stuck, kubelet.frozen = {API}, {API} if frozen else set()
-    change = StaticPodRunner(kubelet, 120, clock=lambda: kubelet.time, sleep=kubelet.sleep)
+    change = StaticPodRunner(kubelet, 120, clock=kubelet.clock.now, sleep=kubelet.clock.sleep)
     kubelet.save_manifest(API)
     change.wait_until_stopped([API])
     # The pods are stopped only after the kubelet's own grace period.
-    assert kubelet.time > 40
+    assert kubelet.clock.time > 40
     assert ("tell " + API in kubelet.log, "kill " + API in kubelet.log) == (True, frozen)
     assert kubelet.running.keys() == OLD.keys() - {API}
 
 
 def test_only_working_manifests_are_saved() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.dies_after = len(COMPONENTS) * 2 + 2
     with pytest.raises(Killed):
-        kubelet.bring(NEW)
+        bring(kubelet, NEW)
     newer = {name: f"{name} 3" for name in COMPONENTS}
     kubelet.ill = set(newer.values())
     kubelet.wait_until_healthy(10)
     with pytest.raises(CommandError, match="rolled back to its previous manifests"):
-        kubelet.bring(newer)
+        bring(kubelet, newer)
     assert kubelet.running == OLD
 
 
 def test_waits_for_a_process_that_is_still_stopping() -> None:
     """The old process still responds on its port and could be mistaken for the new one."""
-    kubelet, want = Kubelet(OLD), {**OLD, SCHEDULER: NEW[SCHEDULER]}
+    kubelet, want = FakeStaticPods(OLD), {**OLD, SCHEDULER: NEW[SCHEDULER]}
     kubelet.dies_after = 2
     with pytest.raises(Killed):
-        kubelet.bring(want)
+        bring(kubelet, want)
     assert (SCHEDULER in kubelet.files, SCHEDULER in kubelet.running) == (False, True)
-    kubelet.bring(want)
+    bring(kubelet, want)
     assert kubelet.running == want
 
 
@@ -332,10 +237,12 @@ def wanted(changed: set[str]) -> dict[str, str]:
     return {name: NEW[name] if name in changed else OLD[name] for name in COMPONENTS}
 
 
-def outcome(kubelet: Kubelet, want: Mapping[str, str]) -> tuple[dict[str, str], dict[str, str], dict[str, str], str]:
+def outcome(
+    kubelet: FakeStaticPods, want: Mapping[str, str]
+) -> tuple[dict[str, str], dict[str, str], dict[str, str], str]:
     told = ""
     try:
-        kubelet.bring(want)
+        bring(kubelet, want)
     except CommandError as exc:
         told = exc.what
     return kubelet.files, kubelet.running, kubelet.aside, told
@@ -346,7 +253,7 @@ def test_interrupted_run_ends_like_an_undisturbed_one(
     changed: set[str], dies_after: int, idle: float, healthy: bool, data: st.DataObject
 ) -> None:
     want = wanted(changed)
-    undisturbed, kubelet = Kubelet(OLD), Kubelet(OLD)
+    undisturbed, kubelet = FakeStaticPods(OLD), FakeStaticPods(OLD)
     if not healthy:
         undisturbed.ill = kubelet.ill = {NEW[data.draw(st.sampled_from(sorted(changed)))]}
     end = outcome(undisturbed, want)
@@ -363,16 +270,16 @@ def test_interrupted_run_ends_like_an_undisturbed_one(
 
 @given(CHANGED, st.lists(st.integers(1, 12), max_size=4), IDLE)
 def test_repeatedly_interrupted_run(changed: set[str], kills: list[int], idle: float) -> None:
-    kubelet, want = Kubelet(OLD), wanted(changed)
+    kubelet, want = FakeStaticPods(OLD), wanted(changed)
     for dies_after in kills:
         kubelet.effects, kubelet.dies_after = 0, dies_after
         try:
-            kubelet.bring(want)
+            bring(kubelet, want)
         except Killed:
             kubelet.wait_until_healthy(idle)
     kubelet.dies_after = -1
     assert outcome(kubelet, want) == (want, want, {}, "")
     before = len(kubelet.log)
     assert plan_static_pods(kubelet.manifests(), want).steps() == []
-    kubelet.bring(want)
+    bring(kubelet, want)
     assert kubelet.log[before:] == ["forget"]

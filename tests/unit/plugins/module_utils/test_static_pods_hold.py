@@ -22,15 +22,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     stop_pods,
     stop_steps,
 )
-from tests.unit.plugins.module_utils.test_static_pods import OLD, TIMEOUT, Killed, Kubelet
+from tests.unit.doubles.killed import Killed
+from tests.unit.doubles.static_pods import FakeStaticPods
+from tests.unit.plugins.module_utils.test_static_pods import OLD, TIMEOUT
 
 
-def change(kubelet: Kubelet) -> StaticPodRunner:
-    return StaticPodRunner(kubelet, TIMEOUT, clock=lambda: kubelet.time, sleep=kubelet.sleep)
+def change(kubelet: FakeStaticPods) -> StaticPodRunner:
+    return StaticPodRunner(kubelet, TIMEOUT, clock=kubelet.clock.now, sleep=kubelet.clock.sleep)
 
 
 def test_stopped_pods_start_unchanged() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     assert stop_steps(read_status(kubelet), COMPONENTS)[-1] == "stop etcd"
     stop_pods(change(kubelet), COMPONENTS)
     assert (kubelet.running, read_status(kubelet).stopped) == ({}, list(COMPONENTS))
@@ -42,26 +44,26 @@ def test_stopped_pods_start_unchanged() -> None:
 
 
 def test_etcd_stops_last_and_starts_first() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     stop_pods(change(kubelet), COMPONENTS)
     start_pods(change(kubelet), COMPONENTS)
     log = kubelet.log
-    assert log.index(f"end {API}") < log.index(f"keep {ETCD}")
-    assert log.index(f"begin {ETCD}") < log.index(f"place {API}")
+    assert log.index(f"end {API}") < log.index(f"stop {ETCD}")
+    assert log.index(f"begin {ETCD}") < log.index(f"start {API}")
 
 
 @pytest.mark.parametrize(("names", "waits"), [(COMPONENTS, 10), ([API], 45)])
 def test_api_server_without_etcd_is_stopped_soon(names: list[str], waits: int) -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.stuck.add(API)
-    held = StaticPodRunner(kubelet, 120, clock=lambda: kubelet.time, sleep=kubelet.sleep)
+    held = StaticPodRunner(kubelet, 120, clock=kubelet.clock.now, sleep=kubelet.clock.sleep)
     stop_pods(held, names)
     assert f"tell {API}" in kubelet.log
-    assert waits <= kubelet.time < waits + 5
+    assert waits <= kubelet.clock.time < waits + 5
 
 
 def test_some_pods_can_be_started_alone() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     stop_pods(change(kubelet), COMPONENTS)
     start_pods(change(kubelet), [ETCD])
     assert set(kubelet.running) == {ETCD}
@@ -71,7 +73,7 @@ def test_some_pods_can_be_started_alone() -> None:
 
 
 def test_member_that_needs_others_starts_without_waiting() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     stop_pods(change(kubelet), COMPONENTS)
     kubelet.ill.add(OLD[ETCD])
     start_pods(change(kubelet), [ETCD], wait=False)
@@ -84,7 +86,7 @@ def test_member_that_needs_others_starts_without_waiting() -> None:
 
 @pytest.mark.parametrize("dies_after", range(1, 25))
 def test_interrupted_run_ends_like_an_undisturbed_one(dies_after: int) -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.dies_after = dies_after
     try:
         stop_pods(change(kubelet), COMPONENTS)
@@ -98,7 +100,7 @@ def test_interrupted_run_ends_like_an_undisturbed_one(dies_after: int) -> None:
 
 
 def test_pods_that_do_not_stop_or_start_are_reported() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.stuck.add(ETCD)
     with pytest.raises(CommandError, match="did not stop etcd"):
         stop_pods(change(kubelet), COMPONENTS)
@@ -111,11 +113,11 @@ def test_pods_that_do_not_stop_or_start_are_reported() -> None:
 
 
 def test_process_without_a_manifest_counts_as_running() -> None:
-    kubelet = Kubelet(OLD)
+    kubelet = FakeStaticPods(OLD)
     kubelet.files.clear()
     assert stop_steps(read_status(kubelet), [ETCD]) == ["stop etcd"]
 
 
 def test_missing_manifest_cannot_be_started() -> None:
     with pytest.raises(RefusedError, match="no manifest for"):
-        require_manifests(read_status(Kubelet({ETCD: "x"})), COMPONENTS, "/etc/kubernetes/manifests")
+        require_manifests(read_status(FakeStaticPods({ETCD: "x"})), COMPONENTS, "/etc/kubernetes/manifests")

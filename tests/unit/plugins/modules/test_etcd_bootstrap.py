@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.bootstrap_plan import BootstrapRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.bootstrap_run import BootstrapRunner
 from tests.integration.certificates import Authority
+from tests.unit.doubles.clock import FakeClock
 from tests.unit.plugins.modules.support import run_module
 
 MEMBERS = {"etcd1": "https://192.0.2.31:2380", "etcd2": "https://192.0.2.32:2380"}
@@ -32,7 +33,7 @@ class Machine:
     running: bool = False
     looks: int = 0
     done: list[str] = field(default_factory=list)
-    now: float = 0.0
+    clock: FakeClock = field(default_factory=FakeClock)
 
     def has_data(self) -> bool:
         return self.data
@@ -62,12 +63,9 @@ class Machine:
     def connect(self, url: str) -> Any:
         return Gateway(self, url)
 
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-
     def first_start(self) -> BootstrapRunner:
         others = ["https://192.0.2.32:2379"]
-        return BootstrapRunner(self, self.connect, WANT, [OWN], others, clock=lambda: self.now, sleep=self.sleep)
+        return BootstrapRunner(self, self.connect, WANT, [OWN], others, clock=self.clock.now, sleep=self.clock.sleep)
 
 
 @dataclass
@@ -115,7 +113,7 @@ def test_with_zero_seconds_it_only_starts() -> None:
     assert machine.read_initial_file() is None
 
 
-@pytest.mark.parametrize("dies_in", ["write", "start", "sleep", "remove_initial_file"])
+@pytest.mark.parametrize("dies_in", ["write", "start", "on_sleep", "remove_initial_file"])
 def test_a_killed_run_is_completed_by_the_next(monkeypatch: pytest.MonkeyPatch, dies_in: str) -> None:
     machine = Machine()
 
@@ -123,7 +121,7 @@ def test_a_killed_run_is_completed_by_the_next(monkeypatch: pytest.MonkeyPatch, 
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
-        patch.setattr(machine, dies_in, die)
+        patch.setattr(machine.clock if dies_in == "on_sleep" else machine, dies_in, die)
         with pytest.raises(KeyboardInterrupt):
             machine.first_start().run(60, effects=True)
     assert machine.first_start().run(60, effects=True)[1] is True
@@ -135,7 +133,7 @@ def test_the_initial_file_is_kept_after_a_timeout() -> None:
     with pytest.raises(CommandError, match="a majority of the 2 members must be running") as caught:
         machine.first_start().run(60, effects=True)
     assert "its log" in caught.value.found
-    assert machine.now <= 61
+    assert machine.clock.time <= 61
     assert machine.text == WANT.text()
 
 
@@ -143,7 +141,7 @@ def test_a_service_that_fails_is_not_waited_for() -> None:
     machine = Machine(answers_after=10**6, settles_after=10**6, dies="etcd.service is failed: bad certificate")
     with pytest.raises(CommandError, match="bad certificate"):
         machine.first_start().run(60, effects=True)
-    assert machine.now < 5
+    assert machine.clock.time < 5
 
 
 def test_as_ansible_runs_it(tmp_path: Path) -> None:

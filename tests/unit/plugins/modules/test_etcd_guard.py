@@ -29,20 +29,21 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_hold import start_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
 from ansible_collections.quorum.kubeadm.plugins.modules import etcd_guard, kubeadm, static_pods
+from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.module_utils.etcd_manifests import ALONE, GUARDED, JOINED, UID, command, manifest, run_member
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree
-from tests.unit.plugins.modules.test_static_pods import CONFIG, FakePods
+from tests.unit.plugins.modules.test_static_pods import CONFIG
 
 WAL = "/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal"
 
 
-class Pods(FakePods):
+class Pods(FakeStaticPods):
     """Static pods whose etcd manifest is a file on the host."""
 
     def __init__(self, host: FakeHost) -> None:
-        super().__init__()
+        super().__init__({ETCD: manifest(ALONE)}, instant=True)
         self.host, self.generated = host, {ETCD: manifest(ALONE)}
-        self.problems: list[str] = []
+        self.probe_results: list[str] = []
 
     def manifests(self) -> dict[str, str]:
         text = self.host.read_text(MANIFEST)
@@ -52,7 +53,7 @@ class Pods(FakePods):
         self.host.write(MANIFEST, text)
 
     def health_problem(self, component: str, manifest: str) -> str:
-        return self.problems.pop(0) if len(self.problems) > 1 else "".join(self.problems)
+        return self.probe_results.pop(0) if len(self.probe_results) > 1 else "".join(self.probe_results)
 
 
 @pytest.fixture
@@ -145,7 +146,7 @@ def test_a_manifest_in_another_format_is_refused(host: FakeHost) -> None:
 
 def test_a_member_that_was_healthy_has_to_stay_so(host: FakeHost) -> None:
     pods = Pods(run_member(host, ALONE))
-    pods.problems = ["", "it is not running"]
+    pods.probe_results = ["", "it is not running"]
     with pytest.raises(CommandError, match="etcd did not become healthy"):
         member_flags.guard_and_watch(host, StaticPodRunner(pods, 0))
 

@@ -27,10 +27,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.application_data import local_volumes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.cluster import ResetDependencies
 from ansible_collections.quorum.kubeadm.plugins.modules import node_reset as subject
+from tests.unit.doubles.killed import Killed
 from tests.unit.plugins.module_utils import firewall_samples
 from tests.unit.plugins.module_utils.fake_host import ok, tree
 from tests.unit.plugins.modules.support import run_module
-from tests.unit.reset_world import POD, SHIM, VIP, Killed, ResetHost, blank, control_plane, files
+from tests.unit.reset_world import POD, SHIM, VIP, ResetHost, blank, control_plane, files
 
 OPTIONS: dict[str, Any] = {
     "name": "cp1", "confirm": "cp1", "force": False, "leaving": False, "delete_data": False, "vip": "", "cni_files": [],

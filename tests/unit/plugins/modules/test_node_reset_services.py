@@ -17,8 +17,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.relays i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned, sensitive, services
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.package_repository import MANAGERS, Repository
 from tests.consistency.repo import ROOT
+from tests.unit.doubles.killed import Killed
 from tests.unit.plugins.modules.test_node_reset import Death, mortal, reset
-from tests.unit.reset_world import MARK, Killed, ResetHost, blank, control_plane, files
+from tests.unit.reset_world import MARK, ResetHost, blank, control_plane, files
 
 SET = "etcd-prod-r7-20260131T060000Z"
 BACKUPS = {

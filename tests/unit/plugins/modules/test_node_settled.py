@@ -17,48 +17,38 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet import RECENT_SECONDS, UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_settled import MIRROR_ANNOTATION, NodeHealth
 from ansible_collections.quorum.kubeadm.plugins.modules import node_settled as subject
+from tests.unit.doubles.api import ApiRequest, FakeApi
+from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.modules.support import run_module
 
 PARAMS = {"node": "cp1", "version": "1.36.3", "restart": False, "stable_seconds": 0.0, "timeout": 5.0}
 
 
-class FakePods:
-    def __init__(self, **files: str) -> None:
-        self.files = files
-        self.found: dict[str, str] = {}
-
-    def manifests(self) -> dict[str, str]:
-        return {name: f"    image: {image}\n" for name, image in self.files.items()}
-
-    def health_problem(self, component: str, manifest: str) -> str:
-        return self.found.get(component, "")
-
-
-class Api:
+class Api(FakeApi):
     """The API as the kubelet sees it."""
 
     def __init__(self) -> None:
+        super().__init__()
         self.beat = "2026-01-01T00:00:00Z"
         self.image = "etcd:2"
         self.ready = "True"
-        self.asked: list[tuple[str, Any]] = []
         self.opened: list[dict[str, Any]] = []
-        self.broken = False
+        self.on("GET /api/v1/nodes/*", self._node).on("GET /api/v1/pods", self._pods)
+
+    @property
+    def asked(self) -> list[tuple[str, Any]]:
+        return [(request.path, request.query or None) for request in self.requests]
 
     def open(self, params: dict[str, Any], dry_run: bool) -> Api:
         assert dry_run
         self.opened.append(params)
         return self
 
-    def get(self, path: str) -> dict[str, Any]:
-        self.asked.append((path, None))
-        if self.broken:
-            raise UnreachableError("no endpoint answered")
+    def _node(self, _request: ApiRequest) -> dict[str, Any]:
         conditions = [{"type": "Ready", "status": "True", "lastHeartbeatTime": self.beat}]
         return {"status": {"nodeInfo": {"kubeletVersion": "v1.36.3"}, "conditions": conditions}}
 
-    def list(self, path: str, query: dict[str, str]) -> list[dict[str, Any]]:
-        self.asked.append((path, query))
+    def _pods(self, _request: ApiRequest) -> list[dict[str, Any]]:
         metadata = {"annotations": {MIRROR_ANNOTATION: "x"}, "labels": {"component": "etcd"}}
         status = {"conditions": [{"type": "Ready", "status": self.ready}]}
         return [{"metadata": metadata, "spec": {"containers": [{"image": self.image}]}, "status": status}]
@@ -66,7 +56,7 @@ class Api:
 
 class FakeNode:
     def __init__(self) -> None:
-        self.pods, self.api = FakePods(etcd="etcd:2"), Api()
+        self.pods, self.api = FakeStaticPods({"etcd": "    image: etcd:2\n"}), Api()
         self.reason = ""
         self.restarts = 0
         self.started = 0.0
@@ -108,7 +98,7 @@ def test_healthy_control_plane(fake_node: FakeNode) -> None:
 
 
 def test_local_problems_come_before_the_api(fake_node: FakeNode) -> None:
-    fake_node.pods.found = {"etcd": "it is not running"}
+    fake_node.pods.problems = {"etcd": "it is not running"}
     assert node_look.NodeHealthCheck("cp1", "1.36.3", 0.0)().problems == ("etcd: it is not running",)
     assert fake_node.api.asked == []
 
@@ -134,9 +124,8 @@ def test_worker_has_no_static_pods(fake_node: FakeNode) -> None:
 
 def test_credentials_are_read_again_after_a_failure(fake_node: FakeNode) -> None:
     read_status = node_look.NodeHealthCheck("cp1", "1.36.3", 0.0)
-    fake_node.api.broken = True
+    fake_node.api.on("GET *", UnreachableError("no endpoint answered"), None)
     assert read_status().problems == ("no endpoint answered.",)
-    fake_node.api.broken = False
     assert read_status().problems == read_status().problems == ()
     assert len(fake_node.api.opened) == 2
 

@@ -23,6 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import ContainerdImage
 from ansible_collections.quorum.kubeadm.plugins.modules import static_pods as subject
+from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.modules.support import run_module
 
 CONFIG = [{"kind": "InitConfiguration"}, {"kind": "ClusterConfiguration"}]
@@ -33,54 +34,6 @@ def manifests(version: str) -> dict[str, str]:
 
 
 OLD, NEW = manifests("1"), manifests("2")
-
-
-class FakePods:
-    """The host's files and processes. Processes reflect manifest changes immediately."""
-
-    def __init__(self) -> None:
-        self.files = dict(OLD)
-        self.generated = dict(NEW)
-        self.aside: dict[str, str] = {}
-        self.log: list[str] = []
-        self.asked_for: list[Any] = []
-        self.ill: set[str] = set()
-
-    def manifests(self) -> dict[str, str]:
-        return dict(self.files)
-
-    def saved_manifests(self) -> dict[str, str]:
-        return dict(self.aside)
-
-    def save_manifest(self, component: str) -> None:
-        self.log.append(f"stop {component}")
-        self.aside.setdefault(component, self.files.pop(component))
-
-    def remove(self, component: str) -> None:
-        self.files.pop(component, None)
-
-    def write_manifest(self, component: str, text: str) -> None:
-        self.log.append(f"start {component}")
-        self.files[component] = text
-
-    def delete_saved(self) -> None:
-        self.aside.clear()
-
-    def is_running(self, component: str) -> bool:
-        return component in self.files
-
-    def stop_processes(self, component: str, *, by_force: bool) -> None:
-        raise AssertionError(f"{component} ends by itself here")
-
-    def health_problem(self, component: str, manifest: str) -> str:
-        return "503" if self.files[component] in self.ill else ""
-
-    def recent_log(self, component: str) -> str:
-        return f"the log of {component}"
-
-    def generate_manifests(self, *asked: Any) -> dict[str, str]:
-        self.asked_for.append(asked)
-        return dict(self.generated)
 
 
 class FakeKubeadmHost:
@@ -124,13 +77,15 @@ class FakeHost:
     """The simulated host."""
 
     def __init__(self) -> None:
-        self.pods = FakePods()
+        self.pods = FakeStaticPods(OLD, instant=True)
+        self.pods.generated = dict(NEW)
         self.node = FakeKubeadmHost({subject.CA_KEY: ""}, self.pods.log)
         self.images = {f"registry.example/{name}:{version}" for name in COMPONENTS for version in "12"}
 
     @property
     def log(self) -> list[str]:
-        return self.pods.log
+        """Without the handling of saved manifests, which has its own tests."""
+        return [entry for entry in self.pods.log if entry.split()[0] not in ("copy", "remove", "forget")]
 
     def run(self, check: bool = False, **params: Any) -> dict[str, Any]:
         given = {
@@ -149,7 +104,7 @@ def replace_host(monkeypatch: pytest.MonkeyPatch) -> FakeHost:
 
     @contextmanager
     def operation(_seconds: float) -> Iterator[int]:
-        fake_host.log.append("lock")
+        fake_host.pods.log.append("lock")
         yield 7
 
     def have(*_words: Any) -> SimpleNamespace:
@@ -190,7 +145,7 @@ def test_check_mode_reports_the_same_and_changes_nothing(fake_host: FakeHost) ->
 
 
 def test_unchanged_pods_set_no_marker(fake_host: FakeHost) -> None:
-    fake_host.pods.files = dict(NEW)
+    fake_host.pods.reset(NEW)
     fake_host.images.clear()
     result = fake_host.run()
     assert fake_host.log == ["lock"]
@@ -224,7 +179,7 @@ def test_certificates_are_renewed_if_requested_and_possible(
 
 
 def test_no_renewal_without_a_restart(fake_host: FakeHost) -> None:
-    fake_host.pods.files = dict(NEW)
+    fake_host.pods.reset(NEW)
     fake_host.pods.aside = {ETCD: OLD[ETCD]}
     assert fake_host.run()["resumed"] is True
     assert fake_host.log == ["lock", "mark upgrade", "remove_marker"]
@@ -272,14 +227,14 @@ def test_leftover_marker_is_removed(fake_host: FakeHost, monkeypatch: pytest.Mon
 
 
 def test_marker_of_another_action_stays(fake_host: FakeHost) -> None:
-    fake_host.pods.files = dict(NEW)
+    fake_host.pods.reset(NEW)
     fake_host.node.files[MARKER] = json.dumps({"action": "join"})
     assert fake_host.run()["resumed"] is False
     assert MARKER in fake_host.node.files
 
 
 def test_requested_restart(fake_host: FakeHost) -> None:
-    fake_host.pods.files = dict(NEW)
+    fake_host.pods.reset(NEW)
     result = fake_host.run(restart=[API], renew_certificates=False)
     assert (result["components"], result["touches_etcd"]) == ([API], False)
     assert fake_host.log == ["lock", "mark upgrade", "stop kube-apiserver", "start kube-apiserver", "remove_marker"]
