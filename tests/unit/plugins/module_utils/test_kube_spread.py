@@ -75,7 +75,7 @@ def test_pods_that_a_shutdown_has_ended_are_not_replicas() -> None:
     nodes = [node("cp1"), node("cp2")]
     assert spread_dns(cluster([ended, pod("dns-1", "cp2")], nodes))["changed"] is False
     pods = [ended, pod("dns-1", "cp1"), pod("dns-2", "cp1")]
-    assert FakeApi(pods, nodes).spread()["evicted"] == ["kube-system/dns-1"]
+    assert spread_dns(cluster(pods, nodes))["evicted"] == ["kube-system/dns-1"]
     (row,) = check_dns(pods, [read_node(raw) for raw in nodes])
     assert "all 2 pods run on cp1" in row.found
 
