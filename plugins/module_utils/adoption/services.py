@@ -56,7 +56,7 @@ CARRIED_SETTING = re.compile(
     r"|plugins\.io\.containerd\.nri\.v1\.nri\.disable"
 )
 CARRIED_FILE = f"{FOLDER}/adopted.toml"
-DEFAULT_ARGUMENTS = ([], [f"--config={CONFIG}"], ["--config", CONFIG], ["-c", CONFIG])
+DEFAULT_ARGUMENTS: tuple[list[str], ...] = ([], [f"--config={CONFIG}"], ["--config", CONFIG], ["-c", CONFIG])
 
 
 def _unit_problems(name: str, unit_files: Mapping[str, str]) -> Iterator[tuple[str, str]]:
