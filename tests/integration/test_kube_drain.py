@@ -129,6 +129,21 @@ def later(seconds: float, action: Callable[[], object]) -> threading.Thread:
     return thread
 
 
+def test_a_node_stays_cordoned_until_its_daemon_set_pod_is_ready_again(prepared: DrainTestNode) -> None:
+    def set_ready(status: str) -> None:
+        prepared.status(prepared.of("pods"), "net-1", {"conditions": [{"type": "Ready", "status": status}]})
+
+    prepared.pod("net-1", prepared.controller("DaemonSet", "net"))
+    prepared.drain(record_daemon_sets=True)
+    set_ready("False")
+    refused = prepared.drain(state="uncordoned", daemon_set_seconds=1)
+    assert (refused["error"]["found"], prepared.seen()) == (f"{prepared.namespace}/net is not Ready", (True, True))
+    set_ready("True")
+    prepared.drain(state="uncordoned", daemon_set_seconds=1)
+    assert prepared.seen() == (False, False)
+    assert not prepared.api.get(f"/api/v1/nodes/{prepared.node}")["metadata"].get("annotations")
+
+
 def test_drained_and_back_and_what_check_mode_said(prepared: DrainTestNode) -> None:
     app, daemons = prepared.controller("ReplicaSet", "web"), prepared.controller("DaemonSet", "net")
     first, second = prepared.pod("web-1", app), prepared.pod("web-2", app)
