@@ -25,6 +25,7 @@ from tests.faults import (
     operations_outage,
     operations_reboot,
     operations_rolling,
+    operations_service,
     operations_teams,
     operations_vm,
     report_rows,
@@ -102,6 +103,7 @@ def groups(site: Site) -> dict[int, Steps]:
         50: operations_rolling.steps(site),
         60: operations_inputs.steps(site),
         70: operations_reboot.steps(site),
+        75: operations_service.steps(site),
         80: [
             ("`upgrade` from a read-only project", partial(operations_teams.upgrade_through_runner, site)),
             ("every setting is in effect after the upgrade", partial(in_effect, site)),

@@ -8,11 +8,11 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from tests.unit.doubles.api import FakeApi
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.daemon_sets import ANNOTATION, STABLE_SECONDS
 from ansible_collections.quorum.kubeadm.plugins.modules import kube_drain
+from tests.unit.doubles.api import FakeApi
 
 NODES, PODS = "/api/v1/nodes", "/api/v1/namespaces/kube-system/pods"
 DAEMON_SETS = "/apis/apps/v1/namespaces/kube-system/daemonsets"
