@@ -10,9 +10,10 @@ from .source import documentation, page, plain, plugin_names, public, table
 INTRO = """\
 # Modules and plugins
 
-Use these in custom playbooks. Anything that this page does not list is internal: it is a step of the collection's
+Use these in custom playbooks. Anything that this page does not list is internal: it serves the collection's
 playbooks, and `ansible-doc` shows it with "(Internal)". Internal plugins from earlier releases keep working with their
-documented options, but do not build on them.
+options and results, but do not build on them. Those that ran only on the controller are now deprecated aliases of
+`quorum.kubeadm.step`, and have no `ansible-doc` page.
 
 `make docs` generates this page from the plugins' documentation.
 

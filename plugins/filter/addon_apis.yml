@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: addon_apis
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) List the API paths that show the add-ons are working
   deprecated:
@@ -14,17 +13,7 @@ DOCUMENTATION:
     alternative: Use the M(quorum.kubeadm.addon_verify) module.
   description:
     - Returns the add-ons of C(kube_addons) in the format of M(quorum.kubeadm.cluster_verify).
-  options:
-    _input:
-      description: The variable C(kube_addons).
-      type: raw
-      required: true
-
-EXAMPLES: |
-  - name: Add-ons | Show the API paths to check
-    ansible.builtin.debug:
-      msg: "{{ ['metrics-server'] | quorum.kubeadm.addon_apis }}"
-
+    - The call is addons | quorum.kubeadm.addon_apis.
 RETURN:
   _value:
     description: Paths of the Kubernetes API by the add-on's name.

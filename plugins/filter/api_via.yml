@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: api_via
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Choose the host that sends requests to the Kubernetes API
   deprecated:
@@ -14,27 +13,7 @@ DOCUMENTATION:
     alternative: Use the step C(api_host).
   description:
     - Returns V(localhost) if the controller can reach the API, and otherwise the first control plane that responded.
-  positional: hostvars, route
-  options:
-    _input:
-      description: The control planes.
-      type: list
-      elements: str
-      required: true
-    hostvars:
-      description: The variables of all hosts, with the facts that this run has read.
-      type: dict
-      required: true
-    route:
-      description: Result of the step C(api_route).
-      type: dict
-      default: {}
-
-EXAMPLES: |
-  - name: Cluster | Show the chosen host
-    ansible.builtin.debug:
-      msg: "{{ groups['kube_control_plane'] | quorum.kubeadm.api_via(hostvars, route) }}"
-
+    - The call is control_planes | quorum.kubeadm.api_via(hostvars, route=None).
 RETURN:
   _value:
     description: Name of a host.

@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: changed_hosts
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) List the hosts that this site run changed
   deprecated:
@@ -14,34 +13,8 @@ DOCUMENTATION:
     alternative: Use the step C(site_outcome).
   description:
     - Returns hosts that joined, whose etcd member changed, or that a preparation task changed.
-  positional: hostvars, plan_register, registers
-  options:
-    _input:
-      description: Names of hosts to select from.
-      type: list
-      elements: str
-      required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
-    plan_register:
-      description: Variable with the registered result of the step C(site_plan).
-      type: str
-      required: true
-    registers:
-      description: Variables with the registered results of the tasks. They may be missing on some hosts.
-      type: list
-      elements: str
-      required: true
-
-EXAMPLES: |
-  - name: Hosts | Show which were changed
-    ansible.builtin.debug:
-      msg: "{{ groups['all'] | quorum.kubeadm.changed_hosts(hostvars, 'planned', ['configured']) }}"
-
+    - The call is names | quorum.kubeadm.changed_hosts(hostvars, plan_register, registers).
 RETURN:
   _value:
     description: Names of hosts.
     type: list
-    elements: str

@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: cluster_layout
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Derive the layout of the cluster from the inventory
   deprecated:
@@ -14,30 +13,7 @@ DOCUMENTATION:
     alternative: Use the step C(cluster_layout).
   description:
     - Returns the same as the step C(cluster_layout).
-  positional: hostvars, given, known
-  options:
-    _input:
-      description: Ansible's C(groups).
-      type: dict
-      required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
-    given:
-      description: The options of the step C(cluster_layout).
-      type: dict
-      required: true
-    known:
-      description: An earlier result. It is returned again if the same hosts leave.
-      type: dict
-      default: {}
-
-EXAMPLES: |
-  - name: Cluster | Show the URLs of the API
-    ansible.builtin.debug:
-      msg: "{{ (groups | quorum.kubeadm.cluster_layout(hostvars, {'vip': kube_vip})).api_urls }}"
-
+    - The call is groups | quorum.kubeadm.cluster_layout(hostvars, given, known=None).
 RETURN:
   _value:
     description: See C(layout) in the result of the step C(cluster_layout).

@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: control_plane_schedulable
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Return whether ordinary pods may run on a control plane
   deprecated:
@@ -13,31 +12,9 @@ DOCUMENTATION:
     why: The playbooks no longer use this filter.
     alternative: Use the step C(site_schedule).
   description:
-    - Returns the host's C(kube_control_plane_schedulable) if the inventory sets it, otherwise whether the host is in
-      C(kube_node), too.
-  positional: hostvars, groups
-  options:
-    _input:
-      description: Name of a control plane in the inventory.
-      type: str
-      required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
-    groups:
-      description: Ansible's C(groups).
-      type: dict
-      required: true
-
-EXAMPLES: |
-  - name: Control planes | Join
-    ansible.builtin.import_role:
-      name: quorum.kubeadm.kube_control_plane
-      tasks_from: join
-    vars:
-      kube_control_plane_schedulable: "{{ inventory_hostname | quorum.kubeadm.control_plane_schedulable(hostvars, groups) }}"
-
+    - Returns the host's C(kube_control_plane_schedulable) if the inventory sets it, otherwise whether the host is in C(kube_node),
+      too.
+    - The call is name | quorum.kubeadm.control_plane_schedulable(hostvars, groups).
 RETURN:
   _value:
     description: Whether the control plane joins without kubeadm's taint.

@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: etcd_from_plan
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Return the state of etcd as read for this run's plan
   deprecated:
@@ -16,27 +15,7 @@ DOCUMENTATION:
     - Returns what M(quorum.kubeadm.node_info) with O(quorum.kubeadm.node_info#module:etcd) found on the first host.
     - The result is empty if no host has it, or if a host other than a worker was changed since the plan was made.
     - The variables of workers are not read, so it is fast in large clusters.
-  positional: hostvars, groups
-  options:
-    _input:
-      description: Names of the hosts with etcd.
-      type: list
-      elements: str
-      required: true
-    hostvars:
-      description: Variables of all hosts.
-      type: dict
-      required: true
-    groups:
-      description: Groups of the inventory.
-      type: dict
-      required: true
-
-EXAMPLES: |
-  - name: Etcd | Show what is known
-    ansible.builtin.debug:
-      msg: "{{ groups['kube_control_plane'] | quorum.kubeadm.etcd_from_plan(hostvars, groups) }}"
-
+    - The call is hosts | quorum.kubeadm.etcd_from_plan(hostvars, groups).
 RETURN:
   _value:
     description: The state in the form of M(quorum.kubeadm.etcd_info). Empty if it is not known.

@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: etcd_upgrade_refusal
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Check that etcd can be upgraded to the version for a Kubernetes release
   deprecated:
@@ -14,22 +13,7 @@ DOCUMENTATION:
     alternative: Use the step C(upgrade_etcd_plan).
   description:
     - Checks the health and the version of every member in the result of M(quorum.kubeadm.etcd_info).
-  positional: kube_version
-  options:
-    _input:
-      description: The value RV(quorum.kubeadm.etcd_info#module:etcd).
-      type: dict
-      required: true
-    kube_version:
-      description: Kubernetes version, without C(v).
-      type: str
-      required: true
-
-EXAMPLES: |
-  - name: Etcd | Check that etcd can be upgraded
-    ansible.builtin.assert:
-      that: (seen.etcd | quorum.kubeadm.etcd_upgrade_refusal('1.36.3')) == ''
-
+    - The call is etcd | quorum.kubeadm.etcd_upgrade_refusal(kube_version).
 RETURN:
   _value:
     description: The reason why it cannot be upgraded, and what to do. Empty if it can.

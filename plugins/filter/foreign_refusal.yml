@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: foreign_refusal
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Check that no other tool has set up these hosts
   deprecated:
@@ -14,36 +13,7 @@ DOCUMENTATION:
     alternative: Use the step C(stage_check).
   description:
     - Reads the result of M(quorum.kubeadm.node_info) that the role C(kube_preflight) has registered on each host.
-  positional: hostvars, groups, operation, leaving
-  options:
-    _input:
-      description: Names of the hosts to check.
-      type: list
-      elements: str
-      required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
-    groups:
-      description: Ansible's C(groups).
-      type: dict
-      required: true
-    operation:
-      description: What the playbook does. The message says what this would harm.
-      type: str
-      choices: [site, roll, removal, pod_network, etcd]
-      required: true
-    leaving:
-      description: Machines that will be reset, separated by commas. They also get the checks of a reset.
-      type: str
-      default: ""
-
-EXAMPLES: |
-  - name: Plan | Stop if another tool has set up the cluster
-    ansible.builtin.assert:
-      that: ansible_play_hosts_all | quorum.kubeadm.foreign_refusal(hostvars, groups, 'roll') == ''
-
+    - The call is names | quorum.kubeadm.foreign_refusal(hostvars, groups, operation, leaving='').
 RETURN:
   _value:
     description: What was found, and what to do. Empty if the hosts are fresh or were set up by this collection.

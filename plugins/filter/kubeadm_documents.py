@@ -5,18 +5,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import split
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import ca_hash
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import workloads
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config as kubeadm_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import etcd_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of, given_address
@@ -59,46 +57,6 @@ def node_addresses(names: list[str], hostvars: Mapping[str, Any]) -> dict[str, s
     return {name: address_of(name, hostvars[name]) for name in names}
 
 
-def node_settings(
-    names: list[str],
-    hostvars: Mapping[str, Any],
-    groups: Mapping[str, Sequence[str]] | None = None,
-    joined: Collection[str] = (),
-) -> dict[str, dict[str, Any]]:
-    """Each node's labels and taints from the inventory, in the format of kube_node.
-
-    groups: if given, the result also says which control planes run workloads. joined: nodes that have just joined.
-    """
-    planes = set((groups or {}).get("kube_control_plane") or [])
-    workers = set((groups or {}).get("kube_node") or [])
-    out: dict[str, dict[str, Any]] = {}
-    for name in names:
-        values = hostvars[name]
-        out[name] = {
-            "labels": as_dict(values.get("kube_node_labels")),
-            "taints": as_list(values.get("kube_node_taints")),
-        }
-        if name in planes:
-            decided = _workloads(values, name in workers)
-            out[name] |= {"workloads": decided.remove_marks, "joined": name in joined}
-            if decided.remove_marks is None:
-                out[name]["schedulable"] = decided.schedulable
-    return out
-
-
-def control_plane_schedulable(name: str, hostvars: Mapping[str, Any], groups: Mapping[str, Sequence[str]]) -> bool:
-    """Whether a control plane starts or joins without kubeadm's taint."""
-    return _workloads(hostvars[name], name in (groups.get("kube_node") or [])).schedulable
-
-
-def _workloads(values: Mapping[str, Any], is_worker: bool) -> workloads.Workloads:
-    given = values.get("kube_control_plane_schedulable")
-    try:
-        return workloads.decide(is_worker, None if given is None else boolean(given))
-    except TypeError as exc:
-        raise AnsibleFilterError(f"kube_control_plane_schedulable: {exc}") from exc
-
-
 def serving_names(names: list[str], hostvars: Mapping[str, Any]) -> dict[str, list[str]]:
     """Each node's names and addresses for its kubelet's certificate, in the format of kubelet_serving_csr."""
     others = {name: as_list(hostvars[name].get("kube_node_serving_names")) for name in names}
@@ -108,11 +66,9 @@ def serving_names(names: list[str], hostvars: Mapping[str, Any]) -> dict[str, li
 class FilterModule:
     def filters(self) -> dict[str, Any]:
         return {
-            "control_plane_schedulable": control_plane_schedulable,
             "etcd_documents": etcd_documents,
             "init_documents": init_documents,
             "join_documents": join_documents,
             "node_addresses": node_addresses,
-            "node_settings": node_settings,
             "serving_names": serving_names,
         }

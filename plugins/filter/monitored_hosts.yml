@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: monitored_hosts
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Return the address and roles of every monitored host
   deprecated:
@@ -14,27 +13,7 @@ DOCUMENTATION:
     alternative: Use the step C(monitoring_plan).
   description:
     - Includes the cluster's hosts and the monitors.
-  positional: hostvars, monitors
-  options:
-    _input:
-      description: The cluster's layout, from the step C(cluster_layout).
-      type: dict
-      required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
-    monitors:
-      description: Hosts on which Prometheus runs.
-      type: list
-      elements: str
-      required: true
-
-EXAMPLES: |
-  - name: Monitoring | Show the hosts
-    ansible.builtin.debug:
-      msg: "{{ cluster.layout | quorum.kubeadm.monitored_hosts(hostvars, groups['kube_monitor']) }}"
-
+    - The call is cluster | quorum.kubeadm.monitored_hosts(hostvars, monitors).
 RETURN:
   _value:
     description: C(address) and C(roles) by host.

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Filters: which hosts are monitored, the files of a monitor, and the relays of a host."""
+"""Filters: the files of a monitor, and the relays of a host."""
 
 from __future__ import annotations
 
@@ -12,20 +12,10 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import config, jobs, relays, thanos_settings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring import files
 
 MARK = "# Kept by quorum.kubeadm.\n"
-
-
-def monitored_hosts(
-    cluster: Mapping[str, Any], hostvars: Mapping[str, Any], monitors: Sequence[str]
-) -> dict[str, dict[str, Any]]:
-    """Address and roles of every host of the cluster, and of the monitors."""
-    names = dict.fromkeys([*cluster["roles"], *cluster["workers"], *monitors])
-    addresses = {str(name): address_of(name, hostvars[name]) for name in names}
-    return jobs.monitored_hosts(plain(cluster), addresses, plain(monitors))
 
 
 def _text(name: str, content: Any) -> str:
@@ -66,6 +56,5 @@ class FilterModule:
             "alertmanager_config": alertmanager_config,
             "monitor_files": monitor_files,
             "monitor_relays": monitor_relays,
-            "monitored_hosts": monitored_hosts,
             "thanos_bucket_config": thanos_bucket_config,
         }

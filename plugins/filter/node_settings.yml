@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: node_settings
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) Collect the nodes' labels and taints from the inventory
   deprecated:
@@ -14,37 +13,10 @@ DOCUMENTATION:
     alternative: Use the step C(site_outcome).
   description:
     - Returns C(kube_node_labels) and C(kube_node_taints) of each host in the format of M(quorum.kubeadm.kube_node).
-  positional: hostvars, groups, joined
-  options:
-    _input:
-      description: Names of hosts in the inventory.
-      type: list
-      elements: str
-      required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
-    groups:
-      description:
-        - Ansible's C(groups). If given, the result also has C(workloads) for each control plane, which is true if the
-          host is in C(kube_node), too, or as C(kube_control_plane_schedulable) says.
-      type: dict
-    joined:
-      description: Names of the nodes that have just joined.
-      type: list
-      elements: str
-      default: []
-
-EXAMPLES: |
-  - name: Nodes | Set labels and taints
-    quorum.kubeadm.kube_node:
-      kubeconfig: "{{ kube_kubeconfig }}"
-      nodes: "{{ groups['kube_node'] | quorum.kubeadm.node_settings(hostvars, groups) }}"
-
+    - The call is names | quorum.kubeadm.node_settings(hostvars, groups=None, joined=[]).
 RETURN:
   _value:
     description:
-      - C(labels) and C(taints) by host. With O(groups), control planes also have C(workloads) and C(joined), and
-        C(schedulable) if only C(kube_control_plane_schedulable) lets pods run there.
+      - C(labels) and C(taints) by host. With C(groups), control planes also have C(workloads) and C(joined), and C(schedulable)
+        if only C(kube_control_plane_schedulable) lets pods run there.
     type: dict

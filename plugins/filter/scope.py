@@ -46,11 +46,6 @@ def removal_scope(groups: Mapping[str, Sequence[str]], names: str, replacement: 
     return scope.removal_scope(groups, as_names(names), replacement.strip())
 
 
-def staying_scope(groups: Mapping[str, Sequence[str]], names: str, joined: str = "") -> list[str]:
-    """The hosts to report on after these were removed."""
-    return scope.staying_scope(groups, as_names(names), joined.strip())
-
-
 def unknown_names(groups: Mapping[str, Sequence[str]], names: str) -> list[str]:
     return scope.unknown_names(groups, as_names(names))
 
@@ -106,6 +101,5 @@ class FilterModule:
             "join_scope": join_scope,
             "removal_scope": removal_scope,
             "require_hosts": require_hosts,
-            "staying_scope": staying_scope,
             "unknown_names": unknown_names,
         }

@@ -4,8 +4,7 @@
 ---
 DOCUMENTATION:
   name: staying_scope
-  author:
-    - quorum.kubeadm contributors (@quorum-kubeadm)
+  author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.1.0
   short_description: (Internal) List the hosts to report on after removing these machines
   deprecated:
@@ -14,28 +13,8 @@ DOCUMENTATION:
     alternative: Use the step C(removal_plan).
   description:
     - The remaining hosts of P(quorum.kubeadm.removal_scope#filter), and the one that has joined.
-  positional: names, joined
-  options:
-    _input:
-      description: Ansible's C(groups).
-      type: dict
-      required: true
-    names:
-      description: Exact names, separated by commas.
-      type: str
-      required: true
-    joined:
-      description: The machine that has joined.
-      type: str
-      default: ""
-
-EXAMPLES: |
-  - name: Hosts | Show the result
-    ansible.builtin.debug:
-      msg: "{{ groups | quorum.kubeadm.staying_scope('w4,w5') }}"
-
+    - The call is groups | quorum.kubeadm.staying_scope(names, joined='').
 RETURN:
   _value:
     description: Names of hosts.
     type: list
-    elements: str

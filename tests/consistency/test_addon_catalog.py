@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import evaluate, parse_condition
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import describe_addons
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons
 from tests.consistency.repo import ROOT
 from tests.faults.untested_addons import INPUTS, entry, with_requirements
 
@@ -33,7 +33,7 @@ def test_the_campaign_covers_exactly_the_untested_addons() -> None:
 @pytest.mark.parametrize("name", UNTESTED)
 def test_an_untested_addon_accepts_the_campaigns_settings_and_has_a_proof(name: str, most: bool) -> None:
     entries = [entry(one, most=most) for one in with_requirements(name)]
-    assert describe_addons({"kube_addons": entries}, nodes=[])[-1].proofs
+    assert configure_addons({"kube_addons": entries}, nodes=[])[-1].describe().proofs
 
 
 def node(allocatable: dict[str, str]) -> dict[str, Any]:
@@ -68,7 +68,7 @@ def test_a_proof_tells_a_working_addon_from_a_failing_one(
 ) -> None:
     """An API server without nodes cannot give these responses, so the campaign does not cover them."""
     entries = [entry(one, most=True) for one in with_requirements(name)]
-    (raw,) = describe_addons({"kube_addons": entries}, nodes=[])[-1].proofs[-1]["expect"]
+    (raw,) = configure_addons({"kube_addons": entries}, nodes=[])[-1].describe().proofs[-1]["expect"]
     condition = parse_condition(raw, name)
     assert evaluate(condition, working) is None
     assert all(evaluate(condition, response) for response in failing)

@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.consistency.repo import MODULES, ROOT, ROUTED
+from docs.reference.source import public
+from tests.consistency.repo import MODULES, ROOT, ROUTED, STEPS, load, tasks
 
 HEADER = (
     "# Copyright: quorum.kubeadm contributors\n"
@@ -115,6 +116,22 @@ def test_module_is_documented(module: str) -> None:
 def test_module_has_a_test_file(module: str) -> None:
     found = [path for path in (ROOT / "tests").rglob("test_*.py") if module in path.stem]
     assert found, f"no test file is named after {module}"
+
+
+def test_new_controller_code_is_a_step() -> None:
+    """A module that never calls exit_json only documents an action plugin."""
+    pages = {name for name in MODULES if "exit_json" not in (ROOT / "plugins" / "modules" / f"{name}.py").read_text()}
+    new = pages.difference(load(ROOT / "tests" / "released" / "names.yml")["modules"], public("modules"))
+    assert new == {"run_module", "step"}, "write plugins/plugin_utils/steps/NAME.py instead of a plugin"
+
+
+def test_tasks_call_steps_through_the_step_action() -> None:
+    files = [*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/tasks/**/*.yml")]
+    all_tasks = [task for path in files if isinstance(load(path), list) for task in tasks(path)]
+    called = {task["quorum.kubeadm.step"]["name"] for task in all_tasks if "quorum.kubeadm.step" in task}
+    assert called
+    assert called <= set(STEPS)
+    assert not {key for task in all_tasks for key in task} & {f"quorum.kubeadm.{name}" for name in STEPS}
 
 
 @pytest.mark.parametrize("path", PYTHON, ids=lambda path: str(path.relative_to(ROOT)))

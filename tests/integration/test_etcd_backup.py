@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import manif
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.coordination import LAST, PREFIX, TURN
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.operations import grant_lease, put, read_prefix
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software import host_program
+from tests.backup_sets import defects, etcd_stem
 from tests.integration.etcd_cluster import EtcdCluster, Make
 from tests.integration.object_store import Store, serving
 from tests.integration.servers import program
@@ -133,8 +134,8 @@ def test_set_is_complete_and_its_manifest_correct(one: Backups, mounted: Path) -
     assert (manifest.revision >= before, manifest.total_keys >= 20, manifest.verified) == (True, True, "drill")
     assert manifest.cluster_id == format(int(one.etcd.api("cp1").status()["header"]["cluster_id"]), "x")
     assert manifest.etcd_version == one.etcd.api("cp1").status()["version"]
-    assert not backup_set.defects(manifest, files_of(one.sets))
-    assert not backup_set.defects(manifest, files_of(mounted / "prod"))
+    assert not defects(manifest, files_of(one.sets))
+    assert not defects(manifest, files_of(mounted / "prod"))
     assert len(one.names()) == 3, "nothing else is left"
     assert {path.stat().st_mode & 0o777 for path in [*one.sets.iterdir(), *(mounted / "prod").iterdir()]} == {0o600}
     assert one.sets.stat().st_mode & 0o777 == 0o700
@@ -233,18 +234,18 @@ def test_failed_destinations_are_reported_and_others_get_their_copy(
     assert copies["nas"] == ""
     assert not (tmp_path / "nothing").exists()
     assert 'destination="forgotten"} 1' in one.metrics()
-    assert not backup_set.defects(one.manifest(), files_of(mounted / "prod"))
+    assert not defects(one.manifest(), files_of(mounted / "prod"))
 
 
 def test_old_backups_are_deleted_everywhere_after_the_new_one_is_verified(one: Backups, mounted: Path) -> None:
     place = {"name": "nas", "type": "directory", "path": str(mounted)}
-    old = backup_set.etcd_stem("prod", 5, 1_700_000_000)
+    old = etcd_stem("prod", 5, 1_700_000_000)
     one.sets.mkdir(mode=0o700)
     for folder in (one.sets, mounted):
         for name in (f"{old}.db", f"{old}.json", "notes.txt"):
             (folder / name).write_text("x")
     (mounted / f".part-{old}.db").write_text("x")
-    foreign = mounted / f".part-{backup_set.etcd_stem('prod-2', 5, 1_700_000_000)}.db"
+    foreign = mounted / f".part-{etcd_stem('prod-2', 5, 1_700_000_000)}.db"
     foreign.write_text("x")
     failing = one.run(keep=1, destinations=[place], etcdutl="/usr/bin/no-such-program")
     assert failing.returncode == 1
@@ -273,7 +274,7 @@ def test_pki_of_a_control_plane_with_an_external_etcd(one: Backups) -> None:
     one.well(snapshot=False)
     manifest = one.manifest()
     assert (manifest.kind, manifest.snapshot, manifest.revision) == ("pki", "", 0)
-    assert not backup_set.defects(manifest, files_of(one.sets))
+    assert not defects(manifest, files_of(one.sets))
     assert LAST + "prod-cp1" in read_prefix(one.etcd.api("cp1"), PREFIX)
 
 
@@ -294,7 +295,7 @@ def test_module_in_check_mode_and_for_real(one: Backups) -> None:
 def test_copy_in_an_object_store_is_compared(one: Backups, store: Store) -> None:
     one.well(destinations=[s3(store)])
     assert {f"prod/{name}": (one.sets / name).read_bytes() for name in one.names()} == store.objects
-    old = f"prod/{backup_set.etcd_stem('prod', 5, 1_700_000_000)}"
+    old = f"prod/{etcd_stem('prod', 5, 1_700_000_000)}"
     for end in (".db", ".json"):
         store.objects[old + end], store.meta[old + end] = b"x", {}
     one.well("--now", keep=1, destinations=[s3(store)])

@@ -16,7 +16,6 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import (
     BackupManifest,
     ManifestFile,
-    defects,
     parse_manifest,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
@@ -28,6 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive
     read_archive,
     write_files,
 )
+from tests.backup_sets import defects
 from tests.integration.etcd_cluster import EtcdCluster, Make
 from tests.integration.servers import Cluster, Etcd, client_context, program, start_cluster
 from tests.integration.support import ROOT, run_module

@@ -21,7 +21,7 @@ from typing import Any
 
 from ..common.times import format_stamp, parse_time, try_parse_stamp, try_parse_time
 from ..errors import InputError
-from ..snapshot.file import CLUSTER, check_cluster, file_name
+from ..snapshot.file import CLUSTER, check_cluster
 
 FORMAT = 1
 ETCD, PKI = "etcd", "pki"
@@ -102,11 +102,6 @@ class BackupName:
     @property
     def manifest(self) -> str:
         return self.stem + MANIFEST
-
-
-def etcd_stem(cluster: str, revision: int, now: float) -> str:
-    """The stem of an etcd backup, matching the file name that etcd_snapshot uses."""
-    return file_name(check_cluster(cluster), revision, now).removesuffix(DB)
 
 
 def pki_stem(cluster: str, host: str, now: float) -> str:
@@ -210,17 +205,3 @@ def _inconsistency(manifest: BackupManifest, where: str) -> str:
     if try_parse_time(manifest.taken_at) is None:
         return f"not a UTC time: {manifest.taken_at[:40]!r}"
     return "" if where.rpartition("/")[2] in ("", name.manifest) else f"files of {name.stem}"
-
-
-def defects(manifest: BackupManifest, files: Mapping[str, ManifestFile | None]) -> list[str]:
-    """List the problems with a set's files. A file that is None or absent from `files` is missing."""
-    problems = []
-    for name, expected in sorted(manifest.files.items()):
-        actual = files.get(name)
-        if actual is None:
-            problems.append(f"{name} is missing")
-        elif actual.size != expected.size:
-            problems.append(f"{name} has {actual.size} bytes, not {expected.size}")
-        elif actual.sha256 != expected.sha256:
-            problems.append(f"{name} has the SHA-256 {actual.sha256}, not {expected.sha256}")
-    return problems

@@ -27,7 +27,6 @@ REPOSITORY_KEYS = {"deb": "Release.key", "rpm": "repodata/repomd.xml.key"}
 # How many newer minor releases to search for a renewed key. Kubernetes maintains three at a time, so one of these is
 # still maintained more than a year after the requested one reaches end of life. They may be unknown to this collection.
 NEWER_KEYS = 4
-REPOSITORY_FINGERPRINT = "DE15B14486CD377B9E876E1A234654DA9A296436"
 # OS families whose glibc (2.34) is older than the one that containerd's dynamic build requires (2.35).
 STATIC_FAMILIES = ("RedHat",)
 

@@ -109,11 +109,6 @@ def configure_addons(
     return [configure(release, request, cluster) for release, request in addons]
 
 
-def describe_addons(variables: Mapping[str, Any], *, nodes: Sequence[str]) -> list[RenderedAddon]:
-    """The add-ons without their steps. Needs no download and no helm."""
-    return [addon.describe() for addon in configure_addons(variables, nodes=nodes)]
-
-
 def render_configured(addons: Sequence[ConfiguredAddon], files: UpstreamFiles) -> list[RenderedAddon]:
     renderer = Renderer(files, bundled=files.bundled)
     return [renderer.render(addon) for addon in addons]

@@ -8,35 +8,25 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-# These actions never use the connection. Neither do this collection's *_plan and *_report actions.
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_names
+
+# A task may call a step by its released plugin name.
+STEPS = frozenset(step_names())
+# These actions run on the controller.
 CONTROLLER_ACTIONS = {
     "add_host",
-    "api_host",
-    "api_route",
     "assert",
-    "bundle_make",
-    "cluster_layout",
-    "cluster_version",
     "debug",
-    "drain_options",
     "fail",
     "group_by",
     "include_role",
     "include_tasks",
     "include_vars",
     "meta",
-    "migration_check",
     "pause",
-    "playbook_options",
-    "roll_options",
-    "roll_scope",
     "set_fact",
     "set_stats",
-    "site_outcome",
-    "site_schedule",
-    "stage_check",
     "step",
-    "upgrade_record",
     "validate_argument_spec",
 }
 
@@ -44,7 +34,7 @@ CONTROLLER_ACTIONS = {
 def runs_module(action: str, result: Mapping[str, Any]) -> bool:
     """Whether a task, a loop item or an attempt with this result ran a module."""
     name = action.rpartition(".")[2]
-    if name in CONTROLLER_ACTIONS or (action.startswith("quorum.kubeadm.") and name.endswith(("_plan", "_report"))):
+    if name in CONTROLLER_ACTIONS or action.removeprefix("quorum.kubeadm.") in STEPS:
         return False
     if name == "host_packages":
         return result.get("missing") != []

@@ -12,7 +12,6 @@ from typing import Any
 from ...module_utils.common.text_tables import aligned
 
 NO_ROLE = "(no role)"
-OUTCOMES = ("ok", "changed", "skipped", "failed", "ignored", "unreachable")
 
 
 @dataclass(frozen=True)

@@ -21,13 +21,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.filter.kubeadm_documents import node_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import KEEP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import is_changed
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import node_settings
 
 SPEC: dict[str, Any] = {
     "cluster": {"type": "dict", "required": True},

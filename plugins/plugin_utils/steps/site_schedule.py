@@ -32,7 +32,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.filter.kubeadm_documents import control_plane_schedulable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kubelet import joining_defaults
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import SoftwareDelivery
@@ -41,6 +40,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, SITE_PLAN
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import control_plane_schedulable
 
 SPEC: dict[str, Any] = {
     "cluster": {"type": "dict", "required": True},

@@ -18,7 +18,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.filter.etcd_status import etcd_upgrade_refusal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.checks import AGAIN
@@ -26,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import etcd_upgrade_refusal
 
 SPEC: dict[str, Any] = {
     "etcd": {"type": "dict", "required": True},

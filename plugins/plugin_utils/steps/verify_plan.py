@@ -31,11 +31,11 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.quorum.kubeadm.plugins.filter.etcd_status import etcd_from_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import etcd_from_plan
 
 SPEC: dict[str, Any] = {
     "cluster": {"type": "dict", "required": True},

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.filter.api_host import api_via
+from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import api_via
 
 PLANES = ["cp1", "cp2", "cp3"]
 SILENT = {"reached": False}

@@ -10,8 +10,13 @@ from pathlib import Path
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.filter.cluster import changed_hosts, cluster_layout, site_groups
-from ansible_collections.quorum.kubeadm.plugins.filter.foreign import foreign_refusal
+from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import (
+    FilterModule,
+    changed_hosts,
+    cluster_layout,
+    foreign_refusal,
+    site_groups,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
 from tests.unit import other_clusters as other
 from tests.unit.plugins.module_utils.test_run_groups import layout
@@ -44,6 +49,7 @@ def test_exactly_the_unused_filters_are_deprecated() -> None:
     public = yaml.safe_load((ROOT / "docs" / "reference" / "public.yml").read_text())["filter"]
     assert {name for name, page in pages.items() if "deprecated" in page["DOCUMENTATION"]} == set(CALLS)
     assert set(pages).difference(used, public) == set(CALLS)
+    assert set(FilterModule().filters()) == set(CALLS)
 
 
 def test_no_python_file_has_the_name_of_a_deprecated_filter() -> None:

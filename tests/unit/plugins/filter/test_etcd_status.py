@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.filter.etcd_status import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, VERIFY_FACTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import (
     etcd_from_plan,
     etcd_upgrade_refusal,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, VERIFY_FACTS
 
 TOLD = {"etcd": {"voters": 3}}
 

@@ -10,7 +10,10 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleFilterError
 
-from ansible_collections.quorum.kubeadm.plugins.filter.kubeadm_documents import control_plane_schedulable, node_settings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import (
+    control_plane_schedulable,
+    node_settings,
+)
 
 GROUPS = {"kube_control_plane": ["cp1", "cp2"], "kube_node": ["cp2", "w1"]}
 TAINT = {"key": "dedicated", "effect": "NoSchedule"}

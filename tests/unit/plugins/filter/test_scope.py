@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible.errors import AnsibleFilterError
 
+from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import staying_scope
 from ansible_collections.quorum.kubeadm.plugins.filter.scope import FilterModule
 
 WORKERS = [f"w{number}" for number in range(1, 1001)]
@@ -45,8 +46,8 @@ def test_who_is_looked_at_before_a_removal_and_after_it() -> None:
     assert FILTERS["removal_scope"](STACKED, "cp2,w7") == ["lb1", "lb2", "cp1", "cp2", "cp3", "w7"]
     assert FILTERS["removal_scope"](STACKED, "w7,nobody")[:2] == ["lb1", "lb2"]
     assert FILTERS["removal_scope"](EXTERNAL, "cp2,nobody", "w9")[-4:] == ["e1", "e2", "e3", "w9"]
-    assert FILTERS["staying_scope"](STACKED, "cp2,w7") == ["lb1", "lb2", "cp1", "cp3"]
-    assert FILTERS["staying_scope"](STACKED, "cp2", "w8") == ["lb1", "lb2", "cp1", "cp3", "w8"]
+    assert staying_scope(STACKED, "cp2,w7") == ["lb1", "lb2", "cp1", "cp3"]
+    assert staying_scope(STACKED, "cp2", "w8") == ["lb1", "lb2", "cp1", "cp3", "w8"]
 
 
 def test_workers_go_with_a_majority_of_the_control_planes_as_witnesses() -> None:
@@ -56,9 +57,9 @@ def test_workers_go_with_a_majority_of_the_control_planes_as_witnesses() -> None
     assert FILTERS["removal_scope"](SAME, "w7,w8") == ["cp1", "cp2", "w7", "w8"]
     assert FILTERS["removal_scope"](five, "w7", "w9") == ["cp1", "cp2", "cp3", "w7", "w9"]
     assert FILTERS["removal_scope"](EXTERNAL, "w7") == ["cp1", "cp2", "cp3", "w7"]
-    assert FILTERS["staying_scope"](STACKED, "w7") == ["cp1", "cp2"]
-    assert FILTERS["staying_scope"](STACKED, "w7", "w8") == ["cp1", "cp2", "w8"]
-    assert FILTERS["staying_scope"](STACKED, "", "w7") == ["cp1", "cp2", "w7"]
+    assert staying_scope(STACKED, "w7") == ["cp1", "cp2"]
+    assert staying_scope(STACKED, "w7", "w8") == ["cp1", "cp2", "w8"]
+    assert staying_scope(STACKED, "", "w7") == ["cp1", "cp2", "w7"]
 
 
 def test_a_worker_that_is_a_load_balancer_too_goes_as_one() -> None:

@@ -17,9 +17,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import manif
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import BackupManifest, ManifestFile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from tests.backup_sets import defects, etcd_stem
 
 NOW = 1_780_000_000.0
-STEM = subject.etcd_stem("prod", 42, NOW)
+STEM = etcd_stem("prod", 42, NOW)
 PLACE = f"/backups/{STEM}.json"
 GOOD = BackupManifest(
     kind="etcd",
@@ -96,7 +97,7 @@ def test_invalid_manifest_is_refused(text: str | None, words: str) -> None:
 
 def test_manifest_of_another_set_is_refused() -> None:
     with pytest.raises(InputError) as caught:
-        subject.parse_manifest(GOOD.text(), f"/backups/{subject.etcd_stem('prod', 41, NOW)}.json")
+        subject.parse_manifest(GOOD.text(), f"/backups/{etcd_stem('prod', 41, NOW)}.json")
     assert STEM in caught.value.found
 
 
@@ -119,7 +120,7 @@ def test_names() -> None:
 
 
 def test_sets_of_this_cluster_by_age() -> None:
-    old = subject.etcd_stem("prod", 99, NOW - 1)
+    old = etcd_stem("prod", 99, NOW - 1)
     names = [f"{STEM}.json", f"{STEM}.db", f"{old}.db", "etcd-prod-2-r5-20200101T000000Z.db", "notes.txt", STEM]
     assert subject.files_by_set(names, "prod") == {old: [f"{old}.db"], STEM: [f"{STEM}.db", f"{STEM}.json"]}
     assert [subject.is_complete(files) for files in subject.files_by_set(names, "prod").values()] == [False, True]
@@ -128,15 +129,15 @@ def test_sets_of_this_cluster_by_age() -> None:
 def test_invalid_cluster_name_is_refused() -> None:
     for cluster in ("a/b", "", "..", "x" * 64):
         with pytest.raises(InputError):
-            subject.etcd_stem(cluster, 1, NOW)
+            etcd_stem(cluster, 1, NOW)
 
 
 def test_defects_name_the_file_and_both_values() -> None:
-    assert not subject.defects(GOOD, GOOD.files)
+    assert not defects(GOOD, GOOD.files)
     db, pki = sorted(GOOD.files)
-    assert subject.defects(GOOD, {}) == [f"{db} is missing", f"{pki} is missing"]
+    assert defects(GOOD, {}) == [f"{db} is missing", f"{pki} is missing"]
     wrong = {db: ManifestFile(20511, "a" * 64), pki: ManifestFile(9000, "c" * 64)}
-    assert subject.defects(GOOD, wrong) == [
+    assert defects(GOOD, wrong) == [
         f"{db} has 20511 bytes, not 20512",
         f"{pki} has the SHA-256 {'c' * 64}, not {'b' * 64}",
     ]

@@ -10,13 +10,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import plan as subject
-from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import etcd_stem, files_by_set, is_complete
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import files_by_set, is_complete
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.plan import (
     BackupSchedule,
     CoordinationStatus,
     LatestBackup,
     RetentionLimits,
 )
+from tests.backup_sets import etcd_stem
 
 NOW = 1_780_000_000.0
 HOUR, DAY = 3600.0, 86400.0

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.filter.addons import FilterModule as AddonFilters
+from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import addon_apis
 from ansible_collections.quorum.kubeadm.plugins.filter.release import FilterModule as ReleaseFilters
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.objects import ClusterSize
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, AddonRecord
@@ -108,7 +109,7 @@ def test_a_mirror_has_the_upstream_host_and_path(server: FileServer, tmp_path: P
 def test_describing_and_local_copies_need_no_download(server: FileServer, tmp_path: Path) -> None:
     path, copy = remote(server, tmp_path, images={IMAGE: None}), tmp_path / "copy.yaml"
     copy.write_bytes(MANIFEST)
-    (described,) = subject.describe_addons(variables(path), nodes=[])
+    (described,) = (addon.describe() for addon in subject.configure_addons(variables(path), nodes=[]))
     assert (described.steps, described.unpinned) == ((), (IMAGE,))
     assert list(by_kind({"name": path, "files": {"web.yaml": str(copy)}}, kube_source="bundle")) == ["Deployment"]
     assert not server.requests
@@ -185,8 +186,8 @@ def test_hosts_store_no_hash_of_settings(tmp_path: Path) -> None:
 
 def test_the_filters_read_the_definitions() -> None:
     filters = AddonFilters().filters()
-    assert filters["addon_apis"]([NAME]) == {NAME: ["/apis/metrics.k8s.io/v1beta1/nodes"]}
-    assert filters["addon_apis"]([]) == {}
+    assert addon_apis([NAME]) == {NAME: ["/apis/metrics.k8s.io/v1beta1/nodes"]}
+    assert addon_apis([]) == {}
     assert filters["addon_kernel_modules"]([NAME, "rook-ceph"]) == ["ceph", "rbd"]
     assert filters["addon_kernel_modules"](["misspelled"]) == []
 

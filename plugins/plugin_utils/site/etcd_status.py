@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Filters: the state of etcd as read for this run's plan, and whether etcd can be upgraded."""
+"""The state of etcd as read for this run's plan, and whether etcd can be upgraded."""
 
 from __future__ import annotations
 
@@ -44,8 +44,3 @@ def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
             path = f"upgrade step by step: {' -> '.join(verdict.path)}" if verdict.path else "keep the current version"
             return f"{member['name']}: {verdict.reason}; {path}"
     return ""
-
-
-class FilterModule:
-    def filters(self) -> dict[str, Any]:
-        return {"etcd_from_plan": etcd_from_plan, "etcd_upgrade_refusal": etcd_upgrade_refusal}
