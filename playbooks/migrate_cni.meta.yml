@@ -19,6 +19,7 @@ argument_specs:
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, probes]
     options:
       roll_until:
+        default_text: all
         aliases: [migrate_until]
       roll_batch:
         description: Number or percentage of nodes to migrate at a time.

@@ -4,7 +4,7 @@
 # kube_cni_cilium_pod_cidr. Until the last node has migrated, you can roll back by setting kube_cni to flannel.
 # Changes: The pod network. Each node is drained and its pods get new addresses. No machine reboots.
 #   --check                                Print all findings and the plan
-#   -e roll_until=HOST                     Stop after this node, and leave the rest unchanged
+#   -e roll_until=HOST                     Stop after this node, and leave the rest unchanged (all)
 #   -e roll_batch=N                        Number or percentage of nodes to migrate at a time (1)
 #   -e roll_pools=ingress,general          Inventory groups to process in this order, separated by commas
 #   -e roll_only=ingress                   Change only the machines in these inventory groups, separated by commas (all)
@@ -21,7 +21,7 @@
 #   -e kube_cni_client_seconds=SECONDS     Longest acceptable client wait, from 2 to 3600 (10)
 #   -e kube_cni_client_rate=N              Probe requests of each kind per second, from 1 to 10 (4)
 #   -e kube_verify_image=IMAGE             Probe pod image, for registries that lack the Kubernetes test images (agnhost)
-#   -e migrate_until=HOST                  Old name of roll_until
+#   -e migrate_until=HOST                  Old name of roll_until (all)
 #   -e migrate_batch=N                     Old name of roll_batch (1)
 #   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
 #   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)

@@ -13,7 +13,7 @@
 #   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
 #   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
-#   -e node=w1                             Old name of nodes
+#   -e node=w1                             Old name of nodes (required)
 #   -e move_allow_downtime=true            Old name of allow_downtime (false)
 #   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
 #   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)

@@ -20,6 +20,7 @@ argument_specs:
         required: true
         aliases: [reset_hosts]
       confirm:
+        description: The cluster name, C(kube_cluster_name), as confirmation.
         required: true
         aliases: [reset_confirm]
       reset_delete_data:

@@ -17,6 +17,7 @@ argument_specs:
     option_sets: [gates]
     options:
       confirm:
+        description: The cluster name, C(kube_cluster_name), as confirmation.
         required: true
         aliases: [shutdown_confirm]
       shutdown_backup:

@@ -126,7 +126,7 @@ def _options(declared: Mapping[str, Any]) -> Iterator[Option]:
         value = str(not option["default"]).lower() if option["type"] == "bool" else option["metavar"]
         yield Option(name, value, plain(option["description"]), default, option.get("required", False))
         aliases += [
-            Option(alias, value, f"Old name of `{name}`.", default, alias_of=name)
+            Option(alias, value, f"Old name of `{name}`.", default, option.get("required", False), alias_of=name)
             for alias in option.get("aliases", ())
         ]
     yield from aliases

@@ -2,7 +2,7 @@
 title: Common options
 description: >-
   Each of these means the same in every playbook that lists it. Their names are so general that an inventory may use them for
-  something else, so they are never read from the inventory.
+  something else, so they are not read from it.
 options:
   nodes:
     description: The machines to work on, as exact inventory names separated by commas.
@@ -11,7 +11,7 @@ options:
     selects: machines
     source: command_line
   confirm:
-    description: The cluster name, C(kube_cluster_name), as confirmation.
+    description: Confirms a destructive run with the cluster name, C(kube_cluster_name), or for a restore with the text that its plan prints.
     type: str
     metavar: CLUSTER
     source: command_line
