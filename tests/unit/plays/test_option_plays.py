@@ -57,3 +57,13 @@ def test_different_values_of_both_names_are_refused(tmp_path: Path) -> None:
     assert plays.play("reboot", "-e", "nodes=w1", "-e", "reboot_hosts=w2") != 0
     assert "nodes is 'w1' and reboot_hosts is 'w2'" in plays.output, plays.output
     assert not plays.calls
+
+
+@pytest.mark.parametrize("prefix", ["", "kube_certificates_"])
+def test_the_certificate_report_has_both_names(tmp_path: Path, prefix: str) -> None:
+    """Its old names are variables of a role, which has defaults for them."""
+    plays = serving(tmp_path)
+    words = ("-e", f"{prefix}output=json {prefix}output_file={tmp_path}/report.json", "--limit", "cp1")
+    assert plays.play("certificates", *words) == 0, plays.output
+    (report,) = plays.of("certificate_report")
+    assert (report.arguments["output"], report.arguments["output_file"]) == ("json", f"{tmp_path}/report.json")
