@@ -19,10 +19,10 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import table
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import format_time
 from ansible_collections.quorum.kubeadm.plugins.modules.user_kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access import credentials
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import IssuedCredential

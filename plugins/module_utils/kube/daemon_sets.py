@@ -17,8 +17,8 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ..common.polling import Clock, attempts
+from ..common.times import format_time
 from ..errors import RefusedError
-from .bootstrap_tokens import format_time
 from .client import KubeApi
 from .drain_plan import is_cordoned
 from .node import condition, is_ready

@@ -10,10 +10,10 @@ from datetime import timedelta
 from typing import Any
 
 from ..common.polling import Clock
+from ..common.times import format_time
 from ..errors import ApiError, KubeadmError, RefusedError
 from . import daemon_sets
 from . import drain_plan as drain
-from .bootstrap_tokens import format_time
 from .client import KubeApi, node_path
 from .drain_addresses import exclude_patch, include_patch, plan_move, wait_for_move
 from .drain_obstacles import blocked_eviction, known_obstacles, still_terminating, undeletable

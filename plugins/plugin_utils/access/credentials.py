@@ -16,9 +16,9 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, Object
-from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import format_time
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.request import AccessRequest
 
 HOME = "quorum-kubeadm-users"

@@ -13,7 +13,9 @@ from tests.unit.doubles.clock import FakeClock
 @pytest.mark.parametrize(
     ("seconds", "expected"), [(0, [0]), (-1, [0]), (4, [0, 2, 4]), (5, [0, 2, 4, 6])], ids=["0", "past", "4", "5"]
 )
-def test_the_first_attempt_is_immediate_and_the_last_is_not_before_the_deadline(seconds, expected) -> None:
+def test_the_first_attempt_is_immediate_and_the_last_is_not_before_the_deadline(
+    seconds: int, expected: list[int]
+) -> None:
     clock = FakeClock()
     assert [clock.time for _attempt in polling.attempts(seconds, 2, clock)] == expected
     assert clock.time == expected[-1]
