@@ -68,11 +68,7 @@
     kube_preflight_kubelet_config: "{{ kube_control_plane_kubelet_config | default({}) | quorum.kubeadm.as_dict }}"
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
-  module_defaults:
-    quorum.kubeadm.step:
-      name: site_plan
-      args:
-        adopting: true
+    __kube_preflight_adopting: true
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml

@@ -34,11 +34,7 @@
     containerd_restarts: false
     kubelet_restarts: false
     __plan: "{{ __kube_preflight_plan.plan }}"
-  module_defaults:
-    quorum.kubeadm.step:
-      name: site_plan
-      args:
-        report_only: true
+    __kube_preflight_report_only: true
   tasks:
     - name: Diff | Find the route to the API
       ansible.builtin.import_tasks: tasks/cluster/api_route.yml

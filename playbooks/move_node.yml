@@ -41,12 +41,8 @@
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
-  # The move's plan reports the findings, except those that the move resolves.
-  module_defaults:
-    quorum.kubeadm.step:
-      name: site_plan
-      args:
-        report_only: true
+    # The move's plan reports the findings, except those that the move resolves.
+    __kube_preflight_report_only: true
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml

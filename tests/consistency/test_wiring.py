@@ -132,3 +132,9 @@ def test_an_ignored_unreachable_host_does_not_end_the_play(path: Path) -> None:
         and not task.get("ignore_errors")
     ]
     assert not fragile
+
+
+@pytest.mark.parametrize("path", FILES, ids=name_of)
+def test_no_step_gets_module_defaults(path: Path) -> None:
+    """They would apply to every step of the play, and a task's own `args` would replace them."""
+    assert not [task for task in tasks(load(path), {}) if "quorum.kubeadm.step" in task.get("module_defaults", {})]

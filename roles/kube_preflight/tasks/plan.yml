@@ -26,6 +26,8 @@
         kube_api_via: "{{ kube_api_via }}"
         kube_ignore_preflight_errors: "{{ kube_ignore_preflight_errors }}"
       quiet: "{{ kube_preflight_quiet }}"
+      report_only: "{{ __kube_preflight_report_only | default(false) }}"
+      adopting: "{{ __kube_preflight_adopting | default(false) }}"
       rules:
         min_memory_control_plane: "{{ kube_preflight_min_memory_mib_control_plane }}"
         min_memory_worker: "{{ kube_preflight_min_memory_mib_worker }}"
