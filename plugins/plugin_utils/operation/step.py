@@ -77,6 +77,9 @@ class OperationStep(PlaybookStep):
         members: The loop of tasks/schedule.yml. In check mode, the plays that change something get no hosts.
     """
 
+    # Whether to say that the hosts were checked even if nothing was found.
+    REPORTS_NO_FINDINGS: ClassVar[bool] = True
+
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         raise NotImplementedError
 
@@ -84,7 +87,8 @@ class OperationStep(PlaybookStep):
         return self.present(self.plan_operation(options, task_vars), task_vars)
 
     def present(self, plan: OperationPlan, task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        show_findings(self._display, plan.findings, len(task_vars.get("ansible_play_hosts_all") or ()))
+        if plan.findings or self.REPORTS_NO_FINDINGS:
+            show_findings(self._display, plan.findings, len(task_vars.get("ansible_play_hosts_all") or ()))
         if plan.lines:
             self._display.display(plan.text(table_width(self._display)))
         result: dict[str, Any] = {

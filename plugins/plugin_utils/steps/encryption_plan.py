@@ -112,6 +112,8 @@ class Step(OperationStep):
     """Fails when the next stage is not safe. Only the first stage has a plan."""
 
     SPEC = SPEC
+    # This plan refuses with an error instead of findings.
+    REPORTS_NO_FINDINGS = False
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         hostvars, hosts = task_vars["hostvars"], options["hosts"]

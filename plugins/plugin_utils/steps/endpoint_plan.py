@@ -91,6 +91,8 @@ def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endp
 
 class Step(OperationStep):
     SPEC = SPEC
+    # site's preflight follows, and prints its own summary.
+    REPORTS_NO_FINDINGS = False
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         plan = self.plan_operation(options, task_vars)
