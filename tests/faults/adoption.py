@@ -123,7 +123,7 @@ def killed(site: Site) -> str:
     run = kill_at(site, "playbooks/adopt.yml", KILL)
     if not run.reached:
         return f"not killed: {run.text[-1500:]}"
-    return refused(play(site, "site", "--check"), "adoption or the rollback was interrupted")
+    return refused(play(site, "site", "--check"), "an adoption or its rollback is unfinished")
 
 
 def adopt(site: Site) -> str:
