@@ -9,12 +9,13 @@ import argparse
 import os
 import sys
 from dataclasses import replace
+from pathlib import Path
 
-from bench import failover, faults, join, pods, report, scale, site, sources, upgrades, vrrp
+from bench import failover, faults, join, pods, report, reruns, scale, site, sources, upgrades, vrrp
 from bench.cluster import BenchCluster
 from lab import nodes
 from lab.errors import LabError
-from lab.settings import Settings, load, topology
+from lab.settings import CHECKOUT, Settings, load, topology
 from lab.shell import say
 
 PARTS = (*report.SECTIONS, "report")
@@ -30,6 +31,8 @@ def parser() -> argparse.ArgumentParser:
     top.add_argument("--pod-pairs", type=int, default=3, help="pairs of clusters with flannel and with Cilium")
     top.add_argument("--times", type=int, default=5, help="repetitions of each fault, takeover and unchanged run")
     top.add_argument("--scenario", action="append", default=[], help="run only this fault; can be repeated")
+    top.add_argument("--old", type=Path, help="reruns: the older checkout to compare with")
+    top.add_argument("--inventory", type=Path, default=CHECKOUT / "inventories/lab", help="reruns: a running cluster")
     top.add_argument("--here", action="store_true", help="faults, failover, vrrp: use the running cluster")
     top.add_argument("--keep", action="store_true", help="keep the lab running at the end")
     return top
@@ -45,13 +48,19 @@ def cluster_for(settings: Settings, machines: str, label: str, args: argparse.Na
     return cluster
 
 
+def selected_parts(args: argparse.Namespace) -> list[str]:
+    parts: list[str] = args.parts or [part for part in PARTS if part != "reruns" or args.old]
+    if unknown := sorted(set(parts) - set(PARTS)):
+        parser().error(f"no such part: {', '.join(unknown)}")
+    if "reruns" in parts and not args.old:
+        parser().error("reruns needs --old CHECKOUT")
+    return parts
+
+
 def main() -> int:
     """Run the parts in order. If one fails, the others are still measured."""
     args = parser().parse_args()
-    parts = args.parts or list(PARTS)
-    unknown = sorted(set(parts) - set(PARTS))
-    if unknown:
-        parser().error(f"no such part: {', '.join(unknown)}")
+    parts = selected_parts(args)
     # A separate lab, also for child processes, so that the user's lab is neither measured nor removed.
     os.environ["LAB_NAME"] = os.environ.get("BENCH_LAB_NAME", "bench")
     os.environ.pop("LAB_SUBNET", None)
@@ -61,6 +70,7 @@ def main() -> int:
         "site": lambda: site.pairs(settings, args.pairs),
         "small": lambda: site.small(settings, args.small_pairs),
         "scale": lambda: scale.compare(lambda: cluster_for(settings, site.FULL, "scale", args), args.times),
+        "reruns": lambda: reruns.compare(args.old, args.inventory, args.times),
         "join": lambda: join.campaign(cluster_for(settings, join.TOPOLOGY, "join", args)),
         "sources": lambda: sources.compare(settings, args.source_times),
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
@@ -79,7 +89,7 @@ def main() -> int:
         report.write()
     if "report" in parts:
         report.write()
-    if not args.keep and set(parts) - {"report"}:
+    if not args.keep and set(parts) - {"report", "reruns"}:
         nodes.down(settings)
     return int(failed)
 

@@ -108,7 +108,7 @@ def wait_quiet(most: float = 30.0) -> float:
     return idle
 
 
-def timed(argv: Sequence[str | Path], log: Path, env: Mapping[str, str]) -> MeasuredRun:
+def timed(argv: Sequence[str | Path], log: Path, env: Mapping[str, str], cwd: Path = CHECKOUT) -> MeasuredRun:
     """Run a program, write its output to a file, and measure the time."""
     log.parent.mkdir(parents=True, exist_ok=True)
     idle = wait_quiet()
@@ -116,7 +116,7 @@ def timed(argv: Sequence[str | Path], log: Path, env: Mapping[str, str]) -> Meas
     with log.open("w", encoding="utf-8") as handle:
         try:
             status = subprocess.run(
-                [str(word) for word in argv], cwd=CHECKOUT, env={**os.environ, **env}, stdin=subprocess.DEVNULL,
+                [str(word) for word in argv], cwd=cwd, env={**os.environ, **env}, stdin=subprocess.DEVNULL,
                 stdout=handle, stderr=subprocess.STDOUT, timeout=TIMEOUT, check=False,
             ).returncode  # fmt: skip
         except subprocess.TimeoutExpired:

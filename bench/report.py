@@ -14,6 +14,7 @@ from bench.failover import failover_section
 from bench.goals import CALLS_FIRST, CALLS_SECOND, SCENARIOS, Goal, Scenario
 from bench.join import join_section
 from bench.pods_report import pods_section
+from bench.reruns import reruns_section
 from bench.scale_report import scale_section
 from bench.stats import matched, median, ratio
 from bench.store import RESULTS, load
@@ -249,6 +250,7 @@ SECTIONS: dict[str, Section] = {
     "site": lambda data: [*site_section(data), *budget_section(data)],
     "small": small_section,
     "scale": scale_section,
+    "reruns": reruns_section,
     "join": join_section,
     "sources": sources_section,
     "upgrades": upgrades_section,
@@ -273,6 +275,7 @@ SUBJECTS = {
     "site": "Installation and a rerun, compared with a shell script",
     "small": "The same with one worker",
     "scale": "`site` without changes, for up to 1,000 simulated hosts",
+    "reruns": "`site` without changes, compared with an older release and with `--check`",
     "join": "Adding 20 workers in one run",
     "sources": "Installation from upstream, a mirror and a bundle",
     "upgrades": "An upgrade, compared with a shell script",

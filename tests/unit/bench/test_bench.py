@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from bench import stats, store, vrrp
+from bench import reruns, stats, store, vrrp
 from bench.cluster import error_lines, parse_phases
 from bench.document import sections_of
 from bench.faults import gap_between, summarized
@@ -139,6 +139,31 @@ def test_the_join_rate_is_compared_with_the_limit_of_the_cores() -> None:
     text = render({"join": results("join", run)})
     assert "| 20 | 400.0 | 3.0 | 30 | 4.0 |" in text
     assert "| 400 s | ≤ 24 s (50 workers per minute) | **no** |" in text
+
+
+def test_reruns_are_compared_with_the_older_site_and_with_the_current_one() -> None:
+    walls = {"older site": 10.0, "site": 7.5, "reboot": 12.0}
+    runs = [{"kind": kind, "failed": False, "wall": wall, "cpu_seconds": 9} for kind, wall in walls.items()]
+    runs.append({"kind": "site", "failed": True, "wall": 60.0, "error": "the run changed something"})
+    text = render({"reruns": {**results("reruns", *runs), "old": "bb5b03f8"}})
+    assert "| site / site at bb5b03f8 | 0.75 | ≤ 0.8 | yes |" in text
+    assert "| reboot --check / site | 1.6 | ≤ 1.5 | **no** |" in text
+    assert "| upgrade --check / site | not measured |" in text
+    assert "Failed runs: 1 of 4" in text
+
+
+@pytest.mark.parametrize(
+    ("summary_line", "changed"),
+    [
+        (" 0:08 Finished: 7 hosts; no changes", False),
+        (" 0:08 Finished: 7 hosts; changed lb1", True),
+        (" 0:08 Finished (check mode): 7 hosts; would change cp1", False),
+        ("cp1 : ok=12   changed=0    unreachable=0", False),
+        ("cp1 : ok=12   changed=10   unreachable=0", True),
+    ],
+)
+def test_a_rerun_that_changes_something_is_recognized(summary_line: str, changed: bool) -> None:
+    assert bool(reruns.CHANGED.search(summary_line)) == changed
 
 
 def test_the_summary_is_fresh_and_has_one_row_for_each_part() -> None:
