@@ -111,7 +111,7 @@ def test_report_of_good_runs() -> None:
     assert "| site.yml | 70 | 35 |" in text
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
-    assert "Not measured yet: small, scale, join, sources, upgrades, faults, failover, vrrp, pods." in text
+    assert "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, failover, vrrp, pods." in text
 
 
 def test_a_part_without_raw_figures_keeps_its_section() -> None:
@@ -123,7 +123,7 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    assert "Not measured yet: small, scale, join, sources, upgrades, faults, failover, pods." in new
+    assert "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, failover, pods." in new
 
 
 def test_the_slowest_failover_decides_its_goal() -> None:
