@@ -22,9 +22,10 @@ Results:
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.reachability import LISTENING, reaches_any
 
@@ -36,14 +37,11 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
-    """Runs on the controller."""
-
+class Step(PlanAction):
     SIDE_EFFECTS = True
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
         reached = reaches_any(options["endpoints"], options["timeout"])
         path = run_kubeconfig.in_use(options["kubeconfig"]) if options["kubeconfig"] else ""
         problem = path and run_kubeconfig.problem(path, options["endpoints"] if reached else [])
@@ -52,4 +50,4 @@ class Step(StepAction):
             problem = ""
         if problem and os.path.exists(path) and path != run_kubeconfig.path():
             self._display.warning(f"{path} cannot be used: {problem}. This run uses a control plane's credentials.")
-        return result | {"changed": False, "reached": reached, "needs_credentials": bool(problem)}
+        return {"reached": reached, "needs_credentials": bool(problem)}

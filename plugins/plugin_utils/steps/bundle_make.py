@@ -36,17 +36,17 @@ Results:
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import proxies
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.proxies import parse_proxy
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, parse_logins
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_build import BundleBuilder, items_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.image_copy import Skopeo
 
@@ -70,33 +70,26 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
+class Step(PlanAction):
     SIDE_EFFECTS = True
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, given = self.validate_argument_spec(SPEC)
-        try:
-            return result | self._make(plain(given))
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
-
-    def _make(self, given: dict[str, Any]) -> dict[str, Any]:
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
         display = Display()
-        proxy = parse_proxy(given["proxy"])
-        logins = parse_logins(given["logins"])
-        for warning in cleartext_logins([given["base"]], logins):
+        proxy = parse_proxy(options["proxy"])
+        logins = parse_logins(options["logins"])
+        for warning in cleartext_logins([options["base"]], logins):
             display.warning(warning)
-        opener = HttpOpener(given["ca_pem"], logins, proxy)
-        skopeo = Skopeo(given["arch"], given["skopeo_options"], proxy)
-        given["work"] = os.path.expanduser(given["work"])
-        builder = BundleBuilder(opener, skopeo, display.display, given)
-        if given["list"] or self._task.check_mode:
+        opener = HttpOpener(options["ca_pem"], logins, proxy)
+        skopeo = Skopeo(options["arch"], options["skopeo_options"], proxy)
+        options["work"] = os.path.expanduser(options["work"])
+        builder = BundleBuilder(opener, skopeo, display.display, options)
+        if options["list"] or self._task.check_mode:
             items = builder.items()
             display.display(items_table(items))
             rows = [vars(item) for item in items]
-            return {"changed": not given["list"] and not os.path.exists(given["dest"]), "items": rows}
-        key, path = None, given["signing_key_file"]
+            return {"changed": not options["list"] and not os.path.exists(options["dest"]), "items": rows}
+        key, path = None, options["signing_key_file"]
         if path:
             try:
                 with open(path, "rb") as stream:
@@ -106,7 +99,7 @@ class Step(StepAction):
                 raise InputError(
                     "The signing key cannot be read", where=path, found=found, next_step="Correct signing_key_file"
                 ) from exc
-        manifest = builder.make(given["dest"], key, path)
+        manifest = builder.make(options["dest"], key, path)
         parts = (*manifest["files"], *manifest["images"], *manifest.get("addon_files", ()))
         rows = [{"name": row["path"], "size": row["size"], "sha256": row["sha256"]} for row in parts]
-        return {"changed": True, "items": rows, "size": os.stat(given["dest"]).st_size}
+        return {"changed": True, "items": rows, "size": os.stat(options["dest"]).st_size}

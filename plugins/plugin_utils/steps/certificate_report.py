@@ -36,8 +36,8 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import CERTIFICATE_METRICS, CERTIFICATES
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
@@ -68,32 +68,30 @@ def unwritten(hosts: Sequence[str], hostvars: Mapping[str, Any], register: str) 
     return [Row("metrics", name, "fail", failure_reason(results[name]), step) for name in failed]
 
 
-class Step(StepAction):
+class Step(PlanAction):
     SIDE_EFFECTS = True
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, args = self.validate_argument_spec(SPEC)
-        values = task_vars or {}
-        hosts = [str(name) for name in values["ansible_play_hosts_all"]]
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        hosts = [str(name) for name in task_vars["ansible_play_hosts_all"]]
         now = datetime.now(timezone.utc)
-        found, rows = certificates_of(hosts, values["hostvars"], args["register"])
-        rows += check_certificates(found, ExpiryLimits(now, args["warn_days"], args["fail_days"]))
-        rows += unwritten(hosts, values["hostvars"], args["metrics_register"])
+        found, rows = certificates_of(hosts, task_vars["hostvars"], options["register"])
+        rows += check_certificates(found, ExpiryLimits(now, options["warn_days"], options["fail_days"]))
+        rows += unwritten(hosts, task_vars["hostvars"], options["metrics_register"])
         shown = certificate_table.merge_rows(rows)
         document = certificate_table.document(found, rows, shown, now)
         verdict = certificate_table.verdict(shown, len(found), len(hosts))
-        if args["output"] == "json":
+        if options["output"] == "json":
             Display().display(verify_table.one_line(document))
         else:
-            missing = [name for name in args["hosts"] if name not in hosts]
+            missing = [name for name in options["hosts"] if name not in hosts]
             notes = [f"not checked, because this run was limited: {names(missing)}"] if missing else []
             Display().display(certificate_table.table(found, rows, now))
             Display().display(verify_table.table(shown, notes, verdict) if shown or notes else verdict)
-        if args["output_file"]:
-            write_document(args["output_file"], document, "The certificate report")
+        if options["output_file"]:
+            write_document(options["output_file"], document, "The certificate report")
         # The report is printed above, so the result does not repeat it.
-        result.update(changed=False, counts=document["certificates"]["counts"], msg=verdict)
+        result = {"counts": document["certificates"]["counts"], "msg": verdict}
         if not document["certificates"]["ok"]:
             result.update(failed=True, msg=f"{verdict}: {verify_table.failing(shown)}")
         return result

@@ -64,7 +64,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_versio
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.served_version import served_version
 
@@ -104,21 +104,19 @@ def host_variables(
     return [{"name": name, **variables} for name, variables in found.items()]
 
 
-class Step(StepAction, TimeoutsAction):
-    """Runs on the controller. Its base class refuses an invalid kube_timeout_factor before any host is contacted."""
+class Step(PlanAction, TimeoutsAction):
+    """TimeoutsAction refuses an invalid kube_timeout_factor before any host is contacted."""
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        variables = task_vars or {}
-        groups, hostvars = variables["groups"], variables["hostvars"]
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        groups, hostvars = task_vars["groups"], task_vars["hostvars"]
         layout = make_layout(groups, hostvars.__getitem__, options).as_dict()
         version, without_version = given_version(groups, hostvars.__getitem__, options)
         if without_version and not version and options["kubeconfig"]:
             version = self._served_version(options["kubeconfig"], layout["control_plane_urls"])
         addresses = templated_hosts(groups, hostvars)
-        return result | {
-            "changed": False,
+        return {
             **layout,
             "layout": layout,
             "templated_hosts": addresses,

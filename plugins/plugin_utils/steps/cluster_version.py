@@ -37,7 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_versio
     from_etcd_machines,
     missing_target,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.backup_version import backup_version
 
 SPEC: dict[str, Any] = {
@@ -78,20 +78,15 @@ def find_version(options: Mapping[str, Any]) -> ClusterVersion | None:
     return found or from_etcd_machines(facts_of(options["etcd_machines"]))
 
 
-class Step(StepAction):
-    """Runs on the controller."""
+class Step(PlanAction):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        try:
-            found = find_version(options)
-        except KubeadmError as exc:
-            return result | {"failed": True, **exc.result()}
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        found = find_version(options)
         if options["required_by"]:
-            inventory = [str(source) for source in (task_vars or {}).get("ansible_inventory_sources") or []]
+            inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
             hosts = facts_of(options["control_planes"]).values()
-            return result | {"failed": True, **missing_target(options["required_by"], found, hosts, inventory).result()}
+            raise missing_target(options["required_by"], found, hosts, inventory)
         if found:
             self._display.display(found.announcement())
-        return result | {"changed": False, "version": str(found.version) if found else ""}
+        return {"version": str(found.version) if found else ""}

@@ -42,8 +42,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import repor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.recording import FAILURE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import write_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.last_drill import AS_EXPECTED, history_object
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.drill_report import report_page
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import failure_reason
 
@@ -87,13 +86,10 @@ def write_reports(directory: str, document: Mapping[str, Any]) -> list[str]:
     return list(texts)
 
 
-class Step(StepAction):
-    """Runs on the controller without a connection to any host."""
+class Step(PlanAction):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        options = plain(options)
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
         found = result_of_drill(options)
         marks = found.measurement["marks"]
         failed_at = float(found.measurement["wall"]) + float(marks.get(FAILURE, 0))
@@ -106,8 +102,7 @@ class Step(StepAction):
         color = constants.COLOR_OK if drill["verdict"] == AS_EXPECTED else constants.COLOR_ERROR
         self._display.display(report.report_text(drill, files), color=color)
         entry = report.history_entry(found, drill["verdict"])
-        return result | {
-            "changed": False,
+        return {
             "verdict": drill["verdict"],
             "summary": ". ".join(filter(None, [report.summary(drill), *drill["reasons"], drill["next_step"]])),
             "files": files,

@@ -19,6 +19,7 @@ Results:
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from ansible import constants
@@ -31,7 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.request impor
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
 SPEC: dict[str, Any] = {
     "hosts": {"type": "list", "elements": "str", "required": True},
@@ -40,13 +41,11 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
-    """Runs on the controller and connects to nothing."""
+class Step(PlanAction):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        hostvars, planned = (task_vars or {})["hostvars"], options["before"]
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        hostvars, planned = task_vars["hostvars"], options["before"]
         registered = {name: self._last_result(hostvars[name], options["registers"]) for name in options["hosts"]}
         results = [host_result(name, of_host, planned=planned) for name, of_host in registered.items()]
         # An unreachable host does not block the others. In check mode it fails here, because no later report follows.
@@ -56,7 +55,7 @@ class Step(StepAction):
             steps = {name: of_host.get("steps") or [] for name, of_host in registered.items() if planned}
             self._show(results, steps, failed)
         states = {item.host: item.state for item in results}
-        return result | {"changed": False, "failed": failed, "states": states, "msg": summary(results)}
+        return {"failed": failed, "states": states, "msg": summary(results)}
 
     def _show(self, results: list[HostResult], steps: dict[str, list[str]], failed: bool) -> None:
         width = table_width(self._display)

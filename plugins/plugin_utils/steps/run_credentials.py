@@ -19,12 +19,13 @@ from __future__ import annotations
 
 import base64
 import os
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import without_module_output
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 
 SPEC: dict[str, Any] = {
@@ -33,14 +34,14 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(StepAction):
+class Step(PlanAction):
     """Connects to the host only if the run has no working credentials yet. The result never includes them."""
 
     SIDE_EFFECTS = True
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars) | {"changed": False, "fetched": False}
-        _validated, options = self.validate_argument_spec(SPEC)
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        result: dict[str, Any] = {"fetched": False}
         if not run_kubeconfig.problem(run_kubeconfig.path(), options["endpoints"]):
             return result
         try:

@@ -39,8 +39,8 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import record as upgrade_record
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import FACTS_AFTER_UPGRADE
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 
 SPEC: dict[str, Any] = {
     "event": {"type": "str", "choices": ["started", "node", "step", "failed", "done"], "required": True},
@@ -125,18 +125,14 @@ def read_availability(path: str) -> Any:
         return json.loads(clean(stream.read(), path))
 
 
-class Step(StepAction):
-    """Runs on the controller and connects to nothing."""
-
+class Step(PlanAction):
     SIDE_EFFECTS = True
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validated, options = self.validate_argument_spec(SPEC)
-        options = plain(options)
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         path, event = options["path"], options["event"]
         problem = problem_of(options["results"])
-        result.update(changed=False, path=path)
+        result = {"path": path}
         if self._task.check_mode:
             return result
         if event == "step" and problem:
@@ -147,7 +143,7 @@ class Step(StepAction):
                 options["left"] = upgrade_record.left(read_events(path))
                 options["problem"] = problem or options["summary"]
                 options["after"] = upgrade_record.running(
-                    options["after"] or final_facts(options["nodes"], (task_vars or {}).get("hostvars", {}))
+                    options["after"] or final_facts(options["nodes"], task_vars.get("hostvars", {}))
                 )
                 options["availability"] = read_availability(options["availability_file"])
             append_event(path, {"event": event, "at": time.time(), **{key: options[key] for key in STORED[event]}})

@@ -64,6 +64,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import check_backends, fail_removed
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     BACKUP_STATUS,
     PLAYBOOK_OPTIONS,
@@ -71,7 +72,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     VERIFY_CERTIFICATES,
     VERIFY_FACTS,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
@@ -194,31 +194,30 @@ def _failed_call(check: str, result: Result, step: str) -> Row:
     return Row(check, "cluster", "fail", failure_reason(result), str((result.get("error") or {}).get("next") or step))
 
 
-class Step(StepAction):
-    """Runs on the controller without a connection to any host."""
+class Step(PlanAction):
+    SPEC = SPEC
 
-    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        values = task_vars or {}
-        _spec, args = self.validate_argument_spec(SPEC)
-        results, errors = collect_nodes(values["ansible_play_hosts_all"], values["hostvars"], args["node_register"])
-        nodes = tuple(dict.fromkeys((*args["control_planes"], *args["workers"])))
-        machines = tuple(args["etcd_machines"])
-        args["backends"] = registered(args["balancers"], values["hostvars"], args["balancer_register"])
-        backup_hosts = dict.fromkeys((*args["etcd_members"], *args["control_planes"]))
-        args["backups"] = registered(backup_hosts, values["hostvars"], args["backup_register"])
-        rows, notes = check_cluster(args, HostResults(results, nodes, tuple(args["balancers"]), errors, machines))
-        rows += check_addresses(nodes, results, values)
-        rows += check_unfinished(results, values)
-        rows += judge_certificates(args, values["ansible_play_hosts_all"], values["hostvars"])
-        seconds = {**(args["cluster"].get("seconds") or {}), **(args["addons"].get("seconds") or {})}
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        results, errors = collect_nodes(
+            task_vars["ansible_play_hosts_all"], task_vars["hostvars"], options["node_register"]
+        )
+        nodes = tuple(dict.fromkeys((*options["control_planes"], *options["workers"])))
+        machines = tuple(options["etcd_machines"])
+        options["backends"] = registered(options["balancers"], task_vars["hostvars"], options["balancer_register"])
+        backup_hosts = dict.fromkeys((*options["etcd_members"], *options["control_planes"]))
+        options["backups"] = registered(backup_hosts, task_vars["hostvars"], options["backup_register"])
+        rows, notes = check_cluster(options, HostResults(results, nodes, tuple(options["balancers"]), errors, machines))
+        rows += check_addresses(nodes, results, task_vars)
+        rows += check_unfinished(results, task_vars)
+        rows += judge_certificates(options, task_vars["ansible_play_hosts_all"], task_vars["hostvars"])
+        seconds = {**(options["cluster"].get("seconds") or {}), **(options["addons"].get("seconds") or {})}
         document = verify_table.document(rows, notes, seconds)
-        as_json = args["output"] == "json"
+        as_json = options["output"] == "json"
         Display().display(verify_table.one_line(document) if as_json else verify_table.table(rows, notes))
-        if args["output_file"]:
-            write_document(args["output_file"], document, "The result of verify")
+        if options["output_file"]:
+            write_document(options["output_file"], document, "The result of verify")
         # Everything has been printed: the result does not repeat it.
-        result.update(changed=False, counts=document["verify"]["counts"], msg=verify_table.verdict(rows))
+        result = {"counts": document["verify"]["counts"], "msg": verify_table.verdict(rows)}
         if not document["verify"]["ok"]:
             result.update(failed=True, msg=f"{result['msg']}: {verify_table.failing(rows)}")
         return result
