@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -26,12 +27,11 @@ TAKES = "tasks/cluster/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
 
 
-def action_class(module: str) -> type:
+def action_class(module: str) -> Any:
     if module in ROUTED:
         return module_table.action_of(module)
     assert (ACTIONS / f"{module}.py").exists(), f"route {module} to run_module in meta/runtime.yml"
-    action: type = importlib.import_module(f"{module_table.PLUGINS}.action.{module}").ActionModule
-    return action
+    return importlib.import_module(f"{module_table.PLUGINS}.action.{module}").ActionModule
 
 
 @pytest.mark.parametrize("module", [module for module in MODULES if module not in LOOKS])
