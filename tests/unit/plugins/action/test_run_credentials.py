@@ -43,9 +43,12 @@ def test_a_fresh_clone_holds_the_lease_and_leaves_nothing_behind(tmp_path: Path,
     expired, admin = server.kubeconfig(tmp_path / "old.conf", "expired"), server.kubeconfig(tmp_path / "admin.conf")
     given = {"endpoints": [server.url], "kubeconfig": missing}
     status, text = controller.run(
-        {"quorum.kubeadm.api_route": given, "register": "route"},
+        {"quorum.kubeadm.step": {"name": "api_route", "args": given}, "register": "route"},
         {
-            "quorum.kubeadm.run_credentials": {"endpoints": [server.url], "src": "{{ item }}"},
+            "quorum.kubeadm.step": {
+                "name": "run_credentials",
+                "args": {"endpoints": [server.url], "src": "{{ item }}"},
+            },
             "loop": [str(tmp_path / "fresh"), str(expired), str(admin), str(expired)],
             "when": "route.needs_credentials",
         },
