@@ -154,7 +154,7 @@ class GivenOptions:
                 in_file = "".join(f", or call it {alias} in the file" for alias in option.get("aliases", ()))
                 yield (
                     f"{self.playbook} ignores {name} in an `-e @file`, which may have been written for another "
-                    f"playbook. Pass -e {name}={option['metavar']} on the command line{in_file}."
+                    f"playbook. Pass it on the command line as -e {name}=VALUE{in_file}."
                 )
 
 
