@@ -29,7 +29,7 @@ class ForeignOwner:
 
     tool: str
     title: str
-    # What the operator must not do with that tool, and why.
+    # The action in that tool that the operator must avoid, and the reason.
     caution: str
     # Makes the tool forget the installation, without deleting the installed objects.
     forget_command: str

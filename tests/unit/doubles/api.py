@@ -169,7 +169,7 @@ class FakeApi(KubeApi):
         if path in self.objects:
             return reply(409, {"message": "already exists"})
         metadata = {"resourceVersion": "1", **({"namespace": namespace_of(path)} if namespace_of(path) else {})}
-        created = merged(request.body, {"metadata": metadata})
+        created: Object = merged(request.body, {"metadata": metadata})
         if not request.dry_run:
             self.objects[path] = created
         return created
@@ -178,7 +178,7 @@ class FakeApi(KubeApi):
         version = current.get("metadata", {}).get("resourceVersion")
         if request.body.get("metadata", {}).get("resourceVersion", version) != version:
             return reply(409, {"message": "the object has been modified"})
-        patched = merged(current, request.body, by_name=request.headers["Content-Type"] != MERGE)
+        patched: Object = merged(current, request.body, by_name=request.headers["Content-Type"] != MERGE)
         if version and patched != current:
             patched["metadata"]["resourceVersion"] = str(int(version) + 1)
         if not request.dry_run:

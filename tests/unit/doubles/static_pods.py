@@ -34,7 +34,7 @@ class FakeStaticPods:
         # The components that the kubelet neither starts nor stops, and those that ignore SIGTERM.
         self.stuck: set[str] = set()
         self.frozen: set[str] = set()
-        # What kubeadm generates, and the arguments of each call.
+        # The manifests that kubeadm generates, and the arguments of each call.
         self.generated: dict[str, str] = {}
         self.asked_for: list[tuple[object, ...]] = []
         self.log: list[str] = []

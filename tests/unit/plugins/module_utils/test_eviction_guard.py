@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
 import zipfile
@@ -18,10 +17,11 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node_heartbeat import LEASES, lease_age
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import eviction_guard_main as subject
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import build_program
+from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 # The shortest default among the supported Kubernetes versions is 50 s.
@@ -31,7 +31,7 @@ PLANES = ("cp1", "cp2", "cp3")
 
 
 class Cluster:
-    """Is both the guard's host and the transport of its API client. Time passes in whole seconds."""
+    """The guard's host, and the cluster behind its API server. Time passes in whole seconds."""
 
     def __init__(self, workers: int = 2, local_kubelets: tuple[str, ...] = PLANES) -> None:
         self.nodes = [*PLANES, *(f"w{number}" for number in range(1, workers + 1))]
@@ -76,22 +76,20 @@ class Cluster:
 
     @contextmanager
     def local_api(self) -> Iterator[KubeApi]:
-        yield KubeApi(self, ["https://192.0.2.21:6443"], timeout=0)
+        api = FakeApi(endpoints=["https://192.0.2.21:6443"]).on(f"PATCH {LEASES}/*", self._renew)
+        api.on("GET /api/v1/nodes", [{"metadata": {"name": name}} for name in PLANES])
+        api.on(f"GET {LEASES}", lambda _request: list(self.leases.values()))
+        api.down = self.now in self.api_down
+        yield api
 
-    def send(self, endpoint: str, request: Request) -> Response:
-        if self.now in self.api_down:
-            raise SendError(f"{endpoint} refused the connection")
-        if request.method == "GET":
-            planes = [{"metadata": {"name": name}} for name in PLANES]
-            items = list(self.leases.values()) if request.target == LEASES else planes
-            return Response(200, "OK", json.dumps({"items": items}).encode())
-        node, patch = request.target.partition("?")[0].removeprefix(f"{LEASES}/"), json.loads(request.body or b"")
+    def _renew(self, request: ApiRequest) -> Response:
+        node, patch = request.path.removeprefix(f"{LEASES}/"), request.body
         self.before_patch(node)
         if patch["metadata"]["resourceVersion"] != self.leases[node]["metadata"]["resourceVersion"]:
-            return Response(409, "Conflict", b"{}")
+            return reply(409)
         self.patches += 1
         self.store(node, patch["spec"]["renewTime"])
-        return Response(200, "OK", b"{}")
+        return reply(200)
 
 
 def test_without_the_guard_an_outage_loses_every_worker() -> None:
