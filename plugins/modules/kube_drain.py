@@ -235,8 +235,15 @@ RULES: dict[str, Any] = {
 
 def options(params: dict[str, Any]) -> DrainOptions:
     seconds = params["drain_wait_seconds"] if params["policy"] == "wait" else params["drain_seconds"]
-    others = (params[name] for name in ("grace_period", "unmanaged", "drain_wait_seconds", "variable_prefix"))
-    return DrainOptions(params["policy"], seconds, *others, records_daemon_sets=params["record_daemon_sets"])
+    return DrainOptions(
+        policy=params["policy"],
+        seconds=seconds,
+        grace=params["grace_period"],
+        unmanaged=params["unmanaged"],
+        wait_seconds=params["drain_wait_seconds"],
+        variable_prefix=params["variable_prefix"],
+        records_daemon_sets=params["record_daemon_sets"],
+    )
 
 
 def run(api: KubeApi, params: dict[str, Any], clock: Clock) -> dict[str, Any]:

@@ -40,12 +40,13 @@ def test_a_control_plane_is_out_of_service_until_its_pods_have_the_new_address(t
         and (call.module != "host_config" or call.host == "lb1")
     ]
     assert steps == [
-        "etcd_gate",
+        *("etcd_gate", "etcd_gate"),  # in the plan, and before the drain
         "move_host started",
         "kube_drain drained",
         "etcd_gate",
         "lb_backend drained",
         "etcd_maintenance",
+        "etcd_gate",
         "move_host moved",
         "host_config",
         "move_host noted",

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import Maintenance, plan_maintenance
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import plan_maintenance
 
 PLANES = ["cp1", "cp2", "cp3"]
 STACKED = {"kube_control_plane": PLANES, "kube_node": ["w1"], "kube_lb": ["lb1", "lb2"], "kube_monitor": ["m1"]}
@@ -19,7 +19,7 @@ CONTROL_PLANE = {"checks_control_plane", "other_control_planes", "drain_on", "re
 MEMBER = {"stops_etcd", "moves_leader"}
 
 
-def plan(groups, host: str, *stops: str, leaving: str = "") -> Maintenance:
+def plan(groups, host, *stops, leaving=""):
     layout = make_layout(groups, lambda _name: {"ansible_host": "192.0.2.1"}, {"leaving": leaving})
     return plan_maintenance(layout, host, stops, layout.load_balancers)
 
@@ -44,7 +44,7 @@ def plan(groups, host: str, *stops: str, leaving: str = "") -> Maintenance:
         (SINGLE, "lb1", ["machine"], {"awaits"}),
     ],
 )
-def test_only_the_parts_that_a_machine_runs_are_stopped(groups, host, stops, steps) -> None:
+def test_only_the_parts_that_a_machine_runs_are_stopped(groups, host, stops, steps):
     assert {name for name, value in vars(plan(groups, host, *stops)).items() if value} - {"roles"} == steps
 
 
