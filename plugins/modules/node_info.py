@@ -176,10 +176,14 @@ node:
 """
 
 import platform
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - speeds up the other imports
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.units import EVICTION_GUARD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import detect as firewall
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import facts, network_probes, receipts
@@ -191,14 +195,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import read_units
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import eviction_guard
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import compare_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, host_queries, running_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, host_queries
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_upgrade
 
-UNITS = ("containerd", "kubelet", "haproxy", "keepalived", "etcd", eviction_guard.SERVICE)
+UNITS = ("containerd", "kubelet", "haproxy", "keepalived", "etcd", EVICTION_GUARD)
 SPEC: dict[str, Any] = {
     "packages": {"type": "list", "elements": "str", "default": []},
     "disk_paths": {"type": "list", "elements": "str", "default": []},
@@ -223,13 +224,39 @@ SPEC: dict[str, Any] = {
 }
 
 
+# The next three functions import what they need, because every host would otherwise compile it on every call.
+
+
+def start_reading_settings(
+    host: Host, background: network_probes.BackgroundProbes
+) -> Callable[[dict[str, Any]], dict[str, Any] | None]:
+    """Returns a function that completes a control plane's settings with the results of the background queries."""
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host  # noqa: PLC0415 - see above
+
+    return partial(running_host.add_stored, running_host.read_running(host, background))
+
+
+def component_files(host: Host, params: dict[str, Any]) -> dict[str, Any] | None:
+    if params.get("file_digests") is None:
+        return None
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import compare_files  # noqa: PLC0415 - see above
+
+    return compare_files(host, params["file_digests"], params.get("host_paths") or ())
+
+
+def upgrade_facts(host: Host, pid: int, version: str | None) -> dict[str, Any]:
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_upgrade  # noqa: PLC0415 - see above
+
+    return read_upgrade(host, pid, version)
+
+
 def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     """Slow queries run in the background while the files are read."""
     busy = still_busy(params["settle_seconds"])
     network = host_net.read_network(host)
     background = network_probes.BackgroundProbes()
     host_queries.query_servers(background, params)
-    running = running_host.read_running(host, background) if params.get("desired") else None
+    running = start_reading_settings(host, background) if params.get("desired") else None
     valid_receipts = receipts.proven(host, PLANNERS) if params["receipts"] else {}
     if params["settled"] not in valid_receipts:
         host_queries.query_network(background, params, network)
@@ -249,17 +276,17 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "kubernetes": read_kubernetes(host) | read_kubelet_service(host),
         "receipts": valid_receipts,
         "origin": read_origin(host),
-        "component_files": compare_files(host, params.get("file_digests"), params.get("host_paths") or ()),
+        "component_files": component_files(host, params),
         "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
         "firewall": firewall.read_firewall(host, units),
     }
     pid, version = units["kubelet.service"].main_pid, node["kubernetes"]["kubelet_version"]
-    node["upgrade"] = read_upgrade(host, pid, version) if params["upgrade"] else None
+    node["upgrade"] = upgrade_facts(host, pid, version) if params["upgrade"] else None
     answers = background.results()
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
     node["kubernetes"]["busy"] = busy
     asked = {"etcd": answers.get("etcd"), "arp": answers.get("arp"), "vrrp": answers.get("vrrp", [])}
-    return {**node, **asked, "running": running_host.add_stored(running, answers)}
+    return {**node, **asked, "running": running(answers) if running else None}
 
 
 def main() -> None:

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import member_id
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network_probes
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import host_queries
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import local_etcd
 from tests.integration.certificates import Authority
 from tests.integration.etcd_cluster import EtcdCluster, Make, eventually
 from tests.integration.servers import LOOPBACK, free_port
@@ -184,13 +184,13 @@ def test_a_host_tells_of_its_own_member_what_etcd_info_tells(make: Make, monkeyp
     cluster = make(*NAMES)
     monkeypatch.setattr(network_probes, "ETCD_URL", cluster.members["cp2"].url)
     files = (str(cluster.authority.pair.cert), str(cluster.client.cert), str(cluster.client.key))
-    probed = by_name(host_queries.probe_etcd(*files))
+    probed = by_name(local_etcd.probe_etcd(*files))
     asked = by_name(cluster.info())
     assert sorted(probed) == list(NAMES)
     assert {name: (one["id"], one["healthy"]) for name, one in probed.items()} == {
         name: (one["id"], one["healthy"]) for name, one in asked.items()
     }
     cluster.members["cp2"].kill()
-    silent = host_queries.probe_etcd(*files)
+    silent = local_etcd.probe_etcd(*files)
     assert "etcd" not in silent
     assert silent["error"]["where"]

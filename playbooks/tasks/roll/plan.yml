@@ -34,7 +34,7 @@
   run_once: true
 
 - name: roll | plan | Find the manual changes that this run discards
-  ansible.builtin.include_tasks: ../diff/manual_changes.yml
+  ansible.builtin.import_tasks: ../diff/manual_changes.yml
   vars:
     manual_operation: "{{ roll_operation }}"
     manual_nodes: "{{ __plan.plan.todo }}"

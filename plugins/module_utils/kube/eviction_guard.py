@@ -14,12 +14,12 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
+from ..common.units import EVICTION_GUARD
 from ..errors import ApiError
 from .client import KubeApi, node_path
 from .node_heartbeat import LEASES, renewal_time
 from .workloads import CONTROL_PLANE
 
-SERVICE = "quorum-kubeadm-eviction-guard"
 # A kubelet renews its Lease every 10 s, so one that reaches the API does so at least once in this time.
 WINDOW_SECONDS = 12.0
 # The node controller takes any later renewTime for a heartbeat. After the smallest step, the Lease still shows when its
@@ -39,7 +39,7 @@ class NodeLease:
 
 def is_missing(facts: Mapping[str, Any]) -> bool:
     """Whether a control plane's result of node_info shows that the guard is not running there."""
-    unit = (facts.get("units") or {}).get(SERVICE)
+    unit = (facts.get("units") or {}).get(EVICTION_GUARD)
     return unit is not None and unit.get("active") != "active"
 
 

@@ -10,9 +10,7 @@ import os
 from functools import partial
 from typing import Any
 
-from ..errors import InputError, KubeadmError
-from ..etcd.client import EtcdApi, tls_transport
-from ..etcd.health import observe
+from ..errors import InputError
 from ..host import network as host_net
 from ..host import network_probes as host_probe
 
@@ -28,21 +26,13 @@ def check_options(params: dict[str, Any]) -> None:
             raise InputError("`arp_probe` has no IP address", found=str(exc)[:120], next_step="Correct it") from exc
 
 
-def probe_etcd(ca: str, certificate: str, key: str) -> dict[str, Any]:
-    """The state of etcd from the member on this host, in the form of etcd_info, or the error."""
-    try:
-        transport = tls_transport(ca, certificate, key)
-        sample = observe([host_probe.ETCD_URL], lambda url: EtcdApi(url, transport, host_probe.ETCD_TIMEOUT))
-    except KubeadmError as exc:
-        return exc.result()
-    return {"etcd": sample.result()}
-
-
 def query_servers(background: host_probe.BackgroundProbes, params: dict[str, Any]) -> None:
     for url in params["api_urls"]:
         no_response = {"status": None, "error": "no response in time", "latency_ms": None}
         background.start(f"api {url}", partial(host_probe.probe_api, url), no_response, 2 * host_probe.API_TIMEOUT)
     if params["etcd"] and all(map(os.path.exists, host_probe.ETCD_FILES)):
+        from .local_etcd import probe_etcd  # noqa: PLC0415 - most hosts have no etcd, and would compile its client
+
         no_response = {"msg": "the etcd on this host did not respond in time"}
         query = partial(probe_etcd, *host_probe.ETCD_FILES)
         background.start("etcd", query, no_response, 3 * host_probe.ETCD_TIMEOUT)

@@ -15,6 +15,7 @@ from typing import Any
 
 from ..common.commands import playbook_command
 from ..common.report_rows import Row, names
+from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS
 from ..kube import eviction_guard
 
@@ -165,7 +166,7 @@ def check_eviction_guard(hosts: HostResults) -> list[Row]:
     facts = {name: node for name, node in hosts.results.items() if node}
     planes = [name for name in facts if "kube-apiserver" in (facts[name].get("kubernetes") or {}).get("manifests", ())]
     unguarded = [name for name in planes if eviction_guard.is_missing(facts[name])]
-    found = f"{eviction_guard.SERVICE} is not running, so an outage of the API endpoint can evict pods"
+    found = f"{EVICTION_GUARD} is not running, so an outage of the API endpoint can evict pods"
     return [Row("eviction guard", names(unguarded), "warn", found, SITE)] if unguarded else []
 
 

@@ -10,34 +10,38 @@ Whatever is not listed here still works, and only pays for its own imports.
 
 from __future__ import annotations
 
+import gc
 from importlib import import_module
 from pathlib import Path
 
 from ansible.plugins.loader import lookup_loader
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.fast_imports import GC_ALLOCATIONS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_table import PLUGINS
 
-# Every run of site needs these, or they run once for every host. Their imports cover most of the other steps' too.
+# Several tasks of a run need these or their imports. What only one task needs costs the same in its worker.
 FREQUENT = (
     "action.run_module",
-    "modules.cluster_info",
-    "modules.cluster_verify",
-    "modules.kube_node",
+    "module_utils.kube.cluster_info",
+    "module_utils.kube.node",
     "plugin_utils.actions.in_process",
     "plugin_utils.actions.plan_action",
     "plugin_utils.actions.receipts",
     "plugin_utils.steps.api_route",
+    "plugin_utils.steps.cluster_layout",
     "plugin_utils.steps.playbook_options",
-    "plugin_utils.steps.site_plan",
-    "plugin_utils.steps.verify_report",
 )
 BUILTIN_LOOKUPS = ("ansible.builtin.file", "ansible.builtin.template")
 LOOKUP_DIRECTORY = Path(__file__).resolve().parents[2] / "lookup"
 
 
 def preload() -> None:
+    # Workers inherit this. It saves a third of the time that Ansible takes to pack a module.
+    gc.set_threshold(GC_ALLOCATIONS)
     for name in FREQUENT:
         import_module(f"{PLUGINS}.{name}")
     lookups = [f"quorum.kubeadm.{path.stem}" for path in LOOKUP_DIRECTORY.glob("*.py")]
     for name in (*BUILTIN_LOOKUPS, *lookups):
         lookup_loader.get(name, class_only=True)
+    # This parses and caches the specifications of all roles and playbooks.
+    import_module(f"{PLUGINS}.plugin_utils.site.role_arguments").known_names()
