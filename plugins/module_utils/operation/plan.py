@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.findings import FATAL, Finding
-from ..common.text_tables import table
+from ..common.text_tables import failure_text, table
 
 
 @dataclass(frozen=True)
@@ -40,9 +40,6 @@ class OperationPlan:
     def is_refused(self) -> bool:
         return any(finding.level == FATAL for finding in self.findings)
 
-    def with_findings(self, findings: Iterable[Finding]) -> OperationPlan:
-        return replace(self, findings=[*self.findings, *findings])
-
     def unless_refused(self) -> OperationPlan:
         """For a plan whose steps would mislead once it is refused: only its findings remain."""
         return OperationPlan(self.findings) if self.is_refused else self
@@ -55,6 +52,11 @@ class OperationPlan:
             elif line.rows:
                 printed += table(line.header, line.rows, width)
         return "\n".join(printed)
+
+    def verdict(self) -> dict[str, Any]:
+        """The part of a task's result that lists the findings, and fails the task if the plan is refused."""
+        failure = {"failed": True, "msg": failure_text(self.findings)} if self.is_refused else {}
+        return {"findings": [finding.as_dict() for finding in self.findings], **failure}
 
     def members(self, *, check_mode: bool = False) -> list[dict[str, Any]]:
         """The loop of tasks/schedule.yml. A refused plan has no members."""

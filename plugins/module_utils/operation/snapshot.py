@@ -168,6 +168,11 @@ class ClusterSnapshot(Generic[MachineT_co]):
         """The control planes and workers of the inventory."""
         return [machine for machine in self.machines if machine.is_node]
 
+    @property
+    def etcd_leader(self) -> str:
+        """Empty if no member has reported one."""
+        return next((member.name for member in self.etcd.members if member.leader), "")
+
     def having(self, role: str) -> list[MachineT_co]:
         return [machine for machine in self.machines if role in machine.roles]
 

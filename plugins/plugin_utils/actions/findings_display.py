@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Print a plan's findings as a table that fits the terminal."""
+"""Print a plan and its findings so that they fit the terminal."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 
 MIN_WIDTH, MAX_WIDTH = 100, 180
 
@@ -25,3 +26,10 @@ def show_findings(display: Display, findings: Sequence[Finding], hosts: int) -> 
     if any(finding.level == FATAL for finding in findings):
         color = constants.COLOR_ERROR
     display.display(text_tables.findings_text(findings, hosts, table_width(display)), color=color)
+
+
+def show_plan(display: Display, plan: OperationPlan, hosts: int, *, reports_no_findings: bool = True) -> None:
+    if plan.findings or reports_no_findings:
+        show_findings(display, plan.findings, hosts)
+    if plan.lines:
+        display.display(plan.text(table_width(display)))

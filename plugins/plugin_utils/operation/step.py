@@ -9,11 +9,10 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import ClusterSnapshot, Machine
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_plan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -87,15 +86,8 @@ class OperationStep(PlaybookStep):
         return self.present(self.plan_operation(options, task_vars), task_vars)
 
     def present(self, plan: OperationPlan, task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        if plan.findings or self.REPORTS_NO_FINDINGS:
-            show_findings(self._display, plan.findings, len(task_vars.get("ansible_play_hosts_all") or ()))
-        if plan.lines:
-            self._display.display(plan.text(table_width(self._display)))
-        result: dict[str, Any] = {
-            "findings": [finding.as_dict() for finding in plan.findings],
-            "plan": plain(plan.values),
-            "members": plain(plan.members(check_mode=self._task.check_mode)),
-        }
-        if plan.is_refused:
-            result |= {"failed": True, "msg": failure_text(plan.findings)}
+        hosts = len(task_vars.get("ansible_play_hosts_all") or ())
+        show_plan(self._display, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)
+        members = plan.members(check_mode=self._task.check_mode)
+        result = {**plan.verdict(), "plan": plain(plan.values), "members": plain(members)}
         return add_old_results(self._task.action.rpartition(".")[2], result)

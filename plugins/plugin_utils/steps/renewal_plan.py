@@ -55,6 +55,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     RENEWAL_CONTROL_PLANE,
     RENEWAL_ETCD,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection, host_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
@@ -99,32 +100,9 @@ def host_renewal(
     return HostRenewal(name, tuple(roles), renewal["plan"], steps, api_ready=api_ready, drained_on=drained_on)
 
 
-def draining_balancers(name: str, results: Mapping[str, Mapping[str, Any]]) -> tuple[str, ...]:
-    """Load balancers that send a control plane no new connections. `results` are those of lb_backend."""
-    servers = {balancer: (result.get("servers") or {}).get(name) or {} for balancer, result in results.items()}
-    return tuple(sorted(balancer for balancer, server in servers.items() if server.get("admin", "ready") != "ready"))
-
-
-def etcd_leader(result: Mapping[str, Any]) -> str:
-    """The name of the etcd leader, or "" if no member reported one."""
-    members = (result.get("etcd") or {}).get("members") or []
-    return next((str(one["name"]) for one in members if one.get("leader")), "")
-
-
-def api_error(result: Mapping[str, Any]) -> str:
-    """Why the API is unavailable, or "" if it responded."""
-    return "" if result.get("cluster") else problem_of(result)[1]
-
-
 def responding_control_plane(hosts: Sequence[HostRenewal]) -> str:
     """The first control plane that could be checked, or "" if there is none."""
     return next((host.name for host in hosts if "control_plane" in host.roles and host.plan is not None), "")
-
-
-def kubelet_versions(result: Mapping[str, Any]) -> dict[str, str]:
-    """The version that each node reports in this cluster_info result. Empty if the API is down."""
-    nodes = (result.get("cluster") or {}).get("nodes") or []
-    return {node["name"]: node["kubelet_version"] for node in nodes if node.get("kubelet_version")}
 
 
 def operation_plan(plan: RenewalPlan, *, effects: bool) -> OperationPlan:
@@ -144,20 +122,23 @@ class Step(OperationStep):
         hostvars = task_vars["hostvars"]
         hosts = options["hosts"] or host_roles(options["control_planes"], options["etcd_hosts"], options["workers"])
         # These tasks ran once, and their result is registered on every host of the play.
-        etcd, cluster = (self._first(hostvars, hosts, options[f"{what}_register"]) for what in ("etcd", "cluster"))
-        balancers = {
-            name: plain(hostvars[name].get(options["balancer_register"]) or {}) for name in options["balancers"]
-        }
+        snapshot = Inspection(
+            hosts,
+            api=self._first(hostvars, hosts, options["cluster_register"]),
+            etcd=self._first(hostvars, hosts, options["etcd_register"]),
+            balancers=host_results(task_vars, options["balancers"], options["balancer_register"]),
+        ).snapshot()
         registers = {name: options[name] for name in ("renewal_registers", "control_plane_register")}
         renewals = [
-            host_renewal(name, roles, hostvars[name], draining_balancers(name, balancers), **registers)
+            host_renewal(name, roles, hostvars[name], snapshot.drained_on(name), **registers)
             for name, roles in hosts.items()
         ]
-        plan = plan_renewal(renewals, etcd_leader(etcd), api_error(cluster))
+        plan = plan_renewal(renewals, snapshot.etcd_leader, snapshot.api.problem)
+        nodes = [machine.node for machine in snapshot.machines if machine.node]
         result = self.present(operation_plan(plan, effects=not self._task.check_mode), task_vars)
         return result | {
             "kubeconfig_host": responding_control_plane(renewals),
-            "kubelet_versions": kubelet_versions(cluster),
+            "kubelet_versions": {node.name: node.kubelet_version for node in nodes if node.kubelet_version},
         }
 
     @staticmethod

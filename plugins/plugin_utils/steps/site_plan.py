@@ -74,6 +74,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
@@ -82,7 +83,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, table_width
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_plan, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
@@ -332,18 +333,17 @@ class Step(StepAction):
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
         pipelining = self._connection.transport != "ssh" or bool(self._connection.get_option("pipelining"))
         preflight = with_own_ca_findings(preflight, cluster, nodes, role_values, pipelining=pipelining)
+        plan = self._operation_plan(preflight, summary(known["pod_network"]))
         # adopt has printed its own plan, which includes what site would warn about.
         if not options["report_only"] and not options["adopting"] and (preflight.fatal or not options["quiet"]):
-            self._show(preflight, summary(known["pod_network"]))
+            show_plan(self._display, plan, len(preflight.plan.hosts))
         if not pipelining:
             self._display.warning(NO_PIPELINING)
-        result.update(changed=False, findings=[finding.as_dict() for finding in preflight.findings])
-        if preflight.fatal and not options["report_only"]:
-            result.update(failed=True, msg=report.failure_text(preflight.findings))
-        else:
-            result["plan"] = {**preflight.plan.as_dict(), "openings": preflight.openings}
-            result["inputs"] = {name: host["inputs"] for name, host in hosts.items() if "inputs" in host}
-        return result
+        verdict = plan.verdict()
+        if plan.is_refused and not options["report_only"]:
+            return result | {"changed": False, **verdict}
+        inputs = {name: host["inputs"] for name, host in hosts.items() if "inputs" in host}
+        return result | {"changed": False, "findings": verdict["findings"], "plan": dict(plan.values), "inputs": inputs}
 
     def _addons(
         self, variables: Mapping[str, Any], cluster: Mapping[str, Any], hosts: Mapping[str, Any], nodes: list[str]
@@ -364,11 +364,12 @@ class Step(StepAction):
 
         return plan_inputs.read_for_plan(read, nodes, connect)
 
-    def _show(self, preflight: PreflightResult, pod_network: str) -> None:
-        width = table_width(self._display)
-        show_findings(self._display, preflight.findings, len(preflight.plan.hosts))
-        if not preflight.fatal:
-            plan = preflight.plan
-            self._display.display(report.plan_text(plan.state, plan.seed, plan.etcd.describe(plan.hosts), width))
-            if pod_network:
-                self._display.display(pod_network)
+    def _operation_plan(self, preflight: PreflightResult, pod_network: str) -> OperationPlan:
+        """It has no groups, because site_schedule forms them."""
+        site = preflight.plan
+        values = {**site.as_dict(), "openings": preflight.openings}
+        if preflight.fatal:
+            return OperationPlan(preflight.findings, values=values)
+        text = report.plan_text(site.state, site.seed, site.etcd.describe(site.hosts), table_width(self._display))
+        lines = [text, pod_network] if pod_network else [text]
+        return OperationPlan(preflight.findings, lines, values=values)

@@ -9,9 +9,6 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import plan_renewal
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.renewal_plan import (
-    api_error,
-    draining_balancers,
-    etcd_leader,
     host_renewal,
     operation_plan,
 )
@@ -41,21 +38,6 @@ def test_unreachable_host_has_a_reason() -> None:
         "cp2", STACKED, {"__kube_control_plane_renewal": {"unreachable": True, "msg": "no route to host"}}
     )
     assert (host.plan, host.error) == (None, "no route to host")
-
-
-def test_load_balancers_without_traffic_are_named() -> None:
-    told = {"lb1": {"servers": {"cp1": {"admin": "drain"}, "cp10": {"admin": "ready"}}}, "lb2": {}}
-    assert draining_balancers("cp1", told) == ("lb1",)
-    assert draining_balancers("cp10", told) == ()
-
-
-def test_leader_and_unreachable_api() -> None:
-    assert (
-        etcd_leader({"etcd": {"members": [{"name": "cp1", "leader": False}, {"name": "cp2", "leader": True}]}}) == "cp2"
-    )
-    assert etcd_leader({"failed": True, "msg": "certificate has expired"}) == ""
-    assert api_error({"cluster": {"nodes": []}}) == ""
-    assert api_error({"failed": True, "msg": "no API server answers"}) == "no API server answers"
 
 
 def test_plan_is_printed_first() -> None:

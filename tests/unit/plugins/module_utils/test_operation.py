@@ -159,6 +159,20 @@ def test_the_best_view_of_etcd_counts() -> None:
     assert found.snapshot().etcd.healthy() == 3
 
 
+def test_only_the_exact_server_counts_as_drained() -> None:
+    results = {"lb1": {"servers": {"cp1": {"admin": "drain"}, "cp10": {"admin": "ready"}}}, "lb2": {}}
+    snapshot = Inspection({}, balancers=results).snapshot()
+    assert (snapshot.drained_on("cp1"), snapshot.drained_on("cp10")) == (("lb1",), ())
+
+
+def test_a_part_that_could_not_be_read_has_its_reason() -> None:
+    healthy = cluster().snapshot()
+    assert (healthy.etcd_leader, healthy.etcd_problem, healthy.api.problem) == ("cp1", "", "")
+    expired = {"failed": True, "msg": "certificate has expired"}
+    broken = replace(cluster(), etcd=expired, api=expired).snapshot()
+    assert (broken.etcd_leader, broken.etcd_problem, broken.api.problem) == ("", expired["msg"], expired["msg"])
+
+
 def test_a_healthy_host_is_chosen() -> None:
     assert cluster().snapshot().healthy_etcd_host() == "cp2", "cp1 is the leader"
     assert with_members_down("cp2", "cp3").snapshot().healthy_etcd_host() == "cp1"
