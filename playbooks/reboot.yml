@@ -46,8 +46,6 @@
   vars:
     inspect_operation: power
     kube_preflight_upgrade: true
-    # A machine on which kubeadm is running is reported, not awaited.
-    kube_preflight_settle_seconds: 0
     inspect_balancers: false
   roles: [quorum.kubeadm.kube]
   tasks:

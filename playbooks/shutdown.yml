@@ -26,8 +26,6 @@
   vars:
     inspect_operation: power
     kube_preflight_upgrade: true
-    # A machine on which kubeadm is running is reported, not awaited.
-    kube_preflight_settle_seconds: 0
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Plan | Take the run lock

@@ -32,8 +32,6 @@
   vars:
     inspect_operation: power
     kube_preflight_upgrade: true
-    # A machine on which kubeadm is running is reported, not awaited.
-    kube_preflight_settle_seconds: 0
   tasks:
     - name: Plan | Inspect the hosts
       ansible.builtin.import_tasks: tasks/inspect/hosts.yml

@@ -15,12 +15,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
     CONTROL_PLANE,
     ETCD,
     WORKER,
+    ApiNode,
     ApiStatus,
-    Backend,
+    BalancerBackend,
     ClusterSnapshot,
     LoadBalancer,
     Machine,
-    Node,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import UpgradeScope, check
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade, NodeOperation
@@ -129,7 +129,7 @@ def planned(given: Inspection, operation: NodeOperation | None = None, **options
 
 def balancer(name: str, servers: Mapping[str, bool] | None = None, problem: str = "") -> LoadBalancer:
     """servers: whether each API server is up."""
-    return LoadBalancer(name, {server: Backend(up) for server, up in (servers or {}).items()}, problem)
+    return LoadBalancer(name, {server: BalancerBackend(up) for server, up in (servers or {}).items()}, problem)
 
 
 @dataclass(frozen=True)
@@ -150,7 +150,7 @@ class UpgradeCase:
 
     def machine(self, node: NodeToUpgrade) -> Machine:
         roles = (node.role, ETCD) if node.is_control_plane and self.target.etcd else (node.role,)
-        return Machine(node.name, roles, self.unreachable.get(node.name, ""), node=Node(node.name, node.ready))
+        return Machine(node.name, roles, self.unreachable.get(node.name, ""), node=ApiNode(node.name, node.ready))
 
 
 def findings_of(case: UpgradeCase) -> list[Finding]:

@@ -14,7 +14,7 @@ from .kubelet_settings import (
     RESERVED_BY,
     SHUTDOWN_BY_PRIORITY,
     KubeletSettings,
-    Machine,
+    MachineSize,
     defaults_layer,
     merge,
 )
@@ -113,7 +113,7 @@ def _reserved(config: Mapping[str, Any], resource: str) -> float:
     return sum(quantity(config.get(name, {}).get(resource)) or 0 for name in ("kubeReserved", "systemReserved"))
 
 
-def _capacity(config: Mapping[str, Any], machine: Machine) -> Iterator[FieldProblem]:
+def _capacity(config: Mapping[str, Any], machine: MachineSize) -> Iterator[FieldProblem]:
     step = "Lower kubeReserved or systemReserved for this host"
     threshold = config.get("evictionHard", {"memory.available": "100Mi"}).get("memory.available")
     eviction = (quantity(threshold) or 0) / MIB + (percentage(threshold) or 0) * machine.memory_mib / 100
@@ -126,7 +126,9 @@ def _capacity(config: Mapping[str, Any], machine: Machine) -> Iterator[FieldProb
         yield FieldProblem(f"{cpus:g} CPUs are reserved, but the machine has {machine.cpus}", step)
 
 
-def _combined(settings: KubeletSettings, machine: Machine, cluster_defaults: Collection[str]) -> Iterator[FieldProblem]:
+def _combined(
+    settings: KubeletSettings, machine: MachineSize, cluster_defaults: Collection[str]
+) -> Iterator[FieldProblem]:
     defaults = defaults_layer(settings, machine, cluster_defaults)
     if (defaults or settings.config) and "config-dir" in settings.flags:
         found = f"--config-dir in kubelet_extra_args would hide {NODE}, the reservations and graceful shutdown"
@@ -146,7 +148,7 @@ def cluster_problems(config: Mapping[str, Any], minor: tuple[int, int] | None) -
 
 
 def node_problems(
-    settings: KubeletSettings, machine: Machine, cluster_defaults: Collection[str], minor: tuple[int, int] | None
+    settings: KubeletSettings, machine: MachineSize, cluster_defaults: Collection[str], minor: tuple[int, int] | None
 ) -> list[FieldProblem]:
     """Check the node's own fields and then, if all layers are valid, their combination."""
     problems = [*field_problems(NODE, settings.config, minor), *_ownership(settings)]

@@ -38,7 +38,7 @@ RESERVED_FLAGS = ("kube-reserved", "system-reserved", "reserved-cpus", "reserved
 
 
 @dataclass(frozen=True)
-class Machine:
+class MachineSize:
     """0 means unknown."""
 
     cpus: int = 0
@@ -128,7 +128,7 @@ def _share(total: float, tiers: Sequence[tuple[float, float]]) -> float:
     return reserved
 
 
-def reservations(machine: Machine) -> dict[str, str]:
+def reservations(machine: MachineSize) -> dict[str, str]:
     """Memory is rounded, because the size that Linux reports changes slightly with each kernel update."""
     memory = _share(math.ceil(machine.memory_mib / 1024), MEMORY_TIERS) * 1024
     amounts = {
@@ -145,7 +145,7 @@ def _is_reserved(resource: str, given: Mapping[str, Any]) -> bool:
     )
 
 
-def defaults_layer(settings: KubeletSettings, machine: Machine, cluster_defaults: Collection[str]) -> Config:
+def defaults_layer(settings: KubeletSettings, machine: MachineSize, cluster_defaults: Collection[str]) -> Config:
     """The collection's defaults. They leave out whatever the inventory sets, because they override kubeadm's file."""
     layer: Config = {}
     given = settings.given

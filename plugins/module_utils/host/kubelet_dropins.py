@@ -17,7 +17,7 @@ from ..common.kubelet_settings import (
     SHUTDOWN,
     Config,
     KubeletSettings,
-    Machine,
+    MachineSize,
     defaults_layer,
     merge,
     parse_settings,
@@ -94,7 +94,7 @@ def _invalidates_checkpoints(host: Host, layers: Sequence[Config]) -> bool:
 
 
 def _layers(host: Host, settings: KubeletSettings, cluster_defaults: Sequence[str]) -> dict[str, Config]:
-    machine = Machine(os.cpu_count() or 0, parse_meminfo(host.read_text("/proc/meminfo") or "") or 0)
+    machine = MachineSize(os.cpu_count() or 0, parse_meminfo(host.read_text("/proc/meminfo") or "") or 0)
     problems = node_problems(settings, machine, cluster_defaults, None)
     if problems:
         raise InputError(

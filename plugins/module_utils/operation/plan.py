@@ -14,7 +14,7 @@ from ..common.text_tables import failure_text, table
 
 
 @dataclass(frozen=True)
-class Table:
+class PlanTable:
     """A table in a printed plan. It is formatted once the width of the terminal is known."""
 
     header: Sequence[str]
@@ -26,7 +26,7 @@ class OperationPlan:
     # A fatal finding refuses the run.
     findings: Sequence[Finding] = ()
     # The plan as the operator reads it.
-    lines: Sequence[str | Table] = ()
+    lines: Sequence[str | PlanTable] = ()
     # The hosts of each later play, in the order in which the play runs on them.
     groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
     # What each host gets as __inputs.

@@ -13,7 +13,7 @@ from ..common.text_tables import host_list
 from . import checks
 from .checks import Snapshot
 from .order import RollOptions, RollOrder, after, roll_order, select
-from .plan import OperationPlan, Table
+from .plan import OperationPlan, PlanTable
 from .snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
 
 GROUP = "kube_roll"
@@ -58,9 +58,9 @@ def plan_roll(
         [name, snapshot.by_name[name].title, _steps(snapshot, name, step) if name in selected else "return to service"]
         for name in order.hosts
     ]
-    lines: list[str | Table] = [
+    lines: list[str | PlanTable] = [
         f"{title}: {counted(len(changing), 'machine')}, {len(order.hosts) - len(changing)} to return to service.",
-        Table(["HOST", "ROLES", "STEPS"], rows),
+        PlanTable(["HOST", "ROLES", "STEPS"], rows),
         *options.pools.describe(order.workers, changing),
     ]
     if later:

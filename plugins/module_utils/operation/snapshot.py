@@ -33,7 +33,7 @@ class Taint:
 
 
 @dataclass(frozen=True)
-class Node:
+class ApiNode:
     """A Node object of the Kubernetes API."""
 
     name: str
@@ -58,7 +58,7 @@ class Machine:
     # The `node` result of node_info. Plans use `facts`, and parse only their own sections from this.
     report: Mapping[str, Any] = field(default_factory=dict)
     # None if it has not joined, or if the API is down.
-    node: Node | None = None
+    node: ApiNode | None = None
 
     @cached_property
     def facts(self) -> NodeInfo:
@@ -93,7 +93,7 @@ class ApiStatus:
 
 
 @dataclass(frozen=True)
-class Backend:
+class BalancerBackend:
     """An API server as one HAProxy sees it."""
 
     up: bool
@@ -104,13 +104,13 @@ class Backend:
 @dataclass(frozen=True)
 class LoadBalancer:
     name: str
-    backends: Mapping[str, Backend] = field(default_factory=dict)
+    backends: Mapping[str, BalancerBackend] = field(default_factory=dict)
     # Why HAProxy could not be queried, or "" if it responded.
     problem: str = ""
 
 
 @dataclass(frozen=True)
-class Workloads:
+class WorkloadStatus:
     """What stands in the way of a drain."""
 
     # The rows of kube_drain's dry run: the pods that cannot be evicted now.
@@ -141,7 +141,7 @@ class ClusterSnapshot(Generic[MachineT_co]):
     # The hosts that run an etcd member, whether or not the playbook inspected them.
     etcd_hosts: tuple[str, ...] = ()
     balancers: tuple[LoadBalancer, ...] = ()
-    workloads: Workloads = field(default_factory=Workloads)
+    workloads: WorkloadStatus = field(default_factory=WorkloadStatus)
     vip: str = ""
     # The -i arguments of the run, for the commands in messages.
     inventory: tuple[str, ...] = ()

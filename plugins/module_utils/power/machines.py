@@ -19,7 +19,7 @@ from .record import PowerRecord
 
 
 @dataclass(frozen=True)
-class Service:
+class BootService:
     # The unit's ActiveState.
     active: str
     starts_at_boot: bool
@@ -31,7 +31,7 @@ class PoweredMachine(Machine):
 
     boot: str = ""
     record: PowerRecord = field(default_factory=PowerRecord)
-    services: Mapping[str, Service] = field(default_factory=dict)
+    services: Mapping[str, BootService] = field(default_factory=dict)
     backends_up: int = 0
     reboot_reasons: Sequence[str] = ()
     reboot_check_problem: str = ""
@@ -50,7 +50,7 @@ class PoweredMachine(Machine):
             **machine.shared_fields(),
             boot=boot,
             record=PowerRecord.parse(state.get("record")),
-            services={name: Service(unit["active"], unit["starts_at_boot"]) for name, unit in services.items()},
+            services={name: BootService(unit["active"], unit["starts_at_boot"]) for name, unit in services.items()},
             backends_up=state.get("backends_up") or 0,
             reboot_reasons=state.get("reboot_reasons") or (),
             reboot_check_problem=state.get("reboot_check_problem") or "",

@@ -12,7 +12,7 @@ from typing import Any
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..operation.checks import check_drains
-from ..operation.plan import OperationPlan, Table
+from ..operation.plan import OperationPlan, PlanTable
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER
 from .machines import PoweredCluster, PoweredMachine
 from .reboot_checks import ailment, check_reboot
@@ -72,12 +72,12 @@ def _reason(machine: PoweredMachine, request: RebootRequest) -> str:
     return "; ".join(reasons) or "requested"
 
 
-def _lines(order: RebootOrder, request: RebootRequest, rows: Sequence[Sequence[str]]) -> list[str | Table]:
+def _lines(order: RebootOrder, request: RebootRequest, rows: Sequence[Sequence[str]]) -> list[str | PlanTable]:
     handled = {*order.finishing, *order.rebooting, *order.done}
     current = [name for name in order.selected if name not in handled] if request.only_if_needed else []
-    lines: list[str | Table] = [
+    lines: list[str | PlanTable] = [
         f"Reboot: {counted(len(order.rebooting), 'machine')}, {len(order.finishing)} to return to service.",
-        Table(["HOST", "ROLES", "REASON", "STEPS"], rows),
+        PlanTable(["HOST", "ROLES", "REASON", "STEPS"], rows),
     ]
     if order.done:
         lines.append(f"Rebooted by an interrupted run: {host_list(order.done)}. To start over: -e reboot_resume=false")

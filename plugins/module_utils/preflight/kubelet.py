@@ -11,7 +11,7 @@ from typing import Any
 from ..addons.install_order import CLOUD_PROVIDER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.kubelet_checks import cluster_problems, node_problems
-from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, Machine, parse_settings
+from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, MachineSize, parse_settings
 from ..common.report_rows import names
 from ..common.unchecked import items, mapping, number
 from ..common.version import Version
@@ -56,7 +56,7 @@ def check_node(
     if settings is None:
         return
     defaults = recorded_defaults([node]) if is_joined(node) else cluster_defaults
-    machine = Machine(number(node.get("cpu_count")) or 0, number(node.get("memory_mib")) or 0)
+    machine = MachineSize(number(node.get("cpu_count")) or 0, number(node.get("memory_mib")) or 0)
     for problem in node_problems(settings, machine, defaults, minor):
         yield fatal(host, CHECK, problem.found, problem.next_step)
     # A default is reported only when the node joins, and not in every later run.

@@ -17,7 +17,7 @@ from ..errors import InputError
 from ..operation import checks as shared
 from ..operation.checks import Snapshot
 from ..operation.order import RollOptions
-from ..operation.plan import OperationPlan, Table
+from ..operation.plan import OperationPlan, PlanTable
 from ..operation.snapshot import CONTROL_PLANE, ETCD, WORKER
 from ..releases.versions import REGISTRY, images
 from . import kubeadm_checks
@@ -44,7 +44,7 @@ class UpgradeRequest:
 def plan_upgrade(snapshot: Snapshot, request: UpgradeRequest) -> OperationPlan:
     if snapshot.api.problem:
         return OperationPlan([*shared.check_api(snapshot), *map(shared.unreachable, snapshot.unreachable)])
-    planner = _Planner(snapshot, request)
+    planner = _UpgradePlanner(snapshot, request)
     return OperationPlan(
         sorted(planner.findings()), planner.lines(), planner.groups(), planner.inputs(), planner.values()
     )
@@ -71,7 +71,7 @@ def nodes_to_upgrade(snapshot: Snapshot, restarts: Collection[str] = ()) -> tupl
     )
 
 
-class _Planner:
+class _UpgradePlanner:
     def __init__(self, snapshot: Snapshot, request: UpgradeRequest) -> None:
         self.snapshot, self.request = snapshot, request
         self.operation, self.options = request.operation, request.options
@@ -115,15 +115,15 @@ class _Planner:
             found = f"roll_until is {until}, which roll_only leaves out"
             yield fatal("", "pools", found, "Name a node in one of the selected pools, or remove roll_until")
 
-    def lines(self) -> list[str | Table]:
+    def lines(self) -> list[str | PlanTable]:
         order, operation, pools = self.order, self.operation, self.options.pools
         title = operation.title(", ".join(self.running) or "unknown", self.target)
         nodes = f"{counted(len(order.control_planes), 'control plane')} and {counted(len(order.workers), 'worker')}"
         rows = [[step.node, step.before or "-", step.after or "-", step.does, step.left or "-"] for step in order.steps]
-        lines: list[str | Table] = [
+        lines: list[str | PlanTable] = [
             f"{title}: {nodes} to {operation.NOUN}, {len(order.done)} {operation.UNTOUCHED}, "
             f"{len(order.finishing)} to return to service, {len(order.later)} later.",
-            Table(["NODE", "FROM", "TO", "STEP", "STILL AVAILABLE"], rows),
+            PlanTable(["NODE", "FROM", "TO", "STEP", "STILL AVAILABLE"], rows),
             *pools.describe(order.workers, self.drained),
         ]
         if self.coredns_patch:

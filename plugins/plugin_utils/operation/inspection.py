@@ -17,14 +17,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import webhook_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
     ETCD,
+    ApiNode,
     ApiStatus,
-    Backend,
+    BalancerBackend,
     ClusterSnapshot,
     LoadBalancer,
     Machine,
-    Node,
     Taint,
-    Workloads,
+    WorkloadStatus,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
@@ -69,7 +69,7 @@ class Inspection:
             etcd_problem=etcd_problem,
             etcd_hosts=tuple(self.etcd_hosts),
             balancers=tuple(_balancer(name, result) for name, result in sorted(self.balancers.items())),
-            workloads=Workloads(
+            workloads=WorkloadStatus(
                 blocked_pods=self.blocked_pods,
                 addons=self.addons.get("installed") or (),
                 gates=[Finding(**finding) for finding in self.addons.get("findings") or ()],
@@ -79,7 +79,7 @@ class Inspection:
             inventory=self.inventory,
         )
 
-    def _machine(self, name: str, node: Node | None) -> Machine:
+    def _machine(self, name: str, node: ApiNode | None) -> Machine:
         result = self.hosts.get(name) or {}
         problem = "" if "node" in result else problem_of(result)[1]
         return Machine(name, tuple(self.roles[name]), problem, result.get("node") or {}, node)
@@ -100,8 +100,8 @@ class Inspection:
         return Cluster(()), next((str(answer["msg"]) for answer in answers if answer.get("msg")), "no member responded")
 
 
-def _node(node: Result) -> Node:
-    return Node(
+def _node(node: Result) -> ApiNode:
+    return ApiNode(
         name=node["name"],
         ready=bool(node.get("ready")),
         kubelet_version=str(node.get("kubelet_version") or ""),
@@ -114,7 +114,7 @@ def _node(node: Result) -> Node:
 
 def _balancer(name: str, result: Result) -> LoadBalancer:
     backends = {
-        str(server): Backend(up=bool(state.get("up")), drained=state.get("admin", "ready") not in ("ready", ""))
+        str(server): BalancerBackend(up=bool(state.get("up")), drained=state.get("admin", "ready") not in ("ready", ""))
         for server, state in (result.get("servers") or {}).items()
     }
     problem = "" if backends else str(result.get("found") or result.get("msg") or "it was not queried")

@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import (
     NEW_CLUSTER_DEFAULTS,
-    Machine,
+    MachineSize,
     defaults_layer,
     parse_settings,
     reservations,
@@ -43,7 +43,11 @@ def findings(worker: dict[str, Any], cluster: Any = None, state: str = "existing
     ],
 )
 def test_reservations_follow_the_machine_but_not_a_kernel_update(cpus: int, mib: int, cpu: str, memory: str) -> None:
-    assert reservations(Machine(cpus, mib)) == reservations(Machine(cpus, mib - 30)) == {"cpu": cpu, "memory": memory}
+    assert (
+        reservations(MachineSize(cpus, mib))
+        == reservations(MachineSize(cpus, mib - 30))
+        == {"cpu": cpu, "memory": memory}
+    )
 
 
 @pytest.mark.parametrize(
@@ -59,7 +63,7 @@ def test_reservations_follow_the_machine_but_not_a_kernel_update(cpus: int, mib:
     ],
 )
 def test_defaults_give_way_to_the_inventory(given: dict[str, Any], reserved: list[str], shuts_down: bool) -> None:
-    layer = defaults_layer(parse_settings(given), Machine(2, 3900), NEW_CLUSTER_DEFAULTS)
+    layer = defaults_layer(parse_settings(given), MachineSize(2, 3900), NEW_CLUSTER_DEFAULTS)
     assert (list(layer.get("kubeReserved", ())), "shutdownGracePeriod" in layer) == (reserved, shuts_down)
 
 

@@ -16,7 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import HostRollOptions, Pool, Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, Table, members_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, PlanTable, members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.rolling import plan_roll
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 from tests.unit.upgrade_world import NEW, PLANES, etcd_result, inspection
@@ -197,4 +197,4 @@ def test_check_mode_schedules_only_the_plays_that_read() -> None:
 
 
 def test_an_empty_table_is_not_printed() -> None:
-    assert OperationPlan(lines=["Nothing to do.", Table(["HOST", "STEP"], [])]).text() == "Nothing to do."
+    assert OperationPlan(lines=["Nothing to do.", PlanTable(["HOST", "STEP"], [])]).text() == "Nothing to do."

@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import unmanaged_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import Workloads
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import WorkloadStatus
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.machines import (
     PoweredCluster,
     PoweredMachine,
@@ -258,7 +258,7 @@ def test_a_dead_worker_does_not_block_the_others_but_a_dead_load_balancer_does()
 
 def test_a_blocked_eviction_stops_the_plan() -> None:
     row = {"node": "w1", "pod": "a/b", "pdb": "a/b", "found": "no", "next": "Wait", "reason": "budget", "storage": ""}
-    assert found(plan_reboot(replace(cluster_of(), workloads=Workloads([row])), EVERYTHING)) == {("w1", "drain")}
+    assert found(plan_reboot(replace(cluster_of(), workloads=WorkloadStatus([row])), EVERYTHING)) == {("w1", "drain")}
 
 
 def test_a_shutdown_goes_from_the_workers_to_the_load_balancers() -> None:
