@@ -342,7 +342,7 @@ def test_certificates_that_expire_during_the_pause(tmp_path: Path) -> None:
     pem = text[text.index("-----BEGIN CERT") :]
     files = {f"/etc/kubernetes/pki/{name}.crt": pem for name in ("apiserver", "front-proxy-client")}
     cluster = cluster_of(cp1={"facts": {"upgrade": {"certificates": files}}})
-    assert plan_shutdown(cluster, CONFIRMED).lines[-1].startswith("The first certificate expires on")
+    assert plan_shutdown(cluster, CONFIRMED).text().splitlines()[-1].startswith("The first certificate expires on")
     later = replace(cluster, now=cluster.now + timedelta(days=40000))
     (finding,) = plan_startup(later).findings
     assert ("expired on" in finding.found, finding.found.endswith("and 1 more")) == (True, True)
