@@ -44,7 +44,7 @@
       ansible.builtin.import_tasks: tasks/removal/silence.yml
 
 - name: Remove the machines
-  ansible.builtin.import_playbook: removal.yml
+  ansible.builtin.import_playbook: phases/removal.yml
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
 

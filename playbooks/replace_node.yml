@@ -71,7 +71,7 @@
 # The plan chooses one of three turns for the removal. The first is for a machine that is rebuilt in place, or for an
 # external etcd member whose name the new one needs.
 - name: Remove the old machine first
-  ansible.builtin.import_playbook: removal.yml
+  ansible.builtin.import_playbook: phases/removal.yml
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
     removal_turn: first
@@ -94,7 +94,7 @@
       ansible.builtin.import_tasks: tasks/removal/silence.yml
 
 - name: Remove the old machine once the new one is prepared
-  ansible.builtin.import_playbook: removal.yml
+  ansible.builtin.import_playbook: phases/removal.yml
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
     removal_turn: middle
@@ -117,7 +117,7 @@
     verify_hosts: []
 
 - name: Remove the old machine once the new one has joined
-  ansible.builtin.import_playbook: removal.yml
+  ansible.builtin.import_playbook: phases/removal.yml
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
     removal_turn: last

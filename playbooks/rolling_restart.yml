@@ -53,7 +53,7 @@
       ansible.builtin.import_tasks: tasks/roll/plan.yml
 
 - name: Nodes | Restart the nodes one at a time
-  ansible.builtin.import_playbook: roll_nodes.yml
+  ansible.builtin.import_playbook: phases/roll_nodes.yml
   vars:
     roll_change: restart/node
     kube_control_plane_restart_pods: "{{ lookup('quorum.kubeadm.option', 'restart_pods') | quorum.kubeadm.as_list }}"

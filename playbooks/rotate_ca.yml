@@ -164,17 +164,17 @@
         api_down: true
 
 - name: Trust both keys
-  ansible.builtin.import_playbook: rotate_ca_stage.yml
+  ansible.builtin.import_playbook: phases/rotate_ca_stage.yml
   vars:
     rotate_ca_pass: trust
 
 - name: Sign with the new keys
-  ansible.builtin.import_playbook: rotate_ca_stage.yml
+  ansible.builtin.import_playbook: phases/rotate_ca_stage.yml
   vars:
     rotate_ca_pass: sign
 
 - name: Trust only one key
-  ansible.builtin.import_playbook: rotate_ca_stage.yml
+  ansible.builtin.import_playbook: phases/rotate_ca_stage.yml
   vars:
     rotate_ca_pass: drop
 

@@ -102,7 +102,7 @@
           summary: "{{ inventory_hostname }}:{{ __etcd_snapshot.path }}, revision {{ __etcd_snapshot.revision }}"
 
 - name: Nodes | Upgrade the nodes one at a time
-  ansible.builtin.import_playbook: roll_nodes.yml
+  ansible.builtin.import_playbook: phases/roll_nodes.yml
   vars:
     roll_change: "upgrade/{{ __inputs.role }}"
 

@@ -71,7 +71,7 @@
       changed_when: false # only verifies the bundle
 
 - name: Nodes | Upgrade the nodes one at a time
-  ansible.builtin.import_playbook: roll_nodes.yml
+  ansible.builtin.import_playbook: phases/roll_nodes.yml
   vars:
     roll_change: upgrade/containerd
 

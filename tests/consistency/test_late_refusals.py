@@ -47,7 +47,7 @@ def names(entries: list[dict[str, Any]], directory: Path) -> Iterator[str]:
 
 def planning_tasks(playbook: Path) -> set[str]:
     """The tasks of the first plays, up to the one that takes the run lock and builds the plan."""
-    if playbook.stem in ("removal", "roll_nodes", "site") or playbook.stem in LATER_PHASES:
+    if playbook.stem == "site" or playbook.stem in LATER_PHASES:
         return set()
     found: set[str] = set()
     for play in (play for play in load(playbook) if play.get("ansible.builtin.import_playbook") != "phases/start.yml"):

@@ -11,12 +11,12 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Nodes | Return the node to service
-      ansible.builtin.include_tasks: tasks/service/return.yml
+      ansible.builtin.include_tasks: ../tasks/service/return.yml
       vars:
         service_stops: [pods, api_server]
 
     - name: Nodes | Record that the node is finished
-      ansible.builtin.include_tasks: tasks/roll/record_return.yml
+      ansible.builtin.include_tasks: ../tasks/roll/record_return.yml
 
 - name: Control planes | Update one at a time
   hosts: "{{ groups['kube_upgrade_control_plane'] | default([]) }}"
@@ -36,7 +36,7 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Control planes | Update the control plane
-      ansible.builtin.include_tasks: tasks/roll/node.yml
+      ansible.builtin.include_tasks: ../tasks/roll/node.yml
 
 - name: Workers | Update in batches
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"
@@ -51,4 +51,4 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Workers | Update the workers of this batch
-      ansible.builtin.include_tasks: tasks/roll/node.yml
+      ansible.builtin.include_tasks: ../tasks/roll/node.yml

@@ -40,7 +40,7 @@
     service_stops: "{{ [] if __rotation.plan.outage else ['etcd'] }}"
   tasks:
     - name: Etcd | Take the member out of service
-      ansible.builtin.include_tasks: tasks/service/leave.yml
+      ansible.builtin.include_tasks: ../tasks/service/leave.yml
 
     - name: Etcd | Replace the files, and restart the member
       quorum.kubeadm.ca_rotation_host:
@@ -48,7 +48,7 @@
         part: etcd
 
     - name: Etcd | Return the member to service
-      ansible.builtin.include_tasks: tasks/service/return.yml
+      ansible.builtin.include_tasks: ../tasks/service/return.yml
 
 - name: Control planes | Restart one at a time
   hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_control_plane'] | default([]) }}"
@@ -62,7 +62,7 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Control planes | Take the control plane out of service
-      ansible.builtin.include_tasks: tasks/service/leave.yml
+      ansible.builtin.include_tasks: ../tasks/service/leave.yml
       when: __is_serving
 
     - name: Control planes | Replace the files, and restart the static pods
@@ -71,7 +71,7 @@
         part: control_plane
 
     - name: Control planes | Return the control plane to service
-      ansible.builtin.include_tasks: tasks/service/return.yml
+      ansible.builtin.include_tasks: ../tasks/service/return.yml
 
 # The kubelets come after all control planes, so that the tokens that they request for their pods have the right signer.
 - name: Kubelets | Restart the kubelets

@@ -5,7 +5,7 @@
 #   removal_turn   first, middle or last. The plays have hosts only if the plan has chosen this turn
 
 - name: Start | Leave the machines out of the layout
-  ansible.builtin.import_playbook: phases/layout.yml
+  ansible.builtin.import_playbook: layout.yml
 
 # Behind a jump host, a control plane calls the API, and so far it may have been the one that is leaving.
 - name: Start | Call the API from a control plane that stays
@@ -14,7 +14,7 @@
   any_errors_fatal: true
   tasks:
     - name: Start | Find the route to the API
-      ansible.builtin.include_tasks: tasks/cluster/api_route.yml
+      ansible.builtin.include_tasks: ../tasks/cluster/api_route.yml
       vars:
         api_route_hosts: "{{ __cluster.host_roles | list }}"
       when: kube_api_reached_from | default('localhost') in __removal.schedule.names
@@ -27,7 +27,7 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Drain | Take the node out of service
-      ansible.builtin.include_tasks: tasks/service/leave.yml
+      ansible.builtin.include_tasks: ../tasks/service/leave.yml
       vars:
         service_stops: [pods, api_server]
         service_balancers: "{{ __removal.schedule.balancers_to_drain[inventory_hostname] }}"
