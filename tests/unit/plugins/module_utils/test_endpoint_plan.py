@@ -110,7 +110,7 @@ def test_a_name_for_the_same_vip_leaves_nothing_to_retire() -> None:
     made = plan(cluster(), Endpoint(VIP, 6443, "api.example.com:6443", 100))
     assert made.values["last_record"] == {}
     assert made.values["servers"] == ["api.example.com:6443", OLD]
-    assert not any("flannel" in line for line in made.lines)
+    assert "flannel" not in made.text()
 
 
 def test_a_cluster_without_an_endpoint_gets_its_first_vip() -> None:
