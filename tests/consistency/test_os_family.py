@@ -41,6 +41,9 @@ def included(task: dict[str, Any], directory: Path) -> Iterator[Path]:
             # If the name is just a variable, use the names that the playbooks assign to it.
             parts = [part.get("vars") or {} for playbook in PLAYBOOKS for part in read(playbook)]
             names = [f"../{part[variable[1]]}.yml" for part in parts if variable[1] in part]
+        elif target == "../tasks/{{ roll_change }}.yml":
+            parts = [part for playbook in PLAYBOOKS for part in read(playbook) if "phases/roll.yml" in part.values()]
+            names = [f"../tasks/{part['vars']['roll_change']}.yml" for part in parts]
         elif target == "../tasks/{{ __preparation }}.yml":
             names = ["../tasks/site/prepare_{{ role }}.yml", "../tasks/software/load_images.yml"]
         patterns = [any_text(os.path.normpath(directory / name)) for name in names]
