@@ -206,3 +206,23 @@ def test_each_drain_waits_for_the_gates_and_a_closed_one_stops_the_run(tmp_path:
         if call.module in ("addon_gate", "kube_drain") and "state" not in call.arguments
     ]
     assert calls == [("addon_gate", ["cp2"]), ("kube_drain", "cp2"), ("addon_gate", ["w1"])], plays.output
+
+
+def test_check_mode_inspects_each_part_once(plays: Rehearsal) -> None:
+    plays.variables["kube_version"] = OLD
+    assert plays.play("rolling_restart", "--check") == 0, plays.output
+    assert sorted(call.host for call in plays.of("node_info")) == sorted(plays.world.hosts)
+    assert [call.host for call in plays.of("lb_backend")] == ["lb1", "lb2"]
+    assert (len(plays.of("cluster_info")), plays.of("etcd_info")) == (1, [])
+    assert "TASK [Verify" not in plays.output
+    assert "Read the pools and task files" not in plays.output
+
+
+def test_an_unreachable_load_balancer_is_reported_by_the_plan(plays: Rehearsal) -> None:
+    plays.variables["kube_version"] = OLD
+    for module in ("node_info", "lb_backend"):
+        plays.answers[module]["lb1"] = {"unreachable": True, "msg": "No route to host"}
+    assert plays.play("rolling_restart") != 0
+    assert "lb1: it does not respond: No route to host" in plays.output
+    assert "lb2:" not in plays.output.partition("reason(s) to stop")[2].partition("PLAY RECAP")[0]
+    assert plays.order() == []
