@@ -31,6 +31,11 @@ MEASURED = re.compile(r"\b(?:measured|in the lab|median|took|lasted|slower day)\
 SECONDS = re.compile(r"\d (?:ms|s|seconds|min|minutes)\b")
 
 
+def without_the_example(text: str) -> str:
+    """CONTRIBUTING.md builds a playbook that the collection does not have. test_new_operation_plays.py runs it."""
+    return re.sub(r"(?ms)^## A new rolling operation$.*?(?=^## )", "", text)
+
+
 def without_code(text: str) -> str:
     """The text with all code removed."""
     return re.sub(r"```.*?```", "", text, flags=re.DOTALL)

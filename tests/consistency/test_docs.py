@@ -45,7 +45,7 @@ def test_links_resolve(path: Path) -> None:
 
 @pytest.mark.parametrize("path", DOCUMENTS, ids=where)
 def test_named_playbooks_and_targets_exist(path: Path) -> None:
-    text = path.read_text()
+    text = pages.without_the_example(path.read_text())
     for name in re.findall(r"\bplaybooks/([\w-]+\.yml)", text):
         assert (ROOT / "playbooks" / name).exists(), f"{path.name} names playbooks/{name}"
     targets = set(re.findall(r"^([a-z0-9 -]+):", (ROOT / "Makefile").read_text(), re.MULTILINE))
@@ -56,7 +56,7 @@ def test_named_playbooks_and_targets_exist(path: Path) -> None:
 
 @pytest.mark.parametrize("path", DOCUMENTS, ids=where)
 def test_commands_work_as_printed(path: Path) -> None:
-    for command in pages.commands(path.read_text()):
+    for command in pages.commands(pages.without_the_example(path.read_text())):
         problems = list(pages.problems_of_command(command))
         assert not problems, f"{where(path)}: ansible-playbook {command}: {'; '.join(problems)}"
 
@@ -75,7 +75,7 @@ def test_bad_commands_are_found() -> None:
 
 @pytest.mark.parametrize("path", MANUAL, ids=where)
 def test_named_variables_exist_with_their_defaults(path: Path) -> None:
-    text = path.read_text()
+    text = pages.without_the_example(path.read_text())
     unknown = pages.unknown_names(text)
     assert not unknown, f"{where(path)} names {', '.join(sorted(unknown))}"
     wrong = list(pages.wrong_defaults(text))

@@ -130,7 +130,8 @@ def test_tasks_call_steps_through_the_step_action() -> None:
     all_tasks = [task for path in files if isinstance(load(path), list) for task in tasks(path)]
     called = {task["quorum.kubeadm.step"]["name"] for task in all_tasks if "quorum.kubeadm.step" in task}
     assert called
-    assert called <= set(STEPS)
+    # phases/plan.yml gets the name from the playbook that imports it.
+    assert called - {"{{ plan_step }}"} <= set(STEPS)
     assert not {key for task in all_tasks for key in task} & {f"quorum.kubeadm.{name}" for name in STEPS}
 
 

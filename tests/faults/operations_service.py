@@ -20,7 +20,7 @@ from tests.faults.operations_reboot import QUICKLY, REBOOT, cordoned, leftovers,
 from tests.faults.steps import StepAction, problem_of
 
 WORKERS, LAST, OTHERS = ["w1", "w2"], "cp1", ("cp2", "cp3")
-MANIFEST, MOVED = "/etc/kubernetes/manifests/kube-apiserver.yaml", "/root/kube-apiserver.yaml"
+MANIFEST, MOVED = "/etc/kubernetes/manifests/kube-apiserver.yaml", "/var/tmp/kube-apiserver.yaml"
 SECONDS = 600
 # The second control plane is out of HAProxy, and its components are restarting.
 RENEWING = Point("during a renewal", r"TASK .*renew \| Renew, restart, and compare", 8, nth=2)
