@@ -115,7 +115,7 @@ metrics:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - speeds up the other imports
+from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     API_PORT,
     ROLES,

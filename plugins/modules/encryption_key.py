@@ -103,7 +103,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - speeds up the other imports
+from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import host as encryption_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import (
     EncryptionConfig,

@@ -58,7 +58,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - speeds up the other imports
+from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.stored import StoredKeys, count_stored_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.options import OPTIONS, connector
