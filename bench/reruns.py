@@ -47,7 +47,8 @@ class Checkout:
 
     def run(self, kind: str, playbook: str, *arguments: str) -> dict[str, Any]:
         log = WORK / "reruns" / f"{kind.replace(' ', '-')}.log"
-        argv = [self.path / ".venv/bin/ansible-playbook", f"playbooks/{playbook}.yml", "-i", self.inventory, *arguments]
+        program = self.path / ".venv/bin/ansible-playbook"
+        argv = [str(program), f"playbooks/{playbook}.yml", "-i", str(self.inventory), *arguments]
         environment = {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_SSH_CONTROL_PATH_DIR": self.sockets}
         measured = timed(argv, log, environment, cwd=self.path)
         say(f"reruns: {kind} took {measured.wall:.1f} s, status {measured.status}")
