@@ -96,6 +96,8 @@ def last_api_server(site: Site) -> str:
             for name in OTHERS:
                 inside(site.settings, name, f"mv {MOVED} {MANIFEST}", check=False)
     wait_for("the other API servers", partial(others_are, site, ready=True), SECONDS, pause=2)
+    # Their kubelets use the local API server, so they may have missed their heartbeats.
+    site.kubectl("wait", "--for=condition=Ready", "node", "--all", f"--timeout={SECONDS}s")
     return "; ".join(filter(None, problems)) or problem_of(play(site, "last-api-server-resumed", *restart))
 
 
