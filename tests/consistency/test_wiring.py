@@ -138,3 +138,14 @@ def test_an_ignored_unreachable_host_does_not_end_the_play(path: Path) -> None:
 def test_no_step_gets_module_defaults(path: Path) -> None:
     """They would apply to every step of the play, and a task's own `args` would replace them."""
     assert not [task for task in tasks(load(path), {}) if "quorum.kubeadm.step" in task.get("module_defaults", {})]
+
+
+def test_no_task_file_is_shadowed_by_a_playbook() -> None:
+    """For a nested include, Ansible looks next to the running playbook before it has found the including file."""
+    shadowed = []
+    for path in (ROOT / "playbooks" / "tasks").rglob("*.yml"):
+        for name in re.findall(r"(?:import|include)_tasks: ([\w./]+)$", path.read_text(), re.MULTILINE):
+            candidates = {(base / name).resolve() for base in {playbook.parent for playbook in PLAYBOOKS}}
+            if any(other.exists() for other in candidates - {(path.parent / name).resolve()}):
+                shadowed.append(f"{name_of(path)}: {name}")
+    assert not shadowed, "rename the task file"

@@ -8,7 +8,7 @@
 #   service_etcd_urls     etcd's endpoints, if they differ from the inventory's
 #   service_balancers     the load balancers to drain the API server on, if some are known to be down
 - name: service | leave | Plan the maintenance
-  ansible.builtin.import_tasks: plan.yml
+  ansible.builtin.import_tasks: maintenance.yml
 
 - name: service | leave | Wait for the add-ons
   ansible.builtin.import_tasks: ../addons/gates.yml

@@ -7,7 +7,7 @@
 #   service_before_uncordon  a task file, relative to tasks/, to run once the node is stable
 #   service_keeps_silence    true if the playbook expires the silence later, with silence_end.yml
 - name: service | return | Plan the maintenance
-  ansible.builtin.import_tasks: plan.yml
+  ansible.builtin.import_tasks: maintenance.yml
 
 - name: service | return | Start keepalived on a machine that does not reboot
   quorum.kubeadm.machine_step:

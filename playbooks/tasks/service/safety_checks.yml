@@ -1,5 +1,5 @@
 ---
-# Stops unless the cluster can do without the parts that plan.yml has selected. Changes nothing.
+# Stops unless the cluster can do without the parts that maintenance.yml has selected. Changes nothing.
 - name: service | safety_checks | Check that it is safe to stop the control plane
   ansible.builtin.include_role:
     name: quorum.kubeadm.kube_control_plane

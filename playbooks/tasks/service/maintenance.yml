@@ -1,7 +1,7 @@
 ---
 # Registers as __service what it takes to stop these parts of the host. Changes nothing.
 #   service_stops, service_balancers   as for leave.yml
-- name: service | plan | Find out what the machine's roles require
+- name: service | maintenance | Find out what the machine's roles require
   quorum.kubeadm.step:
     name: maintenance_plan
     args:
