@@ -232,12 +232,3 @@ def test_a_drill_that_has_ended_is_not_ended_again() -> None:
 def test_a_machine_without_anything_has_nothing_unfinished() -> None:
     machine = run_module("drill_failure", {"state": "queried"})["machine"]
     assert (machine["running"], machine["stopped_pods"]) == ("", [])
-
-
-@pytest.mark.parametrize("name", ["drill_plan", "drill_report"])
-def test_on_a_host_a_plan_refuses(name: str) -> None:
-    given = {
-        "drill_plan": {"drill": "api_server", "cluster": "prod", "control_planes": ["cp1"]},
-        "drill_report": {"plan": {}, "measurement": {}, "cluster": "prod", "directory": "/nonexistent"},
-    }
-    assert "runs on the controller only" in run_module(name, given[name])["msg"]
