@@ -30,9 +30,7 @@
       {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
          | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
-    # Two variables, because each host's worker loads a template's filters even if it does not call them.
-    kube_preflight_addon_modules: "{{ __addon_modules if kube_addons else [] }}"
-    __addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
+    kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
     # The plan reads a value from the inventory for each host. This one is for the hosts that have none.
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   tasks:
