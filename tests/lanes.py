@@ -40,6 +40,8 @@ SANITY = (sys.executable, "-m", "tests.sanity")
 # These sanity tests are slow and largely overlap with ruff, mypy, yamllint and antsibull-docs.
 # They run in the system lane.
 SLOW_SANITY = ("ansible-doc", "import", "pep8", "pylint", "yamllint")
+# A part that times out has no summary. This prints the stack of a test that has run for five minutes.
+NAME_A_HANG = ("-o", "faulthandler_timeout=300")
 # pytest omits the reason from a summary line that is wider than the terminal.
 WIDE = {"COLUMNS": "300"}
 
@@ -115,10 +117,10 @@ def lint() -> list[Part]:
 
 def fast() -> list[Part]:
     """Long parts start first, so that short ones keep every core busy until the end."""
-    unit = pytest("tests/unit", f"--ignore={REHEARSALS}", "-m", "not system")
+    unit = pytest("tests/unit", f"--ignore={REHEARSALS}", "-m", "not system", *NAME_A_HANG)
     return [
         Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=40, env=WIDE),
-        Part("unit", "pytest", unit, minutes=30, env=WIDE),
+        Part("unit", "pytest", unit, minutes=40, env=WIDE),
         Part("consistency", "pytest", pytest("tests/consistency"), minutes=20, env=WIDE),
         *lint(),
         Part("docs", "mkdocs", ("mkdocs", "build", "--strict")),

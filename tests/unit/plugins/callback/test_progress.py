@@ -12,9 +12,13 @@ import select
 import signal
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 
 ROOT = Path(__file__).parents[4]
 HOSTS = """
@@ -85,9 +89,10 @@ class Playbook:
         self.environment |= {"ANSIBLE_PROGRESS_HEARTBEAT": "0"}
         self.environment.pop("PYTHONUNBUFFERED", None)
 
-    def start(self, plays: str, *words: str, terminal: int | None = None) -> subprocess.Popen[str]:
+    @contextmanager
+    def start(self, plays: str, *words: str, terminal: int | None = None) -> Iterator[subprocess.Popen[str]]:
         (self.folder / "play.yml").write_text(plays)
-        return subprocess.Popen(
+        with subprocess.Popen(
             [str(Path(sys.executable).parent / "ansible-playbook"), "-i", "hosts", "play.yml", *words],
             cwd=self.folder,
             env=self.environment,
@@ -95,12 +100,17 @@ class Playbook:
             stdout=subprocess.PIPE if terminal is None else terminal,
             stderr=subprocess.PIPE if terminal is None else terminal,
             text=True,
-        )
+        ) as process:
+            try:
+                yield process
+            finally:
+                # Popen would otherwise wait without a limit for a run that hangs.
+                process.kill()
 
     def run(self, plays: str, *words: str) -> tuple[int, list[str], str]:
         """Return the exit status, the stdout lines without their timestamps, and stderr."""
-        process = self.start(plays, *words)
-        out, err = process.communicate(timeout=300)
+        with self.start(plays, *words) as process:
+            out, err = process.communicate(timeout=300)
         assert "callback" not in err.lower(), err
         lines = [" ".join(re.sub(r"^ *\d+:\d\d ", "", line).split()) for line in out.splitlines()]
         return process.returncode, lines, err
@@ -190,6 +200,13 @@ def test_the_heartbeat_reaches_a_pipe_during_the_wait(playbook: Playbook) -> Non
     assert process.returncode == 0
 
 
+def is_running(pid: int) -> bool:
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
 def test_ctrl_c_prints_the_errors_that_were_held_back(playbook: Playbook) -> None:
     # h1 fails while h2 is still running. The warning shows that the callback has seen the failure.
     plays = """
@@ -200,13 +217,15 @@ def test_ctrl_c_prints_the_errors_that_were_held_back(playbook: Playbook) -> Non
           fails_or_waits: {wait: "{{ inventory_hostname == 'h2' }}"}
     """
     (playbook.folder / "library" / "fails_or_waits.py").write_text(
-        "import time\nfrom ansible.module_utils.basic import AnsibleModule\n"
-        "module = AnsibleModule({'wait': {'type': 'bool'}})\ntime.sleep(20 * module.params['wait'])\n"
-        "module.warn('seen')\nmodule.fail_json('It broke')\n"
+        "import os, time\nfrom ansible.module_utils.basic import AnsibleModule\n"
+        "module = AnsibleModule({'wait': {'type': 'bool'}})\ntime.sleep(120 * module.params['wait'])\n"
+        "module.warn(f'seen by worker {os.getsid(0)}')\nmodule.fail_json('It broke')\n"
     )
     with playbook.start(plays) as process:
         assert process.stderr is not None
-        next(line for line in process.stderr if "seen" in line)
+        worker = int(next(line for line in process.stderr if "seen by worker" in line).split()[-1])
+        # Ansible hangs if Ctrl-C kills a worker that has sent its result but still holds the lock of the result queue.
+        assert not polling.wait(lambda: is_running(worker), 60, 0.05)
         process.send_signal(signal.SIGINT)
         out, _err = process.communicate(timeout=300)
     assert "FAILED: Work (h1)\n        It broke" in out
@@ -230,13 +249,10 @@ def test_a_prompt_works_on_a_terminal(playbook: Playbook) -> None:
     ours, theirs = pty.openpty()
     with playbook.start(plays, terminal=theirs) as process:
         os.close(theirs)
-        try:
-            read_until(ours, b"Your word")
-            os.write(ours, b"yes\n")
-            seen = read_until(ours, b"no changes")
-            process.wait(timeout=300)
-        finally:
-            process.kill()
+        read_until(ours, b"Your word")
+        os.write(ours, b"yes\n")
+        seen = read_until(ours, b"no changes")
+        process.wait(timeout=300)
     os.close(ours)
     assert b"You said yes" in seen
     assert re.search(rb"\x1b\[[0-9;]+m *\d+:\d\d Finished", seen), "a terminal gets colors"
