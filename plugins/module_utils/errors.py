@@ -10,7 +10,7 @@ class KubeadmError(Exception):
     """Base class of all errors.
 
     what: what went wrong, in one sentence that begins with a capital letter. where: host, file or URL. found: the
-    cause, or the values that were found. next_step: what the user should do now, if possible a complete command.
+    cause, or the values that were found. next_step: what the user should do now: a NextStep, or plain advice.
     """
 
     def __init__(self, what: str, *, where: str = "", found: str = "", next_step: str = "") -> None:
@@ -33,10 +33,8 @@ class KubeadmError(Exception):
 
     def result(self) -> dict[str, object]:
         """The keyword arguments for fail_json: msg and the four parts under `error`."""
-        return {
-            "msg": str(self),
-            "error": {"what": self.what, "where": self.where, "found": self.found, "next": self.next_step},
-        }
+        parts = {"what": self.what, "where": self.where, "found": self.found, "next": str(self.next_step)}
+        return {"msg": str(self), "error": {**parts, **getattr(self.next_step, "action_entries", {})}}
 
 
 class InputError(KubeadmError):

@@ -5,7 +5,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass
+from typing import Any
+
+from .next_steps import read_step, step_entries
 
 FATAL = "fatal"
 WARNING = "warning"
@@ -21,10 +25,15 @@ class Finding:
     # `fatal` stops the run before anything changes.
     level: str
     found: str
+    # A NextStep, or plain advice.
     next_step: str
 
-    def as_dict(self) -> dict[str, str]:
-        return asdict(self)
+    def as_dict(self) -> dict[str, Any]:
+        return {**asdict(self), **step_entries(self.next_step)}
+
+    @classmethod
+    def from_dict(cls, entries: Mapping[str, Any]) -> Finding:
+        return cls(entries["host"], entries["check"], entries["level"], entries["found"], read_step(entries))
 
 
 def fatal(host: str, check: str, found: str, next_step: str) -> Finding:

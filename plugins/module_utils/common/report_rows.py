@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Any
+
+from .next_steps import step_entries
 
 COLUMNS = ("check", "subject", "status", "found", "next_step")
 NAMES_SHOWN = 8
@@ -23,8 +26,8 @@ class Row:
     next_step: str = ""
     patience: float = 0.0
 
-    def result(self) -> dict[str, str]:
-        return {key: getattr(self, key) for key in COLUMNS}
+    def result(self) -> dict[str, Any]:
+        return {**{key: getattr(self, key) for key in COLUMNS}, **step_entries(self.next_step)}
 
 
 def counted(number: int, noun: str) -> str:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
+from ..common.next_steps import read_step
 from ..errors import KubeadmError
 from .https import HttpsTransport, Request, Response, SendError, tls_context
 from .kubeconfig import load
@@ -59,8 +60,8 @@ class RelayTransport:
         )
         if result.get("failed"):
             error = dict(result.get("error") or {"what": result.get("msg") or "The request could not be relayed"})
-            step = error.pop("next", "")
-            raise KubeadmError(str(error.pop("what")), next_step=step, **error)
+            where, found = error.get("where", ""), error.get("found", "")
+            raise KubeadmError(str(error["what"]), where=where, found=found, next_step=read_step(error, "next"))
         if "send_error" in result:
             raise SendError(result["send_error"]["reason"], result["send_error"]["certificate"])
         return Response(result["status"], result["reason"], base64.b64decode(result["content"]), result["headers"])

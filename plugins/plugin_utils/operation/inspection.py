@@ -72,7 +72,7 @@ class Inspection:
             workloads=WorkloadStatus(
                 blocked_pods=self.blocked_pods,
                 addons=self.addons.get("installed") or (),
-                gates=[Finding(**finding) for finding in self.addons.get("findings") or ()],
+                gates=[Finding.from_dict(finding) for finding in self.addons.get("findings") or ()],
                 webhooks=webhook_findings(cluster.get("blocking_webhooks") or ()),
             ),
             vip=first(self.vip) if self.vip else "",

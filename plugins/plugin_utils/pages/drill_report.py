@@ -38,7 +38,7 @@ class Box:
 
 
 @dataclass(frozen=True)
-class Wait:
+class WaitBar:
     """The longest client wait in one phase, with its chart."""
 
     phase: str
@@ -77,7 +77,7 @@ def _color(measured: float, expected: float) -> str:
     return "bad" if measured > expected else "good"
 
 
-def _waits(drill: Drill) -> list[Wait]:
+def _waits(drill: Drill) -> list[WaitBar]:
     """Draw each measured wait as a bar, and the expected maximum as a line across it."""
     phases, limits = drill["measurement"]["phases"], drill["plan"]["expected"]
     rows = [
@@ -88,7 +88,7 @@ def _waits(drill: Drill) -> list[Wait]:
     waits = []
     for name, gap, expected in rows:
         measured = Box(_color(gap, expected), 0, 3, gap * scale, 4)
-        waits.append(Wait(name, gap, expected, [measured, Box("mark", expected * scale - 0.2, 0, 0.4, 10)]))
+        waits.append(WaitBar(name, gap, expected, [measured, Box("mark", expected * scale - 0.2, 0, 0.4, 10)]))
     return waits
 
 

@@ -60,7 +60,9 @@ class Step(PlanAction):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        invalid = [Finding(**one) for one in options["plan"]["findings"] if (one["check"], one["level"]) == INVALID]
+        invalid = [
+            Finding.from_dict(one) for one in options["plan"]["findings"] if (one["check"], one["level"]) == INVALID
+        ]
         if invalid:
             return {"failed": True, "msg": failure_text(invalid)}
         layout, hosts = options["cluster"], [str(name) for name in task_vars["ansible_play_hosts_all"]]

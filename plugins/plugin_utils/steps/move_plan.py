@@ -69,7 +69,7 @@ def read_facts(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Move
         status=MoveStatus(**status) if status else None,
         nodes=nodes if cluster else None,
         etcd=Cluster(tuple(map(Member.from_dict, etcd["members"]))) if etcd else None,
-        preflight=[Finding(**one) for one in site["findings"]],
+        preflight=[Finding.from_dict(one) for one in site["findings"]],
         joining=site["plan"]["joined"],
         blocked=options["drains"],
     )
