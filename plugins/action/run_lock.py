@@ -64,6 +64,7 @@ def lock_job(given: dict[str, Any]) -> dict[str, Any]:
         "kubeconfig": os.path.abspath(given["kubeconfig"]) if given["kubeconfig"] else "",
         "run_kubeconfig": run_kubeconfig.path() if given["kubeconfig"] else "",
         "relays": given["relays"],
+        "repairs_credentials": given["playbook"] in run_lock.REPAIRS_CREDENTIALS,
         "endpoints": given["endpoints"],
         "locks": locks_directory(),
         "state": state_directory(),

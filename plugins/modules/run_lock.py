@@ -17,7 +17,7 @@ description:
     within seconds and names that run. One task per run is enough.
   - The lock consists of the C(kube-system/quorum-kubeadm) Lease and a per-user, per-cluster file lock on the
     controller. The Lease is renewed every 10 seconds and expires after 30. While no API server responds, only the file
-    lock is held, and the Lease is taken as soon as one does.
+    lock is held, and the Lease is taken as soon as one does. If the API rejects the credentials, the task fails.
   - A separate process on the controller holds the lock and releases it when the run exits. If that process is killed,
     the Lease expires automatically.
   - From then on, every module in this collection that makes changes first checks that the lock was confirmed within the

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import http.client
 import json
 import os
 import signal
@@ -18,17 +19,19 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import lock_process
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import state as run_state
-from tests.integration.servers import LOOPBACK, Cluster
+from tests.integration.servers import LOOPBACK, Cluster, client_context, free_port, start_cluster, start_etcd
 from tests.integration.support import COLLECTIONS
 
 PAIRS = 30
@@ -180,3 +183,35 @@ def test_a_refused_run_releases_the_lease_although_other_endpoints_are_dead(
         dead = [f"https://{LOOPBACK}:{one.getsockname()[1]}" for one in silent]
         refuse(controllers, tmp_path, [*dead, controllers.cluster.url])
         assert controllers.is_free(2)
+
+
+def test_a_user_without_a_role_is_told_from_an_api_server_without_etcd(tmp_path: Path) -> None:
+    with ExitStack() as stack:
+        etcd = start_etcd(tmp_path)
+        stack.callback(etcd.server.stop)
+        etcd_context = client_context(etcd.ca, etcd.client)
+        etcd.server.wait(etcd_context, "/health")
+        (tmp_path / "api").mkdir()
+        cluster = start_cluster(tmp_path / "api", etcd)
+        stack.callback(cluster.server.stop)
+        cluster.server.wait(client_context(cluster.authority.pair, cluster.admin), "/readyz")
+        user = cluster.kubeconfig("alice.conf", client=cluster.authority.issue("alice", "alice"))
+        api = open_api({"kubeconfig": str(user), "endpoints": [], "timeout": 0}, dry_run=True)
+        with pytest.raises(ApiError, match="403 Forbidden"):
+            run_lease.read_holder(api)
+
+        # A second voter that never starts takes the quorum away.
+        connection = http.client.HTTPSConnection(LOOPBACK, urlsplit(etcd.url).port, timeout=30, context=etcd_context)
+        stack.callback(connection.close)
+        peer = {"peerURLs": [f"https://{LOOPBACK}:{free_port()}"]}
+        connection.request("POST", "/v3/cluster/member/add", json.dumps(peer))
+        assert connection.getresponse().status == 200
+        cluster.server.process.kill()
+        stack.callback(cluster.server.again().stop)
+
+        def other_problem() -> str:
+            with pytest.raises(UnreachableError) as raised:
+                run_lease.read_holder(api)
+            return "" if "RBAC rules from etcd" in raised.value.found else raised.value.found
+
+        assert polling.wait(other_problem, 120) == ""

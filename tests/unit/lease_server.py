@@ -25,7 +25,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import R
 from tests.unit.doubles.api import reply
 from tests.unit.lease_api import LeaseApi
 
-TOKEN = "the-administrators-token"
+TOKEN, RESTRICTED_TOKEN = "the-administrators-token", "a-token-without-a-role"
+DENIED = reply(403, {"message": 'leases is forbidden: User "alice" cannot get resource "leases"'})
 
 
 def server_certificate(path: Path) -> bytes:
@@ -51,7 +52,9 @@ class LeaseHandler(BaseHTTPRequestHandler):
     def answer(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         response = reply(401)
-        if self.headers.get("Authorization") == f"Bearer {TOKEN}":
+        if self.headers.get("Authorization") == f"Bearer {RESTRICTED_TOKEN}":
+            response = reply(200) if self.path == "/version" else DENIED
+        elif self.headers.get("Authorization") == f"Bearer {TOKEN}":
             response = self.server.store.send(
                 self.server.url, Request(self.command, self.path, body, dict(self.headers))
             )

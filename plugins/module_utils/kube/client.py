@@ -17,6 +17,7 @@ from email.utils import parsedate_to_datetime
 from typing import Any, Protocol
 from urllib.parse import quote, urlencode, urlsplit
 
+from ..common.next_steps import NextStep, Playbook
 from ..errors import ApiError, InputError, UnreachableError
 from . import admission, json_text
 from .discovery import Discovery, Resource
@@ -29,6 +30,9 @@ MERGE = "application/merge-patch+json"
 APPLY = "application/apply-patch+yaml"
 # These mean that the API server is starting or overloaded, or that etcd has just changed leader.
 TRANSIENT = frozenset({429, 500, 502, 503, 504})
+# These mean that the credentials are invalid, or lack a permission.
+REJECTED = frozenset({401, 403})
+WITHOUT_ETCD = "it denies every request, because it has not been able to read its RBAC rules from etcd"
 TOKEN_TYPE = "bootstrap.kubernetes.io/token"  # noqa: S105 - a type name, not a secret
 PAGE_SIZE = "500"
 FIRST_PAUSE, LONGEST_PAUSE = 0.2, 2.0
@@ -207,8 +211,7 @@ class KubeApi:
         transient = None
         for url in list(self._endpoints):
             try:
-                base = urlsplit(url).path
-                answer = self._transport.send(url, replace(request, target=base + request.target) if base else request)
+                answer = self._send(url, request)
             except SendError as exc:
                 self._failures[url] = exc
                 continue
@@ -221,10 +224,25 @@ class KubeApi:
             transient = answer
         return transient
 
+    def _send(self, url: str, request: Request) -> Response:
+        """An API server that has started without etcd denies the administrator too. It counts as down."""
+        base = urlsplit(url).path
+        request = replace(request, target=base + request.target)
+        answer = self._transport.send(url, request)
+        if not _is_denied(answer):
+            return answer
+        # Kubernetes' built-in roles let every user read this path.
+        if _is_denied(self._transport.send(url, Request("GET", f"{base}/version", None, request.headers))):
+            raise SendError(WITHOUT_ETCD)
+        # The server may have read its rules between the two requests.
+        return self._transport.send(url, request)
+
     def _unreachable(self) -> UnreachableError:
         found = "; ".join(f"{url}: {failure.reason}" for url, failure in self._failures.items())
         if any(failure.certificate for failure in self._failures.values()):
             advice = "Check the address: a certificate from another CA means another cluster, or not an API server"
+        elif any(failure.reason == WITHOUT_ETCD for failure in self._failures.values()):
+            advice = NextStep("The kubeconfig is not the cause. Find out why etcd is down: ", Playbook("verify"))
         else:
             advice = (
                 "Check that an API server is running and can be reached from here. If this machine cannot reach it, "
@@ -267,6 +285,11 @@ def node_path(name: str = "") -> str:
 def token_secrets(api: KubeApi) -> list[Object]:
     """The Secrets of all bootstrap tokens."""
     return api.list(secret_path(), {"fieldSelector": f"type={TOKEN_TYPE}"})
+
+
+def _is_denied(response: Response) -> bool:
+    """Whether authorization has denied a known user. Admission answers 403 too, with other words."""
+    return response.status == 403 and b"forbidden: User" in response.body and b"system:anonymous" not in response.body
 
 
 def _endpoint(url: str) -> str:

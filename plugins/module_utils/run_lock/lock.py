@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
+from ..common.next_steps import THEN_RERUN, Manual, NextStep, Playbook
 from ..common.times import format_micro_time, format_time, try_parse_time
-from ..errors import RefusedError
+from ..errors import ApiError, RefusedError
 
 NAMESPACE, NAME = "kube-system", "quorum-kubeadm"
 PLAYBOOK_ANNOTATION = "quorum.kubeadm/playbook"
@@ -25,6 +26,17 @@ LOCK_FILE_SECONDS = 1800
 ACQUIRED, RENEWED, TAKEN_OVER, REFUSED, LOST = "acquired", "renewed", "taken over", "refused", "lost"
 # The lock has three levels: a file lock on the controller, that plus lock files on hosts, or the Lease.
 CONTROLLER, LOCK_FILES, LEASE = "controller", "claims", "lease"
+# These playbooks create, replace or delete admin.conf, so they must run while the API rejects that of every control
+# plane. They lock the hosts with files instead.
+REPAIRS_CREDENTIALS = (
+    "recover_quorum",
+    "renew_certificates",
+    "reset",
+    "restore_cluster",
+    "restore_etcd",
+    "rotate_ca",
+    "site",
+)
 Object = dict[str, Any]
 
 
@@ -151,6 +163,23 @@ def refused_error(holder: LockHolder, where: str, next_step: str) -> RefusedErro
         where=where,
         found=str(holder),
         next_step=next_step,
+    )
+
+
+def rejected_error(error: ApiError) -> RefusedError:
+    if error.status == 401:
+        step = NextStep("If admin.conf has expired on the control planes, renew it: ", Playbook("renew_certificates"))
+    else:
+        step = NextStep(
+            Manual("Make sure that a control plane is reachable, and that its admin.conf has cluster-admin"),
+            ", ",
+            THEN_RERUN,
+        )
+    return RefusedError(
+        "The API rejects this run's credentials, so it cannot take the cluster lock. Nothing was changed",
+        where=error.where,
+        found=f"status {error.status}: {error.found}",
+        next_step=step,
     )
 
 

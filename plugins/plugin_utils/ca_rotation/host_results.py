@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from collections import ChainMap
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
@@ -13,7 +12,9 @@ from typing import Any
 
 from ...module_utils.ca_rotation.facts import ClusterObjects, RotationFacts, RotationMachine
 from ...module_utils.ca_rotation.record import FINISH, PREPARE, parse_record
+from ...module_utils.ca_rotation.slots import slots_of
 from ...module_utils.certificates.own_ca_variables import VARIABLES
+from ...module_utils.common.x509 import names_of
 from ..actions.host_results import result_of, untemplated
 from ..actions.plain_values import plain
 from ..actions.registers import CA_ROTATION_STATE
@@ -48,4 +49,15 @@ def read_own_cas(
     for subject, names in VARIABLES.items():
         source = hostvars[facts.holders(subject)[0].name] if subject in subjects and facts.holders(subject) else {}
         values |= {name: source.get(name) or "" for name in (names.cert, names.key, names.chain) if name}
-    return own_cas(ChainMap(values, hostvars[facts.machines[0].name]), now)
+    return own_cas(values, now, {subject: _certified_names(facts, subject) for subject in VARIABLES})
+
+
+def _certified_names(facts: RotationFacts, subject: str) -> list[str]:
+    """The DNS names and addresses in all certificates that the new CA will reissue."""
+    certificates = [
+        machine.files.get(slot.path, {}).get("cert", "")
+        for machine in facts.machines
+        for slot in slots_of(machine.roles)
+        if slot.subject == subject
+    ]
+    return sorted({name for certificate in certificates for name in names_of(certificate)})

@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 
 from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
-from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
@@ -27,7 +27,7 @@ from ...module_utils.common import addresses
 from ...module_utils.common.input_types import as_names
 from ...module_utils.common.times import format_minute
 from ...module_utils.common.user_text import pem
-from ...module_utils.common.x509 import same_ca
+from ...module_utils.common.x509 import public_key_info, same_ca
 from ...module_utils.errors import InputError
 from . import issue
 from .issue import KeyPair
@@ -66,12 +66,17 @@ class SuppliedCa:
         return OwnCa(issue.self_signed(self.pair), "".join(_pem(one) for one in self.path if not _is_root(one)))
 
 
-def own_cas(variables: Mapping[str, Any], now: datetime) -> dict[str, OwnCa]:
-    """The CAs in a host's templated variables, by purpose. Raises InputError if one is unsuitable as a new CA."""
+def own_cas(
+    variables: Mapping[str, Any], now: datetime, names: Mapping[str, Collection[str]] | None = None
+) -> dict[str, OwnCa]:
+    """The CAs in a host's templated variables, by purpose. Raises InputError if one is unsuitable as a new CA.
+
+    names: by purpose, the DNS names and addresses that the CA must permit. By default, those of this host.
+    """
     supplied = {purpose: ca for purpose in VARIABLES if (ca := read_ca(purpose, variables))}
     check_distinct(supplied.values())
     for ca in supplied.values():
-        check_suitable(ca, now, required_names(ca.purpose, variables))
+        check_suitable(ca, now, required_names(ca.purpose, variables) if names is None else names[ca.purpose])
     return {purpose: ca.installed() for purpose, ca in supplied.items()}
 
 
@@ -133,6 +138,7 @@ def check_suitable(ca: SuppliedCa, now: datetime, names: Collection[str]) -> Non
             _authority_problem(certificate, depth, needs_key_usage=ca.purpose == "ca" and depth == 0)
             or _validity_problem(certificate, now, MINIMUM_LIFETIME if depth == 0 else timedelta(0))
             or _usage_problem(certificate, USAGES[ca.purpose])
+            or _encoding_problem(certificate, depth)
         )
         if problem:
             raise _unsuitable(ca, depth, *problem)
@@ -314,6 +320,24 @@ def _usage_problem(certificate: x509.Certificate, needed: Sequence[x509.ObjectId
             f"has extended key usages without {missing}",
             f"Request a CA with {missing}, or without extended key usages",
         )
+    return None
+
+
+def _encoding_problem(certificate: x509.Certificate, depth: int) -> tuple[str, str] | None:
+    """What Go cannot parse or verify. The root above an intermediate CA is never installed, so it may have these."""
+    is_root = _is_root(certificate)
+    if depth and is_root:
+        return None
+    der = certificate.public_bytes(serialization.Encoding.DER)
+    usual = certificate.public_key().public_bytes(
+        serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo
+    )
+    if public_key_info(der) != usual:
+        return "has an RSA-PSS key or explicit curve parameters", "Request a CA with a plain RSA key or a named curve"
+    if certificate.serial_number < 0:
+        return "has a negative serial number", "Have its issuer reissue it with a positive one"
+    if not is_root and isinstance(certificate.signature_hash_algorithm, (hashes.SHA1, hashes.MD5)):
+        return "is signed with SHA-1 or MD5", "Have its issuer reissue it with SHA-256"
     return None
 
 

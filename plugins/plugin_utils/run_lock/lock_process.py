@@ -23,8 +23,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import (
+    ApiError,
+    CommandError,
+    KubeadmError,
+    RefusedError,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import REJECTED, KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import (
@@ -82,6 +87,12 @@ class LockJob:
     run_kubeconfig: str = ""  # replaces `kubeconfig` while it exists
     # The hosts that relay the requests instead (see lock_relay). Their connection options may contain passwords.
     relays: list[dict[str, Any]] = field(default_factory=list, repr=False)
+    repairs_credentials: bool = False  # see REPAIRS_CREDENTIALS
+
+    def is_stopped_by(self, error: ApiError) -> bool:
+        """A rejection is not an outage: the API is up, so another run may hold the Lease."""
+        uses_admin_conf = bool(self.relays) or os.path.exists(self.run_kubeconfig)
+        return error.status in REJECTED and not (self.repairs_credentials and uses_admin_conf)
 
     def has_credentials(self) -> bool:
         return bool(self.relays) or any(os.path.exists(path) for path in (self.run_kubeconfig, self.kubeconfig))
@@ -126,6 +137,8 @@ class LockProcess:
             # The cluster does not exist yet.
             self._confirmed = self._clock()
         except KubeadmError as exc:
+            if isinstance(exc, ApiError) and job.is_stopped_by(exc):
+                raise run_lock.rejected_error(exc) from exc
             self._confirmed = self._clock()
             warning = f"Until the API responds, the lock is only valid on this controller. {exc}"
         return {**self._write(), "warning": warning}
@@ -139,9 +152,10 @@ class LockProcess:
             self._confirm()
         except RefusedError:
             raise
-        except KubeadmError:
+        except KubeadmError as exc:
             has_lock_files = run_state.has_lock_files(self._job.state)
-            if self._level == LEASE and not has_lock_files:
+            is_rejected = isinstance(exc, ApiError) and self._job.is_stopped_by(exc)
+            if (self._level == LEASE or is_rejected) and not has_lock_files:
                 return
             # The flock is still held, and any other run that cannot reach the API will find the lock files.
             self._level, self._confirmed = LOCK_FILES if has_lock_files else CONTROLLER, self._clock()

@@ -24,8 +24,8 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import become_loader, connection_loader, init_plugin_loader
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import REJECTED, KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.relay import RelayTransport
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_client import NoCredentialsError
@@ -140,26 +140,33 @@ class RelayClients:
     def _relay(self, request: dict[str, Any]) -> Mapping[str, Any]:
         code = base64.b64encode(build_program("kube.relay")).decode()
         program = PROGRAM.format(request=json.dumps(request), code=code, package=DOTTED, prefix=PREFIX)
-        problems = {}
+        problems, rejection = {}, None
         for host in list(self._hosts) if time.monotonic() >= self._no_credentials_until else []:
             try:
                 result = self._ask(host, program)
             except (AnsibleError, OSError, ValueError) as exc:
                 result, problems[host["name"]] = None, " ".join(str(exc).split())
-            if not result or "send_error" in result:
-                # This also moves on from a host that is cut off from the API servers.
+            is_rejected = bool(result and result.get("status") in REJECTED)
+            if not result or "send_error" in result or is_rejected:
+                # This also moves on from a host that is cut off from the API servers, or has an outdated admin.conf.
                 self._hosts.append(self._hosts.pop(0))
-            if result:
+            if result and not is_rejected:
                 return result
+            rejection = result or rejection
+        if rejection:
+            return rejection
+        raise self._failure(problems, request["kubeconfig"])
+
+    def _failure(self, problems: Mapping[str, str], kubeconfig: str) -> KubeadmError:
         if problems:
-            raise UnreachableError(
+            return UnreachableError(
                 "No control plane can relay the request",
                 found="; ".join(f"{name}: {problem}" for name, problem in problems.items()),
                 next_step="Check that Ansible can connect to a control plane and become root there",
             )
         if time.monotonic() >= self._no_credentials_until:
             self._no_credentials_until = time.monotonic() + NO_CREDENTIALS_SECONDS
-        raise NoCredentialsError("No control plane has a kubeconfig", where=request["kubeconfig"])
+        return NoCredentialsError("No control plane has a kubeconfig", where=kubeconfig)
 
     def _ask(self, host: Mapping[str, Any], program: str) -> Mapping[str, Any] | None:
         """The result of send_request, or None if the host has no kubeconfig."""

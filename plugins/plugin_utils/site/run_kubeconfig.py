@@ -37,6 +37,7 @@ except OSError:
         os.unlink(path)
 """
 JANITOR_DELAY_SECONDS = 6.0
+REJECTIONS = {401: "its credentials have expired or were rejected", 403: "its user is not a cluster administrator"}
 
 
 def path() -> str:
@@ -57,7 +58,7 @@ def unless_read_only(default: str) -> str:
 
 
 def problem(kubeconfig: str, endpoints: Sequence[str]) -> str:
-    """Why the file is of no use, or "". It passes if the API is down, or if its user merely lacks a permission."""
+    """Why the file is of no use, or "". It passes if the API is down."""
     try:
         api = open_api({"kubeconfig": kubeconfig, "endpoints": endpoints, "timeout": 0}, dry_run=True)
         if endpoints:
@@ -65,7 +66,7 @@ def problem(kubeconfig: str, endpoints: Sequence[str]) -> str:
     except InputError as exc:
         return exc.what[0].lower() + exc.what[1:]
     except ApiError as exc:
-        return "its credentials have expired or were rejected" if exc.status == 401 else ""
+        return REJECTIONS.get(exc.status, "")
     except UnreachableError as exc:
         return "it does not trust the API server's certificate" if "is not trusted" in exc.found else ""
     return ""

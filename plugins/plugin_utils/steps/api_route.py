@@ -16,7 +16,7 @@ Options:
 
 Results:
     reached: Whether one of the machines has answered.
-    needs_credentials: Whether `kubeconfig` is missing, unreadable, expired or for another cluster.
+    needs_credentials: Whether `kubeconfig` is missing, unreadable, rejected or for another cluster.
 """
 
 from __future__ import annotations

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import RunIdentity
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
-from tests.unit.lease_server import TOKEN, LeaseServer, lease_server, server_certificate
+from tests.unit.lease_server import DENIED, RESTRICTED_TOKEN, TOKEN, LeaseServer, lease_server, server_certificate
 from tests.unit.plugins.action.test_run_lock import Controller
 
 SHOW = {"name": "Show", "ansible.builtin.debug": {"msg": "level={{ lock.level }}"}}
@@ -92,8 +92,11 @@ def test_only_credentials_that_cannot_work_are_replaced(tmp_path: Path, server: 
     assert problem(path) == problem(path, "") == "the kubeconfig cannot be read"
     assert problem(server.kubeconfig(path)) == ""
     assert "expired" in problem(server.kubeconfig(path, "old"))
+    assert "not a cluster administrator" in problem(server.kubeconfig(path, RESTRICTED_TOKEN))
     assert problem(path, "") == "", "behind a jump host, the file is not tested"
     assert "does not trust" in problem(server.kubeconfig(path, ca_pem=server_certificate(tmp_path / "other.pem")))
+    server.store.on("*", DENIED)
+    assert problem(server.kubeconfig(path)) == "", "the API server has started without etcd"
     server.shutdown()
     server.server_close()
     assert problem(server.kubeconfig(path)) == "", "the API is down"

@@ -19,11 +19,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, PKI
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_info import read
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.keyring import check_targets
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.own_ca import OwnCa
+from tests import company_ca
 from tests.unit.rotation_world import World, certificate, encoded, token
 
 
@@ -154,3 +155,14 @@ def test_a_ca_that_cannot_cross_sign_is_announced_and_an_extension_lifts_that():
     ca = certificate("ca", path_length=0)
     assert [one.level for one in check_targets("rotate", {"ca": ca.cert}, {})] == ["warning"]
     assert not list(check_targets("rotate", {"ca": issue.self_signed(ca, datetime.now(UTC)).cert}, {}))
+
+
+def test_name_constraints_must_permit_the_names_in_every_hosts_certificates(tmp_path):
+    constraints = x509.NameConstraints(None, [x509.DNSName("cp2")])
+    own = company_ca.issued("Kubernetes", extensions=[*company_ca.CA_EXTENSIONS, constraints])
+    world = World(tmp_path, variables={"kube_ca_cert": own.cert, "kube_ca_key": own.key})
+    issuer = company_ca.Issued.from_pem(world.cas["ca"].cert, world.cas["ca"].key)
+    served = company_ca.issued("api", issuer, extensions=[x509.SubjectAlternativeName([x509.DNSName("cp2")])])
+    world.machines["cp2"].put(slots.API_CERTIFICATE, served.cert)
+    with pytest.raises(InputError, match="exclude cp2"):
+        world.run()

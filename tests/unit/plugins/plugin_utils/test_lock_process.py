@@ -25,7 +25,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock impor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import controller_lock, lock_process
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import state as run_state
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_process import LockJob, LockProcess
+from tests.unit.doubles.api import reply
 from tests.unit.lease_api import LeaseApi
+from tests.unit.lease_server import DENIED
 
 CLUSTER = "https://192.0.2.100:6443"
 BOB = RunIdentity("bob@ci:20:bbbb", "upgrade.yml")
@@ -95,6 +97,41 @@ def test_the_lease_of_another_run_refuses_it_and_leaves_no_state(world: Controll
         world.keeper().acquire()
     assert caught.value.where == f"Lease kube-system/quorum-kubeadm, {CLUSTER}"
     assert world.require() is None
+
+
+@pytest.mark.parametrize("status", [401, 403])
+@pytest.mark.parametrize(("repairs", "is_admin_conf"), [(False, False), (False, True), (True, False)])
+def test_a_rejected_credential_stops_the_run(
+    world: Controller, status: int, repairs: bool, is_admin_conf: bool
+) -> None:
+    world.begin()
+    world.api.on("* /apis/*", DENIED if status == 403 else reply(401))
+    keeper = world.keeper(repairs_credentials=repairs, run_kubeconfig=str(world.kubeconfig) * is_admin_conf)
+    with pytest.raises(RefusedError, match=f"rejects this run's credentials.*status {status}"):
+        keeper.acquire()
+    assert world.require() is None
+
+
+def test_an_expired_admin_conf_does_not_stop_its_renewal(world: Controller) -> None:
+    world.begin()
+    world.api.on("*", reply(401))
+    held = world.keeper(repairs_credentials=True, run_kubeconfig=str(world.kubeconfig)).acquire()
+    assert (held["level"], "only valid on this controller" in held["warning"]) == ("controller", True)
+
+
+def test_an_api_server_without_etcd_is_an_outage_until_it_rejects_only_this_run(world: Controller) -> None:
+    world.begin()
+    world.api.on("*", DENIED)
+    keeper = world.keeper()
+    assert "The kubeconfig is not the cause" in keeper.acquire()["warning"]
+    world.wait(TRUST_SECONDS)
+    keeper.renew()
+    assert world.require()
+    world.api.on("GET /version", {})
+    world.wait(TRUST_SECONDS)
+    keeper.renew()
+    with pytest.raises(RefusedError, match="lost the cluster lock"):
+        world.require()
 
 
 def gone(host: str = "") -> str:

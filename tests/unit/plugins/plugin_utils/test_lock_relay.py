@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import loc
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_client import NoCredentialsError
 
 ANSWER = {"status": 200, "reason": "OK", "headers": {}, "content": "e30="}
+REJECTED = {**ANSWER, "status": 401}
 CUT_OFF = {"send_error": {"reason": "no answer in time", "certificate": False}}
 
 
@@ -36,7 +37,9 @@ def client(asked: list[str], seconds: float = 30, **hosts: Callable[[], Any]) ->
     return lock_relay.RelayClients([{"name": name} for name in hosts], "/admin.conf", endpoints, run, seconds).open()
 
 
-@pytest.mark.parametrize("first", [down, lambda: None, lambda: CUT_OFF], ids=["down", "fresh", "cut off"])
+@pytest.mark.parametrize(
+    "first", [down, lambda: None, lambda: CUT_OFF, lambda: REJECTED], ids=["down", "fresh", "cut off", "rejected"]
+)
 def test_the_next_host_takes_over_and_stays_first(first: Callable[[], Any]) -> None:
     asked: list[str] = []
     api = client(asked, cp1=first, cp2=lambda: ANSWER)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ipaddress
+import subprocess
 from collections.abc import Callable
 from datetime import datetime, timezone
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -150,3 +152,33 @@ def test_an_unsuitable_ca_is_refused_without_quoting_it(words: str) -> None:
 
 def test_a_ca_that_was_reissued_with_its_key_is_the_same_ca() -> None:
     assert same_ca(COMPANY.root.cert, issued("Renamed", key=COMPANY.root.private).cert)
+
+
+NAMED_CURVE = "EC -pkeyopt ec_paramgen_curve:P-256"
+
+
+@pytest.mark.filterwarnings("ignore:Parsed a serial number")
+@pytest.mark.parametrize(
+    ("algorithm", "signing", "words"),
+    [
+        (NAMED_CURVE, "", ""),
+        ("RSA-PSS", "", "RSA-PSS key"),
+        (f"{NAMED_CURVE} -pkeyopt ec_param_enc:explicit", "", "explicit curve"),
+        (NAMED_CURVE, "-set_serial -5", "negative serial"),
+        (NAMED_CURVE, "-sha1", "SHA-1"),
+    ],
+)
+def test_an_encoding_that_go_rejects_is_refused(tmp_path: Path, algorithm: str, signing: str, words: str) -> None:
+    def openssl(arguments: str) -> str:
+        return subprocess.check_output(["openssl", *arguments.split()], cwd=tmp_path, text=True, timeout=60)
+
+    key = openssl(f"genpkey -algorithm {algorithm}")
+    for name, text in {"ca.key": key, "root.crt": COMPANY.root.cert, "root.key": COMPANY.root.key}.items():
+        (tmp_path / name).write_text(text)
+    request = "req -x509 -key ca.key -subj /CN=ca -days 900 -CA root.crt -CAkey root.key -addext keyUsage=keyCertSign"
+    variables = {"kube_ca_cert": openssl(f"{request} {signing}"), "kube_ca_key": key}
+    if words:
+        with pytest.raises(InputError, match=words):
+            read(**variables)
+    else:
+        assert list(read(**variables)) == ["ca"]
