@@ -212,7 +212,7 @@
     - name: Move | Take the node out of service
       ansible.builtin.include_tasks: tasks/service/leave.yml
       vars:
-        service_stops: "{{ (['pods'] if __move.plan.drain else []) + (['api_server', 'etcd'] if __move.plan.takes_down else []) }}"
+        service_stops: "{{ __move.plan.stops }}"
         service_evicts: "{{ __move.plan.drain == 'drained' }}"
         service_gated: "{{ __move.plan.drain == 'drained' }}"
         service_before_drain: move/record_start

@@ -38,41 +38,19 @@
   vars:
     start_playbook: reboot
 
-- name: Plan | Check every machine
-  hosts: >-
-    {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
-       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
-  gather_facts: false
+- name: Plan
+  ansible.builtin.import_playbook: phases/plan.yml
   vars:
+    plan_step: reboot_plan
+    plan_facts: power/facts
+    plan_arguments:
+      only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
+      upgrade_packages: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
+      resume: "{{ lookup('quorum.kubeadm.option', 'reboot_resume') }}"
     inspect_operation: power
-    kube_preflight_upgrade: true
     inspect_balancers: false
-  roles: [quorum.kubeadm.kube]
-  tasks:
-    - name: Plan | Take the run lock
-      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Plan | Inspect the cluster
-      ansible.builtin.import_tasks: tasks/inspect.yml
-
-    - name: Plan | Read the state of the machines
-      ansible.builtin.import_tasks: tasks/power/facts.yml
-      vars:
-        power_reboot_reasons: true
-        power_updates: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
-
-    - name: Plan | Plan the run
-      quorum.kubeadm.step:
-        name: reboot_plan
-        args:
-          only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
-          upgrade_packages: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
-          resume: "{{ lookup('quorum.kubeadm.option', 'reboot_resume') }}"
-      register: __plan
-      run_once: true
-
-    - name: Plan | Group the machines
-      ansible.builtin.import_tasks: tasks/schedule.yml
+    power_reboot_reasons: true
+    power_updates: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
 
 - name: Queue | Record the run on its machines
   hosts: "{{ groups['kube_reboot_queued'] | default([]) }}"
@@ -85,15 +63,11 @@
         stage: queued
         selection: "{{ __plan.plan.selection }}"
 
-- name: Reboot | Reboot the machines in turn
-  hosts: "{{ groups['kube_reboot'] | default([]) }}"
-  gather_facts: false
-  serial: "{{ hostvars[groups['kube_reboot'][0] | default('localhost')].__plan.plan.serial | default(1) }}"
-  any_errors_fatal: true
-  roles: [quorum.kubeadm.kube]
-  tasks:
-    - name: Reboot | Reboot the machine
-      ansible.builtin.include_tasks: tasks/reboot/machine.yml
+- name: Reboot
+  ansible.builtin.import_playbook: phases/roll.yml
+  vars:
+    roll_phase: Reboot
+    roll_wrapper: reboot/machine
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

@@ -1,6 +1,8 @@
 ---
 # Internal: inspects every machine, plans the run, and groups the machines by the plan. Changes nothing.
-#   plan_step   the step in plugins/plugin_utils/steps/ that makes the plan
+#   plan_step        the step in plugins/plugin_utils/steps/ that makes the plan
+#   plan_arguments   optional: the options of that step
+#   plan_facts       optional: a task file that reads the operation's own facts, relative to tasks/ and without its suffix
 
 - name: Plan | Check every machine
   hosts: >-
@@ -17,9 +19,14 @@
     - name: Plan | Inspect the cluster
       ansible.builtin.import_tasks: ../tasks/inspect.yml
 
+    - name: Plan | Read the operation's own facts
+      ansible.builtin.include_tasks: ../tasks/{{ plan_facts }}.yml
+      when: plan_facts is defined
+
     - name: Plan | Plan the run
       quorum.kubeadm.step:
         name: "{{ plan_step }}"
+        args: "{{ plan_arguments | default({}) }}"
       register: __plan
       run_once: true
 

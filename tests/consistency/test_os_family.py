@@ -14,14 +14,14 @@ from typing import Any
 
 import pytest
 
-from tests.consistency.repo import BLOCKS, ROOT, load, playbook_files, specs, strings, where
+from tests.consistency.repo import BLOCKS, ROOT, imported_playbook, load, playbook_files, specs, strings, where
 
 PLAYBOOKS = playbook_files()
 TASK_FILES = sorted((ROOT / "playbooks" / "tasks").rglob("*.yml"))
 FAMILIES = sorted(path.parents[1].name for path in ROOT.glob("roles/*/vars/RedHat.yml"))
 ROLE = ("ansible.builtin.import_role", "ansible.builtin.include_role")
 TASKS = ("ansible.builtin.import_tasks", "ansible.builtin.include_tasks")
-
+Variables = dict[str, Any]
 
 read, entries = cache(load), cache(specs)
 
@@ -31,49 +31,61 @@ def any_text(templated: str) -> str:
     return re.sub(r"\\\{\\\{.*?\\\}\\\}", ".*", re.escape(templated))
 
 
-def included(task: dict[str, Any], directory: Path) -> Iterator[Path]:
+def included(task: dict[str, Any], directory: Path, given: Variables) -> Iterator[Path]:
     """The playbooks' task files that a task may include."""
     for key in (key for key in TASKS if key in task):
         target = task[key]["file"] if isinstance(task[key], dict) else task[key]
         # The collection's own task files are named with their suffix. Any other is the user's.
         names = [target] if target.endswith(".yml") else []
-        if variable := re.fullmatch(r"\.\./{{ (\w+) }}\.yml", target):
-            # If the name is just a variable, use the names that the playbooks assign to it.
-            parts = [part.get("vars") or {} for playbook in PLAYBOOKS for part in read(playbook)]
-            names = [f"../{part[variable[1]]}.yml" for part in parts if variable[1] in part]
-        elif target == "../tasks/{{ roll_change }}.yml":
-            parts = [part for playbook in PLAYBOOKS for part in read(playbook) if "phases/roll.yml" in part.values()]
-            names = [f"../tasks/{part['vars']['roll_change']}.yml" for part in parts]
-        elif target == "../tasks/{{ __preparation }}.yml":
+        if target == "../tasks/{{ __preparation }}.yml":
             names = ["../tasks/site/prepare_{{ role }}.yml", "../tasks/software/load_images.yml"]
+        elif variable := re.fullmatch(r"(\.\./|\.\./tasks/){{ (\w+)(?: \| default\('(.*)'\))? }}\.yml", target):
+            # The name is just a variable. An expression in it may name several files.
+            value = given.get(variable[2], variable[3] or "")
+            stems = re.findall(r"'(\w+/\w+)'", value) if value.startswith("{{") else [value]
+            names = [f"{variable[1]}{stem}.yml" for stem in stems]
         patterns = [any_text(os.path.normpath(directory / name)) for name in names]
         yield from (path for path in TASK_FILES if any(re.fullmatch(pattern, str(path)) for pattern in patterns))
 
 
 def roles(
-    task: dict[str, Any], directory: Path, given: set[str], opened: frozenset[Path] = frozenset()
-) -> Iterator[tuple[str, str, set[str]]]:
+    task: dict[str, Any], directory: Path, given: Variables, opened: frozenset[Path] = frozenset()
+) -> Iterator[tuple[str, str, Variables]]:
     """The role, entry point and variables of each role call in a task and everything that it includes."""
-    given = given | set(task.get("vars") or {})
+    given = given | (task.get("vars") or {})
     for key in BLOCKS:
         for inner in task.get(key) or []:
             yield from roles(inner, directory, given, opened)
     for key in (key for key in ROLE if key in task):
         name, entry = task[key]["name"].rpartition(".")[2], any_text(task[key].get("tasks_from", "main"))
         yield from ((name, known, given) for known in entries(name) if re.fullmatch(entry, known))
-    for path in included(task, directory):
+    for path in included(task, directory, given):
         for inner in read(path) if path not in opened else []:
             yield from roles(inner, path.parent, given, opened | {path})
 
 
+def role_calls(path: Path, given: Variables) -> Iterator[tuple[str, str, Variables]]:
+    """The role calls of a playbook. The shared phases get their task files from the playbook that imports them."""
+    for play in read(path):
+        variables = (play.get("vars") or {}) | given
+        imported = imported_playbook(path, play)
+        if imported and imported.stem in ("plan", "roll", "roll_nodes"):
+            yield from role_calls(imported, variables)
+        for task in play.get("tasks") or []:
+            yield from roles(task, path.parent, variables)
+
+
 @pytest.mark.parametrize("path", PLAYBOOKS, ids=where)
 def test_every_play_tells_the_family_to_the_roles_that_take_it(path: Path) -> None:
-    for play in read(path):
-        for task in play.get("tasks") or []:
-            for role, entry, given in roles(task, path.parent, set(play.get("vars") or {})):
-                name = f"{role}_os_family"
-                wanted = name in (entries(role)[entry].get("options") or {})
-                assert not wanted or name in given, f"{where(path)}, {play['name']!r}: {role} needs {name}"
+    for role, entry, given in role_calls(path, {}):
+        name = f"{role}_os_family"
+        wanted = name in (entries(role)[entry].get("options") or {})
+        assert not wanted or name in given, f"{where(path)}: {role}, {entry} needs {name}"
+
+
+def test_the_task_files_of_a_rolling_operation_are_followed() -> None:
+    calls = role_calls(ROOT / "playbooks" / "rolling_restart.yml", {})
+    assert ("containerd", "main") in {(role, entry) for role, entry, _given in calls}
 
 
 def readers(role: str) -> set[str]:

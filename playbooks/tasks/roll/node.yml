@@ -1,32 +1,27 @@
 ---
-# Takes one node out of service, changes it, and returns it to service. If a step fails or the host becomes unreachable, the
-# error lists the unfinished nodes.
-#   roll_change   the task file that changes the node
+# Keeps the upgrade record around machine.yml. If a step fails or the host becomes unreachable, the error lists the
+# unfinished nodes.
 - name: roll | node | Process the node
   ignore_unreachable: true
-  vars:
-    # The kube_control_plane role prepares etcd for a restart if its manifest changes.
-    service_stops: [pods, kubelet, api_server]
-    service_before_drain: roll/record_check
-    service_after_drain: roll/record_drain
-    service_before_uncordon: roll/record_stable
   block:
     - name: roll | node | Record the start
       quorum.kubeadm.step:
         name: upgrade_record
         args: {event: node, path: "{{ __upgrade_record.path }}", node: "{{ inventory_hostname }}"}
 
-    - name: roll | node | Take the node out of service
-      ansible.builtin.import_tasks: ../service/leave.yml
-
-    - name: roll | node | Change the node
-      ansible.builtin.include_tasks: "../{{ roll_change }}.yml"
-
-    - name: roll | node | Return the node to service
-      ansible.builtin.import_tasks: ../service/return.yml
+    - name: roll | node | Change the node while it is out of service
+      ansible.builtin.import_tasks: machine.yml
 
     - name: roll | node | Record that the node is finished
-      ansible.builtin.import_tasks: record_return.yml
+      quorum.kubeadm.step:
+        name: upgrade_record
+        args:
+          event: step
+          path: "{{ __upgrade_record.path }}"
+          node: "{{ inventory_hostname }}"
+          step: finished
+          summary: back in service
+          results: ["{{ __service_uncordon }}"]
   rescue:
     - name: roll | node | Stop and report the unfinished nodes
       quorum.kubeadm.step:

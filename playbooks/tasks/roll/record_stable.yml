@@ -9,3 +9,4 @@
       step: kubelet, settled
       summary: "{{ __kubelet_settled.seconds | default(0) }} s until stable"
       results: ["{{ __kubelet_settled }}"]
+  when: __service.awaits == 'kubelet'

@@ -6,6 +6,7 @@
 #   service_stable_seconds, service_timeout   for a [machine]: how long it must stay healthy, and may take to get there
 #   service_before_uncordon  a task file, relative to tasks/, to run once the node is stable
 #   service_keeps_silence    true if the playbook expires the silence later, with silence_end.yml
+# The result in leave.yml cannot be reused: a resumed run skips that file, and an operation may await more than it stopped.
 - name: service | return | Plan the maintenance
   ansible.builtin.import_tasks: maintenance.yml
 

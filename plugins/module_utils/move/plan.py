@@ -14,6 +14,7 @@ from ..firewall.openings import owned_openings
 from ..kube.drain_findings import blocked
 from ..site.facts import NodeInfo
 from ..site.layout import LOCAL_ETCD
+from ..site.maintenance import API_SERVER, ETCD, PODS, plan_maintenance
 from ..site.node_address import lost_addresses
 from . import checks
 from .facts import MoveFacts, MoveRequest, MoveStatus
@@ -42,8 +43,9 @@ class MovePlan:
     takes_down: bool = False
     api_down: bool = False
     has_member: bool = False
+    # The parts that tasks/service/leave.yml stops, and the load balancers on which it drains the API server.
+    stops: Sequence[str] = ()
     drain_on: Sequence[str] = ()
-    restore_on: Sequence[str] = ()
     # The load balancers whose configuration has the address, and the other hosts with a stacked etcd member.
     balancers: Sequence[str] = ()
     peers: Sequence[str] = ()
@@ -111,6 +113,8 @@ def _schedule(request: MoveRequest, facts: MoveFacts, status: MoveStatus, *, is_
     takes_down = is_control_plane and status.outdated and not is_down
     # The pods of a node that is down cannot be evicted: its kubelet may be unable to confirm that they have stopped.
     drain = CORDONED if is_down else DRAINED
+    drains = status.outdated and facts.nodes is not None
+    stops = [part for part, applies in {PODS: drains, API_SERVER: takes_down, ETCD: takes_down}.items() if applies]
     return MovePlan(
         name,
         old=status.old,
@@ -119,13 +123,13 @@ def _schedule(request: MoveRequest, facts: MoveFacts, status: MoveStatus, *, is_
         has_old=any(map(facts.hosts[name].interface_with, status.old)),
         switches=status.outdated,
         restarts=is_control_plane and status.outdated,
-        drain=drain if status.outdated and facts.nodes is not None else "",
+        drain=drain if drains else "",
         recreates_pods=not status.recreated,
         takes_down=takes_down,
         api_down=facts.nodes is None,
         has_member=has_member,
-        drain_on=layout.load_balancers if takes_down and len(layout.control_planes) > 1 else (),
-        restore_on=layout.load_balancers if is_control_plane else (),
+        stops=stops,
+        drain_on=plan_maintenance(layout, name, stops, layout.load_balancers).drain_on,
         balancers=layout.load_balancers if is_control_plane or name in layout.load_balancers else (),
         peers=[one for one in layout.control_planes if one != name and has_member],
         waiting=checks.other_moves(request, facts),

@@ -17,6 +17,9 @@ from ..etcd.quorum import Cluster
 from .snapshot import BALANCER, CONTROL_PLANE, ETCD, MONITOR, WORKER, Machine
 
 ROLE_ORDER = (CONTROL_PLANE, ETCD, BALANCER, MONITOR, WORKER)
+# The hosts of phases/roll.yml. The plan also gives it the batch sizes in the value `serial`, and each host the input
+# `changes`, which is false if the machine only has to return to service.
+ROLL_GROUP = "kube_roll"
 
 
 @dataclass(frozen=True)

@@ -12,11 +12,10 @@ from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from . import checks
 from .checks import Snapshot
-from .order import RollOptions, RollOrder, after, roll_order, select
+from .order import ROLL_GROUP, RollOptions, RollOrder, after, roll_order, select
 from .plan import OperationPlan, PlanTable
-from .snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
+from .snapshot import ETCD, Machine
 
-GROUP = "kube_roll"
 NOUN = "change"
 
 
@@ -41,8 +40,7 @@ def plan_roll(
     etcd machines, load balancers and monitors follow one at a time, with the etcd leader and the VIP's holder last.
     Then come the workers, in batches and by pool.
 
-    The plan has the machines in the group `kube_roll`, and the batch sizes in the value `serial`. Each machine has
-    the input `selected`, which is false if it only has to return to service.
+    The plan has what phases/roll.yml needs, as described at `ROLL_GROUP`.
     """
     chosen = set(select(list(snapshot.by_name), options.nodes, options.pools))
     selected = {machine.name for machine in machines if machine.name in chosen}
@@ -54,10 +52,10 @@ def plan_roll(
         *_check_hosts(snapshot, options, order.hosts),
         *_check_cluster(snapshot, options, order, changing, unfinished),
     ]
-    rows = [
-        [name, snapshot.by_name[name].title, _steps(snapshot, name, step) if name in selected else "return to service"]
-        for name in order.hosts
-    ]
+    rows = []
+    for name in order.hosts:
+        steps = [*snapshot.maintenance(name).steps(), step] if name in selected else []
+        rows.append([name, snapshot.by_name[name].title, ", ".join([*steps, "return to service"])])
     lines: list[str | PlanTable] = [
         f"{title}: {counted(len(changing), 'machine')}, {len(order.hosts) - len(changing)} to return to service.",
         PlanTable(["HOST", "ROLES", "STEPS"], rows),
@@ -68,8 +66,8 @@ def plan_roll(
     return OperationPlan(
         findings=sorted([*common, *findings]),
         lines=lines,
-        groups={GROUP: order.hosts},
-        inputs={name: {"selected": name in selected} for name in order.hosts},
+        groups={ROLL_GROUP: order.hosts},
+        inputs={name: {"changes": name in selected} for name in order.hosts},
         values={"serial": order.serial, "later": later},
     )
 
@@ -122,20 +120,3 @@ def _check_cluster(
     yield from checks.check_capacity(snapshot, batches, unfinished, NOUN)
     if drained := [name for name in changing if snapshot.by_name[name].is_node]:
         yield from checks.check_drains(snapshot, drained, options)
-
-
-def _steps(snapshot: Snapshot, name: str, step: str) -> str:
-    machine = snapshot.by_name[name]
-
-    def has_peers(role: str) -> bool:
-        return role in machine.roles and len(snapshot.having(role)) > 1
-
-    steps = {
-        "drain": machine.is_node,
-        "leave HAProxy": has_peers(CONTROL_PLANE) and bool(snapshot.balancers),
-        "move etcd leadership": has_peers(ETCD),
-        "move the VIP": has_peers(BALANCER),
-        step: True,
-        "return to service": True,
-    }
-    return ", ".join(text for text, applies in steps.items() if applies)

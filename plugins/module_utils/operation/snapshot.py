@@ -15,6 +15,7 @@ from ..common.findings import Finding
 from ..common.host_choice import best_host
 from ..etcd.quorum import Cluster
 from ..site.facts import NodeInfo, parse_node_info
+from ..site.maintenance import MACHINE, Maintenance, Topology, plan_maintenance
 
 CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
 ROLE_TITLES = {
@@ -178,6 +179,15 @@ class ClusterSnapshot(Generic[MachineT_co]):
 
     def names(self, role: str) -> list[str]:
         return [machine.name for machine in self.having(role)]
+
+    @cached_property
+    def _topology(self) -> Topology:
+        roles = {machine.name: machine.roles for machine in self.machines}
+        return Topology(roles, self.names(CONTROL_PLANE), self.names(ETCD), self.names(BALANCER))
+
+    def maintenance(self, name: str) -> Maintenance:
+        """The steps that tasks/service/ will take to stop this whole machine."""
+        return plan_maintenance(self._topology, name, [MACHINE], self._topology.load_balancers)
 
     def drained_on(self, name: str) -> tuple[str, ...]:
         """The load balancers on which this control plane was taken out of service."""

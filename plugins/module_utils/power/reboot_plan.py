@@ -5,63 +5,39 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..operation.checks import check_drains
+from ..operation.order import ROLL_GROUP
 from ..operation.plan import OperationPlan, PlanTable
-from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER
 from .machines import PoweredCluster, PoweredMachine
 from .reboot_checks import ailment, check_reboot
 from .reboot_order import RebootOrder, RebootRequest, is_out_of_service, make_reboot_order
 
 
-def _others(cluster: PoweredCluster, machine: PoweredMachine, role: str) -> list[str]:
-    """The other machines with this role, if this one has it."""
-    return [other.name for other in cluster.having(role) if other is not machine] if role in machine.roles else []
-
-
-def machine_inputs(
-    cluster: PoweredCluster, machine: PoweredMachine, request: RebootRequest, order: RebootOrder
-) -> dict[str, Any]:
-    is_plane = CONTROL_PLANE in machine.roles
-    balancers = cluster.names(BALANCER) if is_plane else []
-    kubelet = (machine.node and machine.node.kubelet_version) or machine.facts.kubernetes.kubelet_version
+def _inputs(machine: PoweredMachine, order: RebootOrder) -> dict[str, Any]:
     return {
-        "reboots": machine.name in order.rebooting,
+        "changes": machine.name in order.rebooting,
         "selected": machine.name in order.selected,
         "resumed": is_out_of_service(machine),
-        "roles": list(machine.roles),
-        "is_node": machine.is_node,
         # The pods of a node that is not Ready would never finish terminating.
-        "drain": "drained" if machine.is_ready else "cordoned",
-        "version": kubelet,
-        "balancers": balancers,
-        "drain_on": balancers if _others(cluster, machine, CONTROL_PLANE) else [],
-        "vip_peers": _others(cluster, machine, BALANCER),
-        "checks_again": machine.roles != (WORKER,) and (machine.is_node or request.upgrade_packages),
-        "moves_leader": bool(_others(cluster, machine, ETCD)),
-        # A stacked member is covered by the control plane's safety check.
-        "etcd_gate": ETCD in machine.roles and not is_plane,
+        "evicts": machine.is_ready,
+        "version": (machine.node and machine.node.kubelet_version) or machine.facts.kubernetes.kubelet_version,
     }
 
 
-def _steps(inputs: Mapping[str, Any], request: RebootRequest) -> str:
-    if not inputs["reboots"]:
-        return "health check, return to service" if inputs["resumed"] else "roll_after_tasks"
-    steps = {
-        {"drained": "drain", "cordoned": "cordon"}[inputs["drain"]]: inputs["is_node"],
-        "leave HAProxy": inputs["drain_on"],
-        "move etcd leadership": inputs["moves_leader"],
-        "move the VIP": inputs["vip_peers"],
-        "upgrade packages": request.upgrade_packages,
-        "reboot if needed" if request.only_if_needed and request.upgrade_packages else "reboot": True,
-        "health check": True,
-    }
-    return ", ".join(step for step, applies in steps.items() if applies)
+def _steps(cluster: PoweredCluster, machine: PoweredMachine, request: RebootRequest, order: RebootOrder) -> str:
+    if machine.name not in order.rebooting:
+        return "health check, return to service" if is_out_of_service(machine) else "roll_after_tasks"
+    steps = cluster.maintenance(machine.name).steps(evicts=machine.is_ready)
+    if request.upgrade_packages:
+        steps.append("upgrade packages")
+    steps.append("reboot if needed" if request.only_if_needed and request.upgrade_packages else "reboot")
+    return ", ".join([*steps, "health check"])
 
 
 def _reason(machine: PoweredMachine, request: RebootRequest) -> str:
@@ -94,19 +70,20 @@ def plan_reboot(cluster: PoweredCluster, request: RebootRequest) -> OperationPla
     ]
     turns = replace(order.turns, single=(*order.finishing, *owed, *order.turns.single))
     hosts = list(turns.hosts)
-    inputs = {name: machine_inputs(cluster, machines[name], request, order) for name in hosts}
-    drained = [name for name in order.rebooting if inputs[name]["drain"] == "drained"]
+    inputs = {name: _inputs(machines[name], order) for name in hosts}
+    drained = [name for name in order.rebooting if inputs[name]["evicts"]]
     findings = check_reboot(cluster, request, order)
     findings += check_drains(cluster, drained, request) if drained else []
     rows = [
-        [name, machines[name].title, _reason(machines[name], request), _steps(inputs[name], request)] for name in hosts
+        [name, machines[name].title, _reason(machines[name], request), _steps(cluster, machines[name], request, order)]
+        for name in hosts
     ]
     recorded = [name for name in order.selected if name in machines and machines[name].record.stage]
     return OperationPlan(
         sorted(findings),
         _lines(order, request, rows),
         {
-            "kube_reboot": hosts,
+            ROLL_GROUP: hosts,
             "kube_reboot_queued": [name for name in order.rebooting if not inputs[name]["resumed"]],
             "kube_reboot_recorded": [name for name in dict.fromkeys([*hosts, *recorded]) if name in order.selected],
         },

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from .layout import ClusterLayout
@@ -13,6 +13,16 @@ from .layout import ClusterLayout
 # What an operation can stop. A part that the machine does not run is ignored, and MACHINE stands for all of them.
 PODS, KUBELET, API_SERVER, ETCD, MACHINE = "pods", "kubelet", "api_server", "etcd", "machine"
 PARTS = (PODS, KUBELET, API_SERVER, ETCD, MACHINE)
+
+
+@dataclass(frozen=True)
+class Topology:
+    """The fields of a ClusterLayout that matter here, for a plan that has only a snapshot."""
+
+    host_roles: Mapping[str, Sequence[str]]
+    control_planes: Sequence[str]
+    etcd_hosts: Sequence[str]
+    load_balancers: Sequence[str]
 
 
 @dataclass(frozen=True)
@@ -40,11 +50,23 @@ class Maintenance:
     def has_checks(self) -> bool:
         return self.checks_control_plane or self.checks_etcd or bool(self.vip_peers)
 
+    def steps(self, *, evicts: bool = True) -> list[str]:
+        """The steps of leave.yml, for a printed plan."""
+        steps = {
+            "drain" if evicts else "cordon": self.drains,
+            "leave HAProxy": bool(self.drain_on),
+            "move etcd leadership": self.moves_leader,
+            "move the VIP": bool(self.vip_peers),
+        }
+        return [step for step, applies in steps.items() if applies]
+
     def as_dict(self) -> dict[str, object]:
         return {**vars(self), "has_checks": self.has_checks}
 
 
-def plan_maintenance(layout: ClusterLayout, host: str, stops: Collection[str], balancers: Sequence[str]) -> Maintenance:
+def plan_maintenance(
+    layout: ClusterLayout | Topology, host: str, stops: Collection[str], balancers: Sequence[str]
+) -> Maintenance:
     """`host` may be leaving the cluster. `balancers` are the load balancers that can be configured."""
     roles = layout.host_roles[host]
     parts = set(PARTS if MACHINE in stops else stops)

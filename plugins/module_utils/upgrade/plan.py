@@ -16,7 +16,7 @@ from ..common.unchecked import mapping
 from ..errors import InputError
 from ..operation import checks as shared
 from ..operation.checks import Snapshot
-from ..operation.order import RollOptions
+from ..operation.order import ROLL_GROUP, RollOptions, RollOrder
 from ..operation.plan import OperationPlan, PlanTable
 from ..operation.snapshot import CONTROL_PLANE, ETCD, WORKER
 from ..releases.versions import REGISTRY, images
@@ -142,7 +142,7 @@ class _UpgradePlanner:
         addons_host = self.snapshot.healthy_control_plane() if self.addons else ""
         others = [machine.name for machine in self.snapshot.nodes if machine.name not in order.todo]
         return {
-            "kube_upgrade_finish": order.finishing,
+            ROLL_GROUP: order.todo,
             "kube_upgrade_stage": self.drained,
             "kube_upgrade_control_plane": order.control_planes,
             "kube_upgrade_worker": order.workers,
@@ -152,7 +152,8 @@ class _UpgradePlanner:
         }
 
     def inputs(self) -> dict[str, dict[str, Any]]:
-        return {node.name: {"role": node.role} for node in self.nodes}
+        changing = set(self.drained)
+        return {node.name: {"role": node.role, "changes": node.name in changing} for node in self.nodes}
 
     def values(self) -> dict[str, Any]:
         order, repository = self.order, self.request.image_repository
@@ -160,7 +161,7 @@ class _UpgradePlanner:
             **{name: list(value) for name, value in asdict(order).items()},
             "operation": self.operation.NAME,
             "runs_kubeadm": self.operation.RUNS_KUBEADM,
-            "serial": self.options.pools.serial(order.workers),
+            "serial": RollOrder((*order.finishing, *order.control_planes), order.workers, self.options.pools).serial,
             "first": order.first,
             "todo": list(order.todo),
             "has_work": self.has_work,

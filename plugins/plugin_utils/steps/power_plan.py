@@ -36,8 +36,10 @@ Results:
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import ROLL_GROUP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_order import RebootRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan import plan_reboot
@@ -111,7 +113,9 @@ class Step(OperationStep):
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         cluster = powered(inspection_of(options, task_vars).snapshot(), task_vars)
         if options["operation"] == "reboot":
-            return plan_reboot(cluster, reboot_request(options, task_vars))
+            plan = plan_reboot(cluster, reboot_request(options, task_vars))
+            groups = {"kube_reboot" if name == ROLL_GROUP else name: hosts for name, hosts in plan.groups.items()}
+            return replace(plan, groups=groups)
         if options["operation"] == "startup":
             return plan_startup(cluster)
         request = ShutdownRequest(

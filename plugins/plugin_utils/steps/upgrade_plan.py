@@ -56,7 +56,7 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import ROLL_GROUP, RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
     BALANCER,
@@ -191,10 +191,14 @@ class Step(OperationStep):
         return super().plan(options, task_vars)
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
-        plan = plan_upgrade(inspection_of(options, task_vars).snapshot(), request_of(options, task_vars))
-        helpers = [entry for group in HELPER_GROUPS for entry in _entries(plan, (group,))]
-        return replace(
-            plan,
-            inputs=_inputs(options),
-            values={**plan.values, "members": _entries(plan, NODE_GROUPS), "helpers": helpers},
-        )
+        request = request_of(options, task_vars)
+        plan = plan_upgrade(inspection_of(options, task_vars).snapshot(), request)
+        groups = {name: hosts for name, hosts in plan.groups.items() if name != ROLL_GROUP}
+        plan = replace(plan, groups={"kube_upgrade_finish": plan.values.get("finishing", ()), **groups})
+        values = {
+            **plan.values,
+            "serial": request.options.pools.serial(plan.values.get("workers", ())),
+            "members": _entries(plan, NODE_GROUPS),
+            "helpers": [entry for group in HELPER_GROUPS for entry in _entries(plan, (group,))],
+        }
+        return replace(plan, inputs=_inputs(options), values=values)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import copy
 import json
 from pathlib import Path
 
@@ -12,6 +13,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from tests.unit.plays.rehearsal import Rehearsal, serving
+from tests.unit.plays.test_wrapper_plays import wrap
 from tests.unit.preflight_world import MACHINES, PLANES
 from tests.unit.upgrade_world import NEW, OLD, balancer_result, cluster_result, etcd_result, host_results
 
@@ -226,3 +228,22 @@ def test_an_unreachable_load_balancer_is_reported_by_the_plan(plays: Rehearsal) 
     assert "lb1: it does not respond: No route to host" in plays.output
     assert "lb2:" not in plays.output.partition("reason(s) to stop")[2].partition("PLAY RECAP")[0]
     assert plays.order() == []
+
+
+def test_a_second_rolling_playbook_in_one_run_follows_only_its_own_plan(plays: Rehearsal) -> None:
+    """The first one restarts w1. The second one restarts cp2, and only returns cp3 to service."""
+    plays.variables["kube_version"] = OLD
+    plays.answers["kubeadm"] = {"*": {}}
+    healthy = plays.answers["cluster_info"]["*"]
+    interrupted = copy.deepcopy(healthy)
+    next(node for node in interrupted["cluster"]["nodes"] if node["name"] == "cp3")["cordoned"] = True
+    plays.answers["cluster_info"]["*"] = [healthy, interrupted]
+    imports = [{"import_playbook": "rolling_restart.yml", "vars": {"nodes": name}} for name in ("w1", "cp2")]
+    assert plays.play(wrap(plays, *imports)) == 0, plays.output
+    calls = [call.arguments for call in plays.of("kube_drain") if "node" in call.arguments]
+    assert [f"{call['state']} {call['node']}" for call in calls] == [
+        *("drained w1", "uncordoned w1"),
+        *("uncordoned cp3", "drained cp2", "uncordoned cp2"),
+    ]
+    waits = {call.host: call.arguments.get("stable_seconds") for call in plays.of("node_settled")}
+    assert waits == {"w1": 5, "cp2": None}, "a control plane gets the module's longer default"

@@ -95,7 +95,7 @@ def test_a_switched_node_is_not_taken_down_again() -> None:
     world = readdress(cluster(), "cp1")
     world.kubernetes("cp1").update(node_ip=NEW, kubelet_conf={"server": f"https://{NEW}:6443"})
     plan = ask(world, "cp1", status={"recorded": True, "outdated": False})
-    assert (plan.moves, plan.drain, plan.restarts, plan.restore_on) == (True, "", False, ["lb1", "lb2"])
+    assert (plan.moves, plan.drain, plan.restarts, plan.stops) == (True, "", False, [])
     assert plan.recreates_pods
     assert not ask(world, "cp1", status={"recorded": True, "outdated": False, "recreated": True}).recreates_pods
 

@@ -106,7 +106,7 @@ def test_a_machine_that_was_left_out_of_service_goes_first_even_if_it_is_not_sel
     interrupted = with_node("w3", cordoned=True, ready=False)
     assert order(roll(interrupted, ("cp1", "w3"))) == "w3 cp1"
     plan = roll(interrupted, ("cp1",), until="w1")
-    assert (order(plan), plan.inputs["w3"], checks(plan, "warning")) == ("w3", {"selected": False}, {("w3", "resume")})
+    assert (order(plan), plan.inputs["w3"], checks(plan, "warning")) == ("w3", {"changes": False}, {("w3", "resume")})
     drained = cluster()
     drained.balancers["lb2"]["servers"]["cp1"].update(admin="maint", up=False)
     assert order(roll(drained, PLANES)) == "cp1 cp2 cp3"

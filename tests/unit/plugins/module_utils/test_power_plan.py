@@ -62,7 +62,7 @@ def found(plan: OperationPlan, level: str = "fatal") -> set[tuple[str, str]]:
 
 def rebooted(plan: OperationPlan) -> str:
     assert not found(plan)
-    return " ".join(name for name in plan.groups["kube_reboot"] if plan.inputs[name]["reboots"])
+    return " ".join(name for name in plan.groups["kube_roll"] if plan.inputs[name]["changes"])
 
 
 @pytest.mark.parametrize(
@@ -79,9 +79,7 @@ def test_the_leader_and_the_holder_of_the_vip_go_last(names: str, order: str) ->
 
 def test_a_machine_with_several_roles_gives_up_each() -> None:
     plan = plan_reboot(cluster_of("all1 all2 all3"), EVERYTHING)
-    inputs = plan.inputs["all1"]
-    assert (inputs["vip_peers"], inputs["drain_on"]) == (["all2", "all3"], ["all1", "all2", "all3"])
-    assert inputs["moves_leader"]
+    assert "drain, leave HAProxy, move etcd leadership, move the VIP, reboot, health check" in plan.text(300)
 
 
 def test_only_workers_are_batched_and_a_batch_stays_in_its_pool() -> None:
@@ -129,7 +127,7 @@ def interrupted(age: float = 60, **at_cp3: Any) -> PoweredCluster:
 
 def test_a_resumed_run_reboots_no_machine_twice() -> None:
     plan = plan_reboot(interrupted(stage="requested", rebooted=True), EVERYTHING)
-    assert plan.groups["kube_reboot"][0] == "cp3"
+    assert plan.groups["kube_roll"][0] == "cp3"
     assert rebooted(plan) == "cp1 lb2 lb1 w1 w2 w3"
     assert set(plan.groups["kube_reboot_recorded"]) == set(STACKED.split())
 
@@ -143,7 +141,7 @@ def test_a_machine_that_has_not_rebooted_yet_goes_first_and_keeps_its_record(sta
 
 def test_an_interrupted_machine_that_is_no_longer_selected_only_returns_to_service() -> None:
     plan = plan_reboot(interrupted(stage="started"), RebootRequest(("w1",)))
-    assert (plan.groups["kube_reboot"], rebooted(plan)) == (["cp3", "w1"], "w1")
+    assert (plan.groups["kube_roll"], rebooted(plan)) == (["cp3", "w1"], "w1")
 
 
 def test_an_old_or_abandoned_run_is_not_resumed() -> None:
@@ -225,7 +223,8 @@ def test_an_unhealthy_machine_is_rebooted_only_by_name_and_is_not_drained() -> N
     cluster = cluster_of(cp3={"member": False, "node": {"ready": False}})
     assert found(plan_reboot(cluster, EVERYTHING)) == {("cp3", "health")}
     plan = plan_reboot(cluster, RebootRequest(("cp2", "cp3")))
-    assert (rebooted(plan), plan.inputs["cp3"]["drain"], plan.values["drained"]) == ("cp3 cp2", "cordoned", ["cp2"])
+    assert (rebooted(plan), plan.inputs["cp3"]["evicts"], plan.values["drained"]) == ("cp3 cp2", False, ["cp2"])
+    assert "cordon, leave HAProxy" in plan.text(300)
 
 
 @pytest.mark.parametrize(

@@ -41,9 +41,9 @@ def test_a_cluster_that_is_well_is_planned() -> None:
     assert plan["control_planes"] == ["cp2", "cp3", "cp1"], "cp1 leads etcd"
     assert (plan["workers"], plan["first"], plan["todo"]) == (["w1"], "cp2", ["cp2", "cp3", "cp1", "w1"])
     assert (plan["target"], plan["etcd_target"], plan["running"]) == (NEW, NEW_ETCD, [OLD])
-    groups = [(member["name"], *member["groups"][:2]) for member in outcome.members()]
-    assert groups[0] == ("cp2", "kube_upgrade_stage", "kube_upgrade_control_plane")
-    assert groups[-1] == ("w1", "kube_upgrade_stage", "kube_upgrade_worker")
+    groups = [(member["name"], *member["groups"][:3]) for member in outcome.members()]
+    assert groups[0] == ("cp2", "kube_roll", "kube_upgrade_stage", "kube_upgrade_control_plane")
+    assert groups[-1] == ("w1", "kube_roll", "kube_upgrade_stage", "kube_upgrade_worker")
     assert [name for name, *_groups in groups] == plan["todo"]
     assert plan["addons"] == ["coredns", "kube-proxy"]
     assert plan["before"]["cp1"]["etcd"] == f"registry.k8s.io/etcd:{OLD_ETCD}-0"
@@ -248,4 +248,5 @@ def test_an_api_that_is_down_refuses_the_run() -> None:
 
 def test_every_node_gets_its_role() -> None:
     inputs = planned(inspection()).inputs
-    assert (inputs["cp1"], inputs["w1"]) == ({"role": "control_plane"}, {"role": "worker"})
+    assert inputs["cp1"] == {"role": "control_plane", "changes": True}
+    assert inputs["w1"] == {"role": "worker", "changes": True}

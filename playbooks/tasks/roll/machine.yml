@@ -1,0 +1,13 @@
+---
+# Changes one machine while it is out of service. One that an interrupted run has already changed only returns to service.
+#   roll_change   the task file that changes the machine
+- name: roll | machine | Take the machine out of service
+  ansible.builtin.import_tasks: ../service/leave.yml
+  when: __inputs.changes
+
+- name: roll | machine | Change the machine
+  ansible.builtin.include_tasks: "../{{ roll_change }}.yml"
+  when: __inputs.changes
+
+- name: roll | machine | Return the machine to service
+  ansible.builtin.import_tasks: ../service/return.yml
