@@ -119,6 +119,10 @@
       ignore_errors: true # noqa: ignore-errors - without it, run_once ends the play if the host is unreachable
       failed_when: false # the report lists all failures together
 
+    - name: Verify | Stop here unless there are add-ons or backups, or etcd must be read
+      ansible.builtin.meta: end_play
+      when: __verify.etcd is truthy and not (__verify.backup_hosts or kube_addons or __kube_verify_cluster.has_addons | default(false))
+
     - name: Verify | Check the add-ons, and run their proofs
       quorum.kubeadm.addon_verify:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
@@ -189,7 +193,7 @@
           absent: "{{ verify_absent | default(omit) }}"
           vip: "{{ kube_vip }}"
           cluster: "{{ __kube_verify_cluster }}"
-          addons: "{{ __kube_verify_addons }}"
+          addons: "{{ __kube_verify_addons | default(omit) }}"
           etcd: "{{ __verify.etcd or __kube_verify_etcd }}"
           # The latest facts of each host, from this playbook or else from the plan.
           node_register: [__kube_verify_node, __kube_preflight_node]

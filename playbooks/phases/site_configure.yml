@@ -29,6 +29,17 @@
           cluster: "{{ __cluster.layout }}"
       register: __outcome
 
+    - name: Cluster | Apply node labels and taints
+      quorum.kubeadm.kube_node:
+        nodes: "{{ __outcome.node_settings }}"
+        # On a slow machine, kubeadm join returns before the kubelet has registered its Node.
+        wait_seconds: "{{ 120 if __outcome.joined and not ansible_check_mode else 0 }}"
+      delegate_to: "{{ kube_api_via }}"
+
+    - name: Cluster | Stop here if the remaining tasks have nothing to do
+      ansible.builtin.meta: end_play
+      when: not (__outcome.changed_hosts or kube_kubelet_serving_certificates | bool or kube_addons)
+
     - name: Cluster | Group the hosts that have changed
       ansible.builtin.add_host:
         name: "{{ __member }}"
@@ -43,13 +54,6 @@
       vars:
         serving_expected: "{{ __outcome.joined }}"
       when: kube_kubelet_serving_certificates | bool
-
-    - name: Cluster | Apply node labels and taints
-      quorum.kubeadm.kube_node:
-        nodes: "{{ __outcome.node_settings }}"
-        # On a slow machine, kubeadm join returns before the kubelet has registered its Node.
-        wait_seconds: "{{ 120 if __outcome.joined and not ansible_check_mode else 0 }}"
-      delegate_to: "{{ kube_api_via }}"
 
     # All CoreDNS pods started on the first control plane, when it was the only node.
     - name: Cluster | Spread CoreDNS across the nodes

@@ -30,7 +30,7 @@
       {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
          | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
-    kube_preflight_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules }}"
+    kube_preflight_addon_modules: "{{ __addon_needs.kernel_modules }}"
     # The plan reads a value from the inventory for each host. This one is for the hosts that have none.
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   tasks:
@@ -44,6 +44,12 @@
         name: quorum.kubeadm.kube_control_plane
         tasks_from: inputs
         rolespec_validate: false
+
+    - name: Plan | Find the kernel modules that the add-ons need
+      quorum.kubeadm.step:
+        name: addon_needs
+      register: __addon_needs
+      run_once: true
 
     - name: Plan | Read the host's facts
       ansible.builtin.import_role:
@@ -99,18 +105,6 @@
         later_stages: "{{ __schedule.stages }}"
         later_stages_replaced: "{{ site_removed_first | default('') }}"
 
-    - name: Plan | Check that the API accepts the pod network and the add-ons
-      ansible.builtin.include_tasks: ../tasks/site/dry_run.yml
-      when: __schedule.dry_run
-      run_once: true
-
-    - name: Plan | Show the add-ons of a new cluster
-      ansible.builtin.include_tasks: ../tasks/addons/apply.yml
-      vars:
-        addons_new_cluster: true
-      when: __schedule.previews_addons and kube_addons | quorum.kubeadm.as_list is truthy
-      run_once: true
-
     - name: Plan | Give each host its groups and inputs
       ansible.builtin.add_host:
         name: "{{ __member.name }}"
@@ -124,7 +118,23 @@
       changed_when: false # changes only the in-memory inventory
       run_once: true
 
-    # Ansible forks a worker for every host, even to skip a task.
+    # Ansible forks a worker even to skip a task, but not for `meta`.
+    - name: Plan | Stop here unless the run needs more checks
+      ansible.builtin.meta: end_play
+      when: not (__schedule.dry_run or __schedule.previews_addons or __schedule.checks_control_planes)
+
+    - name: Plan | Check that the API accepts the pod network and the add-ons
+      ansible.builtin.include_tasks: ../tasks/site/dry_run.yml
+      when: __schedule.dry_run
+      run_once: true
+
+    - name: Plan | Show the add-ons of a new cluster
+      ansible.builtin.include_tasks: ../tasks/addons/apply.yml
+      vars:
+        addons_new_cluster: true
+      when: __schedule.previews_addons and kube_addons | quorum.kubeadm.as_list is truthy
+      run_once: true
+
     - name: Plan | Stop here unless the control planes need more checks
       ansible.builtin.meta: end_play
       when: not __schedule.checks_control_planes
@@ -226,7 +236,7 @@
     kube_receipts: "{{ __site.receipts }}"
     kube_host_os_family: &os_family "{{ __kube_preflight_node.node.os.family }}"
     kube_host_installed_packages: &packages "{{ __kube_preflight_node.node.installed_packages }}"
-    kube_host_addon_modules: "{{ kube_addons | quorum.kubeadm.addon_kernel_modules if inventory_hostname in __cluster.nodes else [] }}"
+    kube_host_addon_modules: "{{ __addon_needs.kernel_modules if inventory_hostname in __cluster.nodes else [] }}"
     kube_lb_os_family: *os_family
     kube_lb_installed_packages: *packages
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"

@@ -20,6 +20,10 @@
           playbook: "{{ start_playbook }}"
       register: __options
 
+    - name: Start | Stop here unless the run selects tags
+      ansible.builtin.meta: end_play
+      when: ansible_run_tags | list + ansible_skip_tags | list == ['all']
+
     # This is the only task that the tags of a user's playbook cannot skip by accident.
     - name: Start | Warn if tags skip the playbook
       quorum.kubeadm.step:
@@ -27,7 +31,6 @@
         args:
           playbook: "{{ start_playbook }}"
           tags_only: true
-      when: ansible_run_tags | list + ansible_skip_tags | list != ['all']
       tags: [always]
 
 # This play loads no role, so kube_version has no default here. Hosts that lack the variable get this play's value.

@@ -13,18 +13,9 @@
   register: __api_route
   run_once: true
 
-- name: cluster | api_route | Choose the host that calls the API
-  ansible.builtin.include_tasks: api_host.yml
-  when: not __api_route.reached or kube_api_reached_from | default('localhost') != 'localhost'
-  run_once: true
-
-- name: cluster | api_route | Fetch credentials over SSH
-  quorum.kubeadm.step:
-    name: run_credentials
-    args:
-      endpoints: "{{ __cluster.api_urls if __api_route.reached else [] }}"
-  delegate_to: "{{ __member }}"
-  loop: "{{ __cluster.control_planes if __api_route.needs_credentials | default(false) else [] }}"
-  loop_control:
-    loop_var: __member
+- name: cluster | api_route | Find another route or other credentials
+  ansible.builtin.include_tasks: api_fallback.yml
+  when: >-
+    not __api_route.reached or kube_api_reached_from | default('localhost') != 'localhost'
+    or __api_route.needs_credentials | default(false)
   run_once: true
