@@ -108,10 +108,15 @@ def wait_quiet(most: float = 30.0) -> float:
     return idle
 
 
-def timed(argv: Sequence[str | Path], log: Path, env: Mapping[str, str], cwd: Path = CHECKOUT) -> MeasuredRun:
-    """Run a program, write its output to a file, and measure the time."""
+def timed(
+    argv: Sequence[str | Path], log: Path, env: Mapping[str, str], cwd: Path = CHECKOUT, idle: float | None = None
+) -> MeasuredRun:
+    """Run a program, write its output to a file, and measure the time.
+
+    idle: the idle fraction, if the caller has measured it. Otherwise this waits until the machine is nearly idle.
+    """
     log.parent.mkdir(parents=True, exist_ok=True)
-    idle = wait_quiet()
+    idle = wait_quiet() if idle is None else idle
     began, busy = time.monotonic(), busy_seconds()
     with log.open("w", encoding="utf-8") as handle:
         try:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from bench.cluster import WORK, timed
+from bench.cluster import WORK, idle_share, timed
 from bench.goals import Goal
 from bench.stats import median
 from bench.store import Results
@@ -33,6 +33,8 @@ CHECKS = {
     "rotate_encryption_key": (),
 }
 SITE_SHARE, CHECK_SHARE = 0.8, 1.5
+# A running cluster keeps the machine from ever becoming idle, so the runs only record how idle it was.
+IDLE_SAMPLE_SECONDS = 0.5
 # Matches the summary of the progress callback and the recap of Ansible's default callback.
 CHANGED = re.compile(r"Finished: .*; changed |: ok=\d+ +changed=[1-9]")
 
@@ -50,7 +52,7 @@ class Checkout:
         program = self.path / ".venv/bin/ansible-playbook"
         argv = [str(program), f"playbooks/{playbook}.yml", "-i", str(self.inventory), *arguments]
         environment = {"ANSIBLE_NOCOLOR": "1", "ANSIBLE_SSH_CONTROL_PATH_DIR": self.sockets}
-        measured = timed(argv, log, environment, cwd=self.path)
+        measured = timed(argv, log, environment, cwd=self.path, idle=idle_share(IDLE_SAMPLE_SECONDS))
         say(f"reruns: {kind} took {measured.wall:.1f} s, status {measured.status}")
         run = {"kind": kind, **measured.result()}
         if CHANGED.search(log.read_text(encoding="utf-8", errors="replace")):
@@ -59,7 +61,9 @@ class Checkout:
 
     def settle(self) -> None:
         """Each version writes its own receipts. This run also opens the SSH connections that the others reuse."""
-        self.run("settling", "site")
+        run = self.run("settling", "site")
+        if "status" in run:
+            raise LabError(f"site failed in {self.path}, so there is nothing to measure:\n" + "\n".join(run["tail"]))
 
 
 def compare(old_path: Path, inventory: Path, times: int) -> None:

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.recorded import BENCH, FAULTS, Row, Section, has_failed, sections
+from bench.report import SUBJECTS as BENCHMARKS
 
 from .source import load, page, table
 
@@ -54,6 +55,12 @@ def section_of(figure: Figure) -> Section:
     """The recorded results that a figure comes from."""
     source, name = figure["from"]
     return sections(SOURCES[source])[name]
+
+
+def is_measured(figure: Figure) -> bool:
+    """False for a benchmark that has never run. Any other unknown name is an error in figures.yml."""
+    source, name = figure["from"]
+    return source != "bench" or name not in BENCHMARKS or name in sections(BENCH)
 
 
 def short(number: float) -> str:
@@ -128,7 +135,7 @@ def render() -> str:
     lines, hardware = [], set()
     for title, topic in topics().items():
         rows = []
-        for figure in topic["figures"].values():
+        for figure in filter(is_measured, topic["figures"].values()):
             section = section_of(figure)
             hardware.update(section.hardware)
             rows.append((figure["text"], value(figure, section), version(figure), f"`{section.command}`"))

@@ -1,6 +1,6 @@
 ---
 # The rows of docs/measurements.md.
-#   from     the source and the name of a section in its results/details.md
+#   from     the source and the name of a section in its results/details.md; a benchmark that has never run gets no row
 #   take     columns to read; with several matching rows, the median is used
 #   row      the start of the first cell of those rows
 #   pattern  a regular expression to apply to that column, or to the section's text if there is no `take`
@@ -28,11 +28,50 @@ Installation:
       take: ["measured"]
       row: "the lab's seven machines"
       pattern: '([\d.]+) s'
+    rerun:
+      text: "`site` without changes, with open SSH connections"
+      from: [bench, reruns]
+      pattern: '\| site at \w+ \| ([\d.]+) \|.*\n\| site \| ([\d.]+) \|'
+      show: "{1} s; an older release takes {0} s"
+    rerun-share:
+      text: "The same, relative to that release"
+      from: [bench, reruns]
+      take: ["measured"]
+      row: "site / site at"
+      pattern: '([\d.]+)'
+      show: "{} times"
+    check-upgrade:
+      text: "`upgrade --check`, relative to `site` without changes"
+      from: [bench, reruns]
+      take: ["measured"]
+      row: "upgrade --check / site"
+      pattern: '([\d.]+)'
+      show: "{} times"
+    check-rolling-restart:
+      text: "`rolling_restart --check`, relative to `site` without changes"
+      from: [bench, reruns]
+      take: ["measured"]
+      row: "rolling_restart --check / site"
+      pattern: '([\d.]+)'
+      show: "{} times"
+    check-reboot:
+      text: "`reboot --check`, relative to `site` without changes"
+      from: [bench, reruns]
+      take: ["measured"]
+      row: "reboot --check / site"
+      pattern: '([\d.]+)'
+      show: "{} times"
     scale:
       text: "`site` without changes for 1,000 simulated hosts; controller only"
       from: [bench, scale]
       take: ["wall s"]
       row: "1,000"
+    scale-cpu:
+      text: "CPU time of the controller for each of these hosts"
+      from: [bench, scale]
+      take: ["measured"]
+      row: "controller's processor time for each host"
+      pattern: '([\d.]+) s'
     calls:
       text: "SSH calls to a control plane in the first run"
       from: [bench, site]

@@ -16,8 +16,10 @@ from bench.cluster import error_lines, parse_phases
 from bench.document import sections_of
 from bench.faults import gap_between, summarized
 from bench.goals import SCENARIOS, Goal
+from bench.recorded import parse
 from bench.report import SECTIONS, SUMMARY, TARGET, render, summary, write
 from bench.tables import figure_row
+from docs.reference import figures
 from lab.errors import LabError
 from tests.unit.doubles.clock import FakeClock
 
@@ -150,6 +152,20 @@ def test_reruns_are_compared_with_the_older_site_and_with_the_current_one() -> N
     assert "| reboot --check / site | 1.6 | ≤ 1.5 | **no** |" in text
     assert "| upgrade --check / site | not measured |" in text
     assert "Failed runs: 1 of 4" in text
+
+
+def test_the_measurements_page_can_read_the_reruns() -> None:
+    walls = {"older site": 10.0, "site": 7.5, "upgrade": 9.0, "rolling_restart": 10.5, "reboot": 12.0}
+    runs = [{"kind": kind, "failed": False, "wall": wall, "cpu_seconds": 9} for kind, wall in walls.items()]
+    section = parse(render({"reruns": {**results("reruns", *runs), "old": "bb5b03f8"}}))["reruns"]
+    listed = [figure for topic in figures.topics().values() for figure in topic["figures"].values()]
+    assert [figures.value(figure, section) for figure in listed if figure["from"] == ["bench", "reruns"]] == [
+        "7.5 s; an older release takes 10.0 s",
+        "0.75 times (target: 0.8)",
+        "1.2 times (target: 1.5)",
+        "1.4 times (target: 1.5)",
+        "1.6 times (target: 1.5)",
+    ]
 
 
 @pytest.mark.parametrize(
