@@ -65,6 +65,8 @@ class ActionModule(ActionBase):
         # As the real action does.
         if name == "node_info" and "node" in answer:
             answer["node"] |= derived_facts(answer["node"])
+        if name == "upgrade_record" and asked["event"] == "failed":
+            answer = {{"failed": True, "msg": f"The run stopped at {{asked['node']}}"}}
         if name == "api_route":
             answer = {{"reached": True, **answer}}
         if asked.get("desired") and "node" in answer:

@@ -18,9 +18,8 @@ REFUSED = {"failed": True, "msg": "It is not safe to take down cp1 now"}
 def test_the_last_api_server_stays_in_service_if_the_others_fail_during_its_drain(tmp_path: Path) -> None:
     plays = running(tmp_path, NEW)
     plays.answers["etcd_gate"] = {"*": [{}, REFUSED]}
-    plays.play("rolling_restart", "-e", f"kube_version={NEW} nodes=cp1 restart_pods=kube-apiserver")
-    # The real record step fails the run on this event.
-    assert "failed" in [call.arguments["event"] for call in plays.of("upgrade_record")], plays.output
+    assert plays.play("rolling_restart", "-e", f"kube_version={NEW} nodes=cp1 restart_pods=kube-apiserver") != 0
+    assert "The run stopped at cp1" in plays.output
     assert story(plays, "etcd_gate", "kube_drain", "lb_backend") == ["take_down cp1", "drained cp1", "take_down cp1"]
     assert all(call.check for call in plays.of("static_pods")), plays.output
 

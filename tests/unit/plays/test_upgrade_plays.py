@@ -205,7 +205,7 @@ def test_each_drain_waits_for_the_gates_and_a_closed_one_stops_the_run(tmp_path:
     calls = [
         (call.module, call.arguments.get("node") or call.arguments["nodes"])
         for call in plays.calls
-        if call.module in ("addon_gate", "kube_drain") and "state" not in call.arguments
+        if (call.module, call.arguments.get("state")) in (("addon_gate", None), ("kube_drain", "drained"))
     ]
     assert calls == [("addon_gate", ["cp2"]), ("kube_drain", "cp2"), ("addon_gate", ["w1"])], plays.output
 
