@@ -20,25 +20,11 @@
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Check | Return the API server of an interrupted run to service
-      ansible.builtin.import_tasks: tasks/encryption/resume.yml
-
-    - name: Check | Check for unfinished operations
-      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+    - name: Check | Inspect the cluster
+      ansible.builtin.import_tasks: tasks/encryption/inspect.yml
 
     - name: Check | Read the state
       ansible.builtin.import_tasks: tasks/encryption/read.yml
-
-    - name: Check | Read the nodes of the cluster
-      quorum.kubeadm.cluster_info:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-      register: __enable_cluster
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
 
     - name: Check | Plan the run
       quorum.kubeadm.step:
@@ -47,7 +33,7 @@
           operation: enable
           stage: begin
           hosts: "{{ __cluster.control_planes }}"
-          cluster: "{{ __enable_cluster.cluster }}"
+          cluster: "{{ __encryption_cluster.cluster }}"
       register: __enable
       run_once: true
 
@@ -141,20 +127,7 @@
       run_once: true
 
     - name: Rewrite | Write every object again
-      quorum.kubeadm.encryption_rewrite:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        resources: "{{ __encryption_seen.resources }}"
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
-
-    - name: Rewrite | Count the values in etcd by key
-      quorum.kubeadm.encryption_stored:
-        endpoints: "{{ __cluster.etcd_urls }}"
-        resources: "{{ __encryption_seen.resources }}"
-      register: __enable_stored
-      delegate_to: "{{ __cluster.etcd_hosts | first }}"
-      run_once: true
+      ansible.builtin.import_tasks: tasks/encryption/rewrite.yml
 
     - name: Rewrite | Check that no Secret is left in plaintext
       quorum.kubeadm.step:
@@ -163,8 +136,8 @@
           operation: enable
           stage: finish
           hosts: "{{ __cluster.control_planes }}"
-          stored: "{{ __enable_stored.counts }}"
-          names: "{{ __enable_stored.names }}"
+          stored: "{{ __encryption_stored.counts }}"
+          names: "{{ __encryption_stored.names }}"
       run_once: true
 
     - name: Rewrite | Remove the marker of an unfinished run
@@ -185,7 +158,7 @@
     - name: End | Show the result
       ansible.builtin.debug:
         msg:
-          - "Encrypted values in etcd: {{ __enable_stored.counts.values() | sum }}. No Secret is left in plaintext."
+          - "Encrypted values in etcd: {{ __encryption_stored.counts.values() | sum }}. No Secret is left in plaintext."
           - "Take a backup now, because earlier ones lack the key: ansible-playbook quorum.kubeadm.backup_etcd -i INVENTORY"
           - Earlier snapshots, and etcd's history until it is compacted and defragmented, still contain plaintext Secrets.
       run_once: true

@@ -57,24 +57,10 @@
         tasks_from: inputs
         rolespec_validate: false
 
-    - name: Plan | Read the host's facts
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube_preflight
-        rolespec_validate: false
-      ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play before it is reported
-
-    - name: Plan | Check that this collection manages the nodes
-      ansible.builtin.import_tasks: tasks/cluster/check_origin.yml
+    - name: Plan | Inspect the hosts
+      ansible.builtin.import_tasks: tasks/inspect/required_hosts.yml
       vars:
-        origin_operation: pod_network
-
-    - name: Plan | Stop if a node does not respond
-      ansible.builtin.assert:
-        that: __kube_preflight_node.node is defined
-        fail_msg: >-
-          {{ inventory_hostname }} does not respond: {{ __kube_preflight_node.msg | default('no reason given') }}.
-          Next: Make it reachable, then run the same playbook again
-        quiet: true
+        inspect_operation: pod_network
 
     - name: Plan | Read which pod network each node uses
       quorum.kubeadm.pod_network_info:
@@ -92,19 +78,9 @@
         roll_default_batch: "{{ lookup('quorum.kubeadm.option', 'roll_batch') }}"
 
     - name: Plan | Check which pods can be evicted
-      quorum.kubeadm.kube_drain:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        state: checked
-        nodes: "{{ __migration_running.network.nodes | list | intersect(__cluster.nodes) }}"
-        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-        variable_prefix: drain_
-      register: __migration_drains
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
+      ansible.builtin.import_tasks: tasks/inspect/drains.yml
+      vars:
+        inspect_drained: "{{ __migration_running.network.nodes | list | intersect(__cluster.nodes) }}"
 
     - name: Plan | Check the installed add-ons
       ansible.builtin.import_tasks: tasks/addons/check_gates.yml
@@ -120,7 +96,7 @@
           workers: "{{ __cluster.workers }}"
           others: "{{ __cluster.addresses | combine({'kube_pod_cidr': kube_pod_cidr, 'kube_service_cidr': kube_service_cidr}) }}"
           last: "{{ lookup('quorum.kubeadm.option', 'roll_until', default=omit) }}"
-          drains: "{{ __migration_drains.blocked }}"
+          drains: "{{ __inspected_drains.blocked | default([]) }}"
           policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
           image_repository: "{{ kube_image_repository }}"
       register: __migration

@@ -80,13 +80,7 @@
       run_once: true
 
     - name: Plan | Read the nodes of the cluster
-      quorum.kubeadm.cluster_info:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-      register: __move_cluster
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
-      failed_when: false # the only control plane may be down because of its address
+      ansible.builtin.import_tasks: tasks/inspect/api.yml
 
     - name: Plan | Read the state of etcd
       quorum.kubeadm.etcd_info:
@@ -99,22 +93,12 @@
       failed_when: false # the plan reports this with everything else
 
     - name: Plan | Check the drain
-      when: __move_cluster.cluster is defined and __moved_node in __move_cluster.cluster.nodes | map(attribute='name')
+      when: __inspected_api.cluster is defined and __moved_node in __inspected_api.cluster.nodes | map(attribute='name')
       block:
         - name: Plan | Check which pods can be evicted
-          quorum.kubeadm.kube_drain:
-            kubeconfig: "{{ __kube_api_kubeconfig }}"
-            endpoints: "{{ __cluster.api_urls }}"
-            policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-            drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-            drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-            unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-            variable_prefix: drain_
-            state: checked
-            nodes: ["{{ __moved_node }}"]
-          register: __move_drains
-          delegate_to: "{{ kube_api_via }}"
-          run_once: true
+          ansible.builtin.import_tasks: tasks/inspect/drains.yml
+          vars:
+            inspect_drained: ["{{ __moved_node }}"]
 
         - name: Plan | Check the installed add-ons
           ansible.builtin.import_tasks: tasks/addons/check_gates.yml
@@ -126,9 +110,9 @@
           node: "{{ __moved_node }}"
           cluster: "{{ __cluster.layout }}"
           preflight: "{{ __kube_preflight_plan }}"
-          api: "{{ __move_cluster }}"
+          api: "{{ __inspected_api }}"
           vip: "{{ kube_vip }}"
-          drains: "{{ __move_drains.blocked | default([]) }}"
+          drains: "{{ __inspected_drains.blocked | default([]) }}"
           policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
           allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
       register: __move

@@ -124,9 +124,14 @@
   hosts: "{{ groups['kube_monitor'] | default([]) if not ansible_check_mode else [] }}"
   gather_facts: false
   vars:
-    kube_monitor_ca_host: "{{ __cluster.control_planes | first }}"
+    kube_monitor_ca_host: "{{ __responding.host | default('localhost') }}" # Ansible resolves it even in a skipped playbook
     kube_monitor_renew_within_days: "{{ lookup('quorum.kubeadm.option', 'renew_within_days') }}"
   tasks:
+    - name: Monitors | Find a control plane that can sign
+      ansible.builtin.import_tasks: tasks/cluster/responding_host.yml
+      vars:
+        responding_candidates: "{{ __cluster.control_planes }}"
+
     - name: Monitors | Renew the client certificate
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_monitor

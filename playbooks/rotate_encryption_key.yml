@@ -20,25 +20,11 @@
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Check | Take the run lock
-      ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
-
-    - name: Check | Return the API server of an interrupted run to service
-      ansible.builtin.import_tasks: tasks/encryption/resume.yml
-
-    - name: Check | Check for unfinished operations
-      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+    - name: Check | Inspect the cluster
+      ansible.builtin.import_tasks: tasks/encryption/inspect.yml
 
     - name: Check | Read the keys
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
-
-    - name: Check | Read the nodes of the cluster
-      quorum.kubeadm.cluster_info:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-      register: __rotate_cluster
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
 
     - name: Check | Plan the run
       quorum.kubeadm.step:
@@ -46,7 +32,7 @@
         args:
           stage: begin
           hosts: "{{ __cluster.control_planes }}"
-          cluster: "{{ __rotate_cluster.cluster }}"
+          cluster: "{{ __encryption_cluster.cluster }}"
       register: __rotate
       run_once: true
 
@@ -133,21 +119,7 @@
       run_once: true
 
     - name: Rewrite | Write every object again
-      quorum.kubeadm.encryption_rewrite:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        resources: "{{ __encryption_seen.resources }}"
-      register: __rotate_rewritten
-      delegate_to: "{{ kube_api_via }}"
-      run_once: true
-
-    - name: Rewrite | Count the values in etcd by key
-      quorum.kubeadm.encryption_stored:
-        endpoints: "{{ __cluster.etcd_urls }}"
-        resources: "{{ __encryption_seen.resources }}"
-      register: __rotate_stored
-      delegate_to: "{{ __cluster.etcd_hosts | first }}"
-      run_once: true
+      ansible.builtin.import_tasks: tasks/encryption/rewrite.yml
 
     - name: Rewrite | Read the keys again
       ansible.builtin.import_tasks: tasks/encryption/read_keys.yml
@@ -159,8 +131,8 @@
           stage: drop
           hosts: "{{ __cluster.control_planes }}"
           new: "{{ __rotate.plan.new }}"
-          stored: "{{ __rotate_stored.counts }}"
-          names: "{{ __rotate_stored.names }}"
+          stored: "{{ __encryption_stored.counts }}"
+          names: "{{ __encryption_stored.names }}"
       run_once: true
 
 - name: Drop | Remove the old key from every API server
@@ -190,8 +162,8 @@
     - name: End | Show the result
       ansible.builtin.debug:
         msg:
-          - "All stored data is encrypted with {{ __rotate.plan.new }}: {{ __rotate_stored.counts }}, of {{ __rotate_stored.read }} values in etcd."
-          - "Objects rewritten: {{ __rotate_rewritten.counts }}"
+          - "All stored data is encrypted with {{ __rotate.plan.new }}: {{ __encryption_stored.counts }}, of {{ __encryption_stored.read }} values in etcd."
+          - "Objects rewritten: {{ __encryption_rewritten.counts }}"
           - >-
             Older etcd snapshots still need {{ __rotate.plan.old | join(', ') }}. It is kept on the control planes in
             /etc/kubernetes/encryption/retired-*.yaml. Delete these files when you delete the last such snapshot.

@@ -27,24 +27,10 @@
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
-    - name: Plan | Read the host's facts
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube_preflight
-        rolespec_validate: false
-      ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play before it is reported
-
-    - name: Plan | Check that this collection manages the machines
-      ansible.builtin.import_tasks: tasks/cluster/check_origin.yml
+    - name: Plan | Inspect the hosts
+      ansible.builtin.import_tasks: tasks/inspect/required_hosts.yml
       vars:
-        origin_operation: etcd
-
-    - name: Plan | Stop if a machine does not respond
-      ansible.builtin.assert:
-        that: __kube_preflight_node.node is defined
-        fail_msg: >-
-          {{ inventory_hostname }} does not respond: {{ __kube_preflight_node.msg | default('no reason given') }}.
-          Next: Make it reachable, then run the same playbook again
-        quiet: true
+        inspect_operation: etcd
 
     - name: Plan | Read the state of etcd
       quorum.kubeadm.etcd_info:

@@ -22,20 +22,9 @@
   failed_when: false # the plan reports this with everything else
 
 - name: inspect | Check which pods can be evicted
-  quorum.kubeadm.kube_drain:
-    kubeconfig: "{{ __kube_api_kubeconfig }}"
-    endpoints: "{{ __cluster.api_urls }}"
-    state: checked
-    nodes: "{{ __inspection.drainable }}"
-    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-    variable_prefix: drain_
-  register: __inspected_drains
-  delegate_to: "{{ kube_api_via }}"
-  when: __inspection.drainable is truthy
-  run_once: true
+  ansible.builtin.import_tasks: inspect/drains.yml
+  vars:
+    inspect_drained: "{{ __inspection.drainable }}"
 
 # These tasks run on every host, so they are included only if the user has set one of their options.
 - name: inspect | Check the pools and task files

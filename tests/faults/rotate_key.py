@@ -44,7 +44,7 @@ POINTS = (
     Point("the first API server starts with the new key", START, 0.5),
     Point("the second API server is stopped", WRITE, 0.1),
     Point("the first API server is promoted", START, 0.5, 3),
-    Point("everything is written again", r"TASK .*Rewrite \| Write every object", 0.4),
+    Point("everything is written again", r"TASK .*rewrite \| Write every object", 0.4),
     Point("the first API server drops the old key", START, 0.5),
 )
 

@@ -11,15 +11,10 @@
     tasks_from: inputs
     rolespec_validate: false
 
-- name: removal | plan | Read the host's facts
-  ansible.builtin.import_role:
-    name: quorum.kubeadm.kube_preflight
-    rolespec_validate: false
-
-- name: removal | plan | Check that this collection manages the hosts
-  ansible.builtin.import_tasks: ../cluster/check_origin.yml
+- name: removal | plan | Inspect the hosts
+  ansible.builtin.import_tasks: ../inspect/hosts.yml
   vars:
-    origin_operation: removal
+    inspect_operation: removal
     origin_leaving: "{{ removal_names }}"
 
 - name: removal | plan | Read the state of HAProxy
@@ -50,24 +45,11 @@
   failed_when: false # the plan reports this
 
 - name: removal | plan | Check which pods can be evicted
-  quorum.kubeadm.kube_drain:
-    kubeconfig: "{{ __kube_api_kubeconfig }}"
-    endpoints: "{{ __cluster.api_urls }}"
-    state: checked
-    nodes: "{{ __nodes }}"
-    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-    variable_prefix: drain_
-  register: __removal_drains
-  delegate_to: "{{ kube_api_via }}"
-  run_once: true
+  ansible.builtin.import_tasks: ../inspect/drains.yml
   vars:
-    __nodes: >-
+    inspect_drained: >-
       {{ __removal_cluster.cluster.nodes | default([]) | map(attribute='name')
          | intersect(removal_names | quorum.kubeadm.as_list) }}
-  when: __nodes | length > 0
 
 # A dead node is not drained, so no add-on can stop its removal.
 - name: removal | plan | Check the installed add-ons
@@ -90,7 +72,7 @@
       # Only a host that the user has set, which hostvars tells from the role's default. removal.yml replaces an automatic one.
       api_via: "{{ hostvars[inventory_hostname].kube_api_via | default(omit) }}"
       cluster: "{{ __removal_cluster }}"
-      drains: "{{ __removal_drains.blocked | default([]) }}"
+      drains: "{{ __inspected_drains.blocked | default([]) }}"
       policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
       confirm_even: "{{ lookup('quorum.kubeadm.option', 'remove_confirm_even') }}"
       confirm_no_tolerance: "{{ lookup('quorum.kubeadm.option', 'remove_confirm_no_tolerance') }}"

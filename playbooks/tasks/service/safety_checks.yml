@@ -1,5 +1,12 @@
 ---
 # Stops unless the cluster can do without the parts that maintenance.yml has selected. Changes nothing.
+# An external etcd with one member down can still do without a control plane.
+- name: service | safety_checks | Find a host that can query the external etcd
+  ansible.builtin.include_tasks: ../cluster/responding_host.yml
+  vars:
+    responding_candidates: "{{ __cluster.etcd_hosts }}"
+  when: __service.checks_control_plane and __cluster.external_etcd and inventory_hostname not in __cluster.leaving
+
 - name: service | safety_checks | Check that it is safe to stop the control plane
   ansible.builtin.include_role:
     name: quorum.kubeadm.kube_control_plane
@@ -8,7 +15,7 @@
   vars:
     kube_control_plane_peers: "{{ __service.other_control_planes }}"
     kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
-    kube_control_plane_gate_host: "{{ __cluster.safety_check_hosts[inventory_hostname] }}"
+    kube_control_plane_gate_host: "{{ __responding.host if __cluster.external_etcd else __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
     kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
   when: __service.checks_control_plane and inventory_hostname not in __cluster.leaving

@@ -5,6 +5,7 @@
 
 Results:
     etcd_host: The host that queries etcd. Empty if a host has reported that every member is healthy.
+    etcd_host_is_unknown: Whether that host is not in the play, so that it may be down.
     drainable: The nodes on which to try a drain. A dry run sends a request for every pod, so it skips healthy workers
         that the option `nodes` leaves out.
     has_pool_options: Whether any host has an option for pools, batches or task files.
@@ -62,8 +63,10 @@ class Step(PlaybookStep):
     def plan(self, _options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         # An earlier playbook in the same run may have left its result of etcd_info.
         snapshot = replace(read_inspection(task_vars), etcd={}).snapshot()
+        host = etcd_host(snapshot)
         return {
-            "etcd_host": etcd_host(snapshot),
+            "etcd_host": host,
+            "etcd_host_is_unknown": bool(host) and host not in snapshot.by_name,
             "drainable": drainable(snapshot, self.selection(task_vars)),
             "has_pool_options": has_pool_options(list(snapshot.by_name), task_vars),
         }

@@ -29,7 +29,11 @@ def test_an_interrupted_run_switches_the_rest_and_checks_etcd_before_it_ends(tmp
     down, decrypting, encrypting = seen("unsettled"), seen("decrypting"), seen("encrypting")
     plays.answers["encryption_enable"] = {"cp1": [down, {}, {}, decrypting, {}, {}, encrypting], "*": encrypting}
     plays.answers["encryption_stored"] = {"*": {"counts": {"secretbox:key1": 3}, "names": {}, "read": 9}}
+    # cp1 misses the probe for a host that can count the values in etcd.
+    facts = plays.answers["node_info"]["cp1"]
+    plays.answers["node_info"]["cp1"] = [facts, {"unreachable": True, "msg": "Timeout"}, facts]
     assert plays.play("enable_encryption") == 0, plays.output
+    assert [call.host for call in plays.of("encryption_stored")] == ["cp2"]
     steps = [
         call.arguments.get("state") or call.module
         for call in plays.calls

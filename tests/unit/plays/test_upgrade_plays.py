@@ -247,3 +247,15 @@ def test_a_second_rolling_playbook_in_one_run_follows_only_its_own_plan(plays: R
     ]
     waits = {call.host: call.arguments.get("stable_seconds") for call in plays.of("node_settled")}
     assert waits == {"w1": 5, "cp2": None}, "a control plane gets the module's longer default"
+
+
+def test_an_external_etcd_is_queried_from_another_machine_if_its_first_one_is_down(plays: Rehearsal) -> None:
+    plays.variables["kube_version"] = OLD
+    world = plays.world.with_etcd().external(*MACHINES).etcd_runs(*MACHINES)
+    plays.answers["node_info"] |= {name: {"node": {"receipts": {}, **world.nodes[name]}} for name in MACHINES}
+    plays.answers["etcd_info"]["*"]["etcd"]["members"] = [world.member(name, version="3.7.3") for name in MACHINES]
+    plays.answers["etcd_gate"] = {"*": {"failed": True, "msg": "This test ends here"}}
+    for module in ("node_info", "etcd_info", "etcd_gate"):
+        plays.answers[module]["etcd1"] = {"unreachable": True, "msg": "No route to host"}
+    plays.play("rolling_restart", "-e", "nodes=cp2")
+    assert (plays.of("etcd_info")[0].host, plays.of("etcd_gate")[0].host) == ("etcd2", "etcd2"), plays.output
