@@ -1,8 +1,8 @@
 ---
 short_description: Rotate or extend the CAs and the service account key
 description: >-
-  Replaces the cluster CA, the front-proxy CA, the etcd CA and the service account key without restarting a workload. The old
-  keys keep working until a second run drops them.
+  Replaces the cluster CA, the front-proxy CA, the etcd CA and the service account key without restarting your workloads. The
+  old keys keep working until a second run drops them.
 argument_specs:
   rotate_ca:
     short_description: Options of the rotate_ca playbook
@@ -10,7 +10,8 @@ argument_specs:
     position: 2
     changes: >-
       The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
-      restart one at a time in each stage, and so do the kubelets. No node is drained.
+      restart one at a time in each stage, and so do the kubelets. No node is drained. A drop or an extension also restarts
+      kube-proxy, CoreDNS and the pod network.
     check_mode: Print the plan, and what still depends on the old keys.
     notes: If the run is interrupted, run the same command again to resume.
     imports: [backup_etcd, verify]

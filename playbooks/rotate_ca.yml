@@ -1,8 +1,9 @@
 ---
-# Replaces the cluster CA, the front-proxy CA, the etcd CA and the service account key without restarting a workload. The old keys
-# keep working until a second run drops them.
+# Replaces the cluster CA, the front-proxy CA, the etcd CA and the service account key without restarting your workloads. The old
+# keys keep working until a second run drops them.
 # Changes: The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
-# restart one at a time in each stage, and so do the kubelets. No node is drained.
+# restart one at a time in each stage, and so do the kubelets. No node is drained. A drop or an extension also restarts
+# kube-proxy, CoreDNS and the pod network.
 #   --check                          Print the plan, and what still depends on the old keys
 #   -e rotate=NAMES                  What to rotate, separated by commas, from ca, front-proxy, etcd and service-account (all)
 #   -e rotate_mode=MODE              extend reissues the CAs with their keys (rotate)
@@ -25,7 +26,7 @@
     start_playbook: rotate_ca
 
 - name: Plan | Read the keys' state on every machine
-  hosts: >-
+  hosts: &machines >-
     {{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor']
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
@@ -41,31 +42,89 @@
     - name: Plan | Read the hosts and the cluster
       quorum.kubeadm.ca_rotation_info:
         roles: "{{ __cluster.host_roles[inventory_hostname] }}"
-        scope: "{{ 'cluster' if inventory_hostname == __cluster.control_planes[0] else 'host' }}"
+        scope: "{{ 'cluster' if inventory_hostname in __cluster.control_planes else 'host' }}"
         watch_minutes: "{{ lookup('quorum.kubeadm.option', 'rotate_watch_minutes') }}"
       register: __rotation_host
       ignore_unreachable: true
       ignore_errors: true # noqa: ignore-errors - without it, an unreachable host ends the play
       failed_when: false # the plan reports this with everything else
 
-    - name: Plan | Plan the run
+    - name: Plan | Plan the first step after a leak
       quorum.kubeadm.step:
         name: ca_rotation_plan
         args:
-          roles: "{{ __cluster.host_roles }}"
-          subjects: "{{ lookup('quorum.kubeadm.option', 'rotate') | quorum.kubeadm.as_list }}"
-          mode: "{{ lookup('quorum.kubeadm.option', 'rotate_mode', default=omit) }}"
-          drop: "{{ lookup('quorum.kubeadm.option', 'rotate_drop') }}"
-          rollback: "{{ lookup('quorum.kubeadm.option', 'rotate_rollback') }}"
-          force: "{{ lookup('quorum.kubeadm.option', 'rotate_force') }}"
-          reissue_secrets: "{{ lookup('quorum.kubeadm.option', 'rotate_token_secrets') }}"
+          <<: &request
+            roles: "{{ __cluster.host_roles }}"
+            subjects: "{{ lookup('quorum.kubeadm.option', 'rotate') | quorum.kubeadm.as_list }}"
+            mode: "{{ lookup('quorum.kubeadm.option', 'rotate_mode', default=omit) }}"
+            drop: "{{ lookup('quorum.kubeadm.option', 'rotate_drop') }}"
+            rollback: "{{ lookup('quorum.kubeadm.option', 'rotate_rollback') }}"
+            force: "{{ lookup('quorum.kubeadm.option', 'rotate_force') }}"
+            reissue_secrets: "{{ lookup('quorum.kubeadm.option', 'rotate_token_secrets') }}"
+            kubeconfig: "{{ kube_kubeconfig }}"
+            endpoints: ["{{ kube_vip | default('') }}", "{{ kube_api_endpoint }}"]
+          shut_out: true
+      register: __rotation_leak
+      run_once: true
+
+    - name: Plan | Group the control planes that take it
+      ansible.builtin.import_tasks: tasks/schedule.yml
+      vars:
+        schedule_members: "{{ __rotation_leak.members }}"
+
+# This comes before every other check, because a leaked administrator must not wait for a dead machine or another operation.
+- name: Leak | Shut out the leaked admin.conf
+  hosts: "{{ groups['kube_rotate_shut_out'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Leak | Read the private keys
+      quorum.kubeadm.ca_rotation_info:
+        roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+        scope: keys
+      register: __rotation_host_keys
+      no_log: true
+
+    - name: Leak | Reissue admin.conf with a temporary group
+      quorum.kubeadm.ca_rotation_host:
+        step: admit
+        group: "{{ __rotation_leak.plan.group }}"
+      throttle: 1
+
+    - name: Leak | Update the kubeconfig on the controller
+      quorum.kubeadm.kubeconfig:
+        dest: "{{ __rotation_leak.plan.kubeconfig }}"
+      run_once: true
+      no_log: true
+
+    - name: Leak | Unbind the leaked group
+      quorum.kubeadm.ca_rotation_host:
+        step: shut_out
+      run_once: true
+
+    - name: Leak | Show the result
+      ansible.builtin.debug:
+        msg: The leaked admin.conf is shut out, even if this run stops now. Other stolen credentials work until the keys are replaced.
+      run_once: true
+
+- name: Plan | Check the machines and the cluster
+  hosts: *machines
+  gather_facts: false
+  any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Plan | Plan the run
+      quorum.kubeadm.step:
+        name: ca_rotation_plan
+        args: *request
       register: __rotation
       run_once: true
 
     # With an expired CA the API is down, so no other operation could be finished first.
     - name: Plan | Check for unfinished operations
       ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
-      when: __rotation.plan.stages is truthy and not __rotation.plan.outage
+      when: __rotation.plan.stages is truthy and not __rotation.plan.emergency
 
     - name: Plan | Undo an interrupted run's drain in HAProxy
       ansible.builtin.include_tasks: tasks/service/undo_drain.yml
@@ -91,6 +150,7 @@
         args:
           roles: "{{ __cluster.host_roles }}"
           plan: "{{ __rotation.plan }}"
+          admin_group: "{{ __rotation_leak.plan.group | default('') }}"
       register: __rotation_keys
       when: __rotation.plan.holders is truthy
       run_once: true
@@ -125,30 +185,7 @@
     - name: Prepare | Record the rotation in the cluster
       quorum.kubeadm.ca_rotation_host:
         step: publish
-      when: __rotation.plan.starts and not __rotation.plan.outage and inventory_hostname == __cluster.control_planes[0]
-
-- name: Leak | Shut out the leaked admin.conf
-  hosts: "{{ groups['kube_rotate_leak'] | default([]) }}"
-  gather_facts: false
-  any_errors_fatal: true
-  module_defaults: *host
-  roles: [quorum.kubeadm.kube]
-  tasks:
-    - name: Leak | Reissue admin.conf with a temporary group
-      quorum.kubeadm.ca_rotation_host:
-        step: admit
-      throttle: 1
-
-    - name: Leak | Update the kubeconfig on the controller
-      quorum.kubeadm.kubeconfig:
-        dest: "{{ kube_kubeconfig }}"
-      run_once: true
-      no_log: true
-
-    - name: Leak | Unbind the leaked group
-      quorum.kubeadm.ca_rotation_host:
-        step: shut_out
-      run_once: true
+      when: __rotation.plan.starts and not __rotation.plan.outage and inventory_hostname == __rotation.plan.api_host
 
 - name: Revive | Replace the expired certificates of the kubelets
   hosts: "{{ groups['kube_rotate_revive'] | default([]) }}"
@@ -159,7 +196,7 @@
     - name: Revive | Replace them, and restart the kubelet
       quorum.kubeadm.ca_rotation_host:
         step: apply
-        stage: extend
+        stage: "{{ __rotation.plan.stages.values() | first }}"
         part: kubelet
         api_down: true
 
@@ -183,7 +220,6 @@
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
-  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Leak | Bind the usual group, and reissue admin.conf
       quorum.kubeadm.ca_rotation_host:
@@ -192,7 +228,7 @@
 
     - name: Leak | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
-        dest: "{{ kube_kubeconfig }}"
+        dest: "{{ __rotation.plan.kubeconfig }}"
       run_once: true
       no_log: true
 
@@ -213,6 +249,18 @@
         msg: "{{ ['Review these objects, which were created or changed recently:'] + __rotation_written.notes }}"
       run_once: true
 
+    - name: Leak | Find the credentials that were requested during the rotation
+      quorum.kubeadm.ca_rotation_host:
+        step: audit
+      register: __rotation_requested
+
+    - name: Leak | Show the requests to review
+      ansible.builtin.debug:
+        msg: "{{ [__title] + __rotation_requested.notes }}"
+      vars:
+        __title: Review these requests to {{ inventory_hostname }}, because their tokens and certificates may have the new keys
+      when: __rotation_requested.notes is truthy
+
 - name: Finish | Delete the record and the keys that are no longer trusted
   hosts: "{{ groups['kube_rotate_finish'] | default([]) }}"
   gather_facts: false
@@ -226,7 +274,7 @@
     - name: Finish | Delete the record in the cluster
       quorum.kubeadm.ca_rotation_host:
         step: publish
-      when: inventory_hostname == __cluster.control_planes[0]
+      when: inventory_hostname == __rotation.plan.api_host
 
     - name: Finish | Delete the files
       quorum.kubeadm.ca_rotation_host:

@@ -59,6 +59,7 @@
   vars:
     __is_serving: "{{ inventory_hostname not in __rotation.plan.down[rotate_ca_pass] }}"
     service_stops: "{{ ['api_server', 'etcd'] if __is_serving and __rotation.plan.restarts_etcd else ['api_server'] }}"
+    service_balancers: "{{ __rotation.plan.balancers }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Control planes | Take the control plane out of service
@@ -93,20 +94,20 @@
   gather_facts: false
   any_errors_fatal: true
   module_defaults: *host
-  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Cluster | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
-        dest: "{{ kube_kubeconfig }}"
+        dest: "{{ __rotation.plan.kubeconfig }}"
       no_log: true
 
     - name: Cluster | Update the objects
       quorum.kubeadm.ca_rotation_host:
         step: cluster
         reissue_secrets: "{{ __rotation.plan.token_secrets }}"
+        api_down: "{{ __rotation.plan.outage }}"
       register: __rotation_cluster
 
-    - name: Cluster | Show what was reissued
+    - name: Cluster | Show what was reissued and restarted
       ansible.builtin.debug:
         msg: "{{ __rotation_cluster.notes }}"
       when: __rotation_cluster.notes is truthy

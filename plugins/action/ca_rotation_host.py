@@ -13,6 +13,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import Contents
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import (
+    CLUSTER_CA,
     KEY_HOLDERS,
     PREPARE,
     RUN_AGAIN,
@@ -22,26 +23,36 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_host import REQUIRED, SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import CA_ROTATION_KEYS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    CA_ROTATION_HOST_KEYS,
+    CA_ROTATION_KEYS,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
 
 READ_FILES = ("apply", "prove", "admit", "readmit")
 
 
 def issued_for(options: Mapping[str, Any], keyring: Mapping[str, Any], files: Contents) -> dict[str, Any]:
-    """A host gets only the CA keys that it already has a predecessor of."""
-    # ansible-test imports plugins where the cryptography package is not installed.
-    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage  # noqa: PLC0415 - see above
+    """A host gets only the CA keys that it already has a predecessor of.
 
-    step, roles, keys = options["step"], options["roles"], keyring["private"]
+    keyring: the result of ca_rotation_keys. For `admit`, which needs no rotation, the host's own keys instead.
+    """
+    # ansible-test imports plugins where the cryptography package is not installed.
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage, admitted  # noqa: PLC0415 - see above
+
+    step, roles = options["step"], options["roles"]
+    if step == "admit":
+        key = keyring["rotation"]["current"][CLUSTER_CA]
+        return {"changes": admitted(files, key, options["group"], datetime.now(UTC))}
+    keys = keyring["private"]
     if step == "prepare":
         return {"record": keyring["record"], "keys": {name: keys[name] for name in keys if KEY_HOLDERS[name] in roles}}
     rotation = parse_record(keyring["record"]).rotation
     stage = HostStage(rotation, options["stage"] or PREPARE, roles, files, datetime.now(UTC), keys)
     if step == "apply":
         return {"changes": stage.changes(options["part"])}
-    if step != "prove":
-        return {"changes": stage.admin_change(with_group=step == "admit")}
+    if step == "readmit":
+        return {"changes": stage.readmitted()}
     if outdated := stage.outdated():
         what = f"The stage {options['stage']} is not in effect on this host"
         raise CommandError(what, found=f"outdated files: {', '.join(outdated)}", next_step=RUN_AGAIN)
@@ -61,8 +72,9 @@ class ActionModule(FencedAction):
                 return result | read
             files = plain(read["rotation"]["files"])
         if options["step"] in ("prepare", *READ_FILES):
+            register = CA_ROTATION_HOST_KEYS if options["step"] == "admit" else CA_ROTATION_KEYS
             try:
-                issued = issued_for(options, plain(result_of(task_vars or {}, [CA_ROTATION_KEYS])), files)
+                issued = issued_for(options, plain(result_of(task_vars or {}, [register])), files)
             except KubeadmError as exc:
                 return result | {"failed": True, **exc.result()}
             arguments["issued_b64"] = base64.b64encode(json.dumps(issued).encode()).decode()

@@ -22,12 +22,13 @@ options:
       - V(apply) replaces the files of one O(part), and restarts it. V(prove) checks that O(stage) is in effect.
       - V(publish) makes C(cluster-info), C(extension-apiserver-authentication) and the rotation's ConfigMap match the
         files of this control plane.
-      - V(cluster) also waits for C(kube-root-ca.crt), and renews tokens.
+      - V(cluster) also waits for C(kube-root-ca.crt), renews tokens, and restarts the cluster's own pods.
       - After a leak, V(admit) gives C(admin.conf) a temporary group, and V(shut_out) unbinds its usual one.
-        V(readmit) and V(dismiss) undo both. V(report) lists recently written objects.
+        V(readmit) and V(dismiss) undo both. V(report) lists recently written objects, and V(audit) the tokens and
+        certificates that were requested from this API server during the rotation.
     type: str
     required: true
-    choices: [prepare, apply, prove, publish, cluster, admit, shut_out, readmit, dismiss, report, finish, forget]
+    choices: [prepare, apply, prove, publish, cluster, admit, shut_out, readmit, dismiss, report, audit, finish, forget]
   roles:
     description: The host's roles, as in the cluster's layout.
     type: list
@@ -45,13 +46,18 @@ options:
     type: str
     default: 127.0.0.1
   api_down:
-    description: Do not wait for the restarted kubelet to renew its Lease.
+    description:
+      - With V(apply), do not wait for the restarted kubelet to renew its Lease.
+      - With V(cluster), the API was down when the run started, so restart the cluster's own pods all at once.
     type: bool
     default: false
   reissue_secrets:
     description: With V(cluster), reissue the token Secrets that the outgoing key has signed.
     type: bool
     default: false
+  group:
+    description: With V(admit), the temporary group.
+    type: str
   days:
     description: With V(report), how many days to look back.
     type: int
@@ -80,8 +86,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 notes:
-  description: The Secrets and DaemonSets that were changed, or the objects that were found.
-  returned: with O(step=cluster) and O(step=report)
+  description: The Secrets and workloads that were changed, or what was found.
+  returned: with O(step=cluster), O(step=report) and O(step=audit)
   type: list
   elements: str
 """
@@ -101,7 +107,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
-STEPS = "prepare apply prove publish cluster admit shut_out readmit dismiss report finish forget"
+STEPS = "prepare apply prove publish cluster admit shut_out readmit dismiss report audit finish forget"
 SPEC: dict[str, Any] = {
     "step": {"type": "str", "required": True, "choices": STEPS.split()},
     "roles": {"type": "list", "elements": "str", "default": ["control_plane"]},
@@ -110,25 +116,28 @@ SPEC: dict[str, Any] = {
     "address": {"type": "str", "default": "127.0.0.1"},
     "api_down": {"type": "bool", "default": False},
     "reissue_secrets": {"type": "bool", "default": False, "no_log": False},
+    "group": {"type": "str"},
     "days": {"type": "int", "default": 30},
     "issued_b64": {"type": "str", "default": "", "no_log": True},
     "timeout": {"type": "int", "default": 120},
 }
-REQUIRED = [("step", "apply", ["stage", "part"]), ("step", "prove", ["stage"])]
+REQUIRED = [("step", "apply", ["stage", "part"]), ("step", "prove", ["stage"]), ("step", "admit", ["group"])]
 
 
 def run(host: RotationHost, params: dict[str, Any]) -> dict[str, Any]:
     step, issued = params["step"], json.loads(base64.b64decode(params["issued_b64"]) or "{}")
     if step == "cluster":
-        return host.update_cluster(token_secrets=params["reissue_secrets"])
+        return host.update_cluster(token_secrets=params["reissue_secrets"], after_outage=params["api_down"])
     if step == "report":
         return {"changed": False, "notes": leak.recent_objects(host.api(), params["days"])}
+    if step == "audit":
+        return {"changed": False, "notes": host.requested_credentials()}
     steps = {
         "prepare": lambda: host.files.prepare(parse_record(issued["record"]), issued["keys"]),
         "apply": lambda: host.apply(params["stage"], params["part"], issued["changes"], api_down=params["api_down"]),
         "prove": lambda: host.prove(params["stage"], params["address"], issued["probes"]),
         "publish": host.publish,
-        "admit": lambda: host.switch_admin(host.record().rotation.admin_group, issued["changes"]),
+        "admit": lambda: host.switch_admin(params["group"], issued["changes"]),
         "shut_out": lambda: leak.shut_out(host.api()),
         "readmit": lambda: host.switch_admin(leak.ADMINS, issued["changes"]),
         "dismiss": lambda: leak.set_admin_group(host.api(), host.record().rotation.admin_group, bound=False),

@@ -14,7 +14,7 @@ import base64
 import json
 import re
 import time
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -23,7 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from bench.faults import probing, report
-from lab import addons, inventory, nodes
+from lab import addons, faults, inventory, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import ASKED, GENTLY
@@ -217,21 +217,51 @@ def expire(site: Site) -> None:
     time.sleep(20)
 
 
+def system_pods(site: Site) -> set[str]:
+    """The pods that may read the CA only once."""
+    selectors = ("k8s-app in (kube-proxy,kube-dns)", "app=flannel")
+    return {
+        name for selector in selectors for name in site.kubectl("get", "pods", "-Al", selector, "-o", "name").split()
+    }
+
+
 def extend(site: Site, *, expired: bool) -> str:
-    before = keys(site)
+    before, pods = keys(site), system_pods(site)
     if expired:
         expire(site)
         if problem := refused(play(site, "rotate_ca", *DOWNTIME), "rotate_mode=extend"):
             return problem
     problem = rotate(site, "-e", "rotate_mode=extend", *DOWNTIME) or expect(SavedCredentials(site, "old"), 200)
+    if problem:
+        return problem
+    wait_for("the restart of the cluster's own pods", lambda: not pods & system_pods(site), 120)
     changed = [old != new for old, new in zip(before, keys(site), strict=True)]
-    return problem or no_remains(site) or ("" if changed == [True, True, True, False] else f"changed: {changed}")
+    return no_remains(site) or ("" if changed == [True, True, True, False] else f"changed: {changed}")
+
+
+def shut_out_without_worker(site: Site, options: Sequence[str]) -> str:
+    """The controller's kubeconfig is also unusable, so it keeps the leaked certificate."""
+    other = site.cluster.work / "other.conf"
+    other.write_text("not a kubeconfig", "utf-8")
+    faults.kill(site.settings, ["w1"])
+    try:
+        run = play(site, "rotate_ca", *options, "-e", f"kube_kubeconfig={other}")
+    finally:
+        nodes.power_on(site.settings, ["w1"])
+    problem = "" if run.status and "nodes=w1" in run.text else "the run has not named the removal of w1"
+    status = SavedCredentials(site, "old").status(site.admin, "/api/v1/secrets")
+    problem = problem or ("" if status == 403 else f"the leaked certificate gets {status}")
+    run = play(site, "site")
+    problem = problem or refused(run, "is not a cluster administrator", "rotate_mode=leak")
+    return problem or ("the run has not taken the Lease" if "only valid on this controller" in run.text else "")
 
 
 def leak(site: Site) -> str:
-    """The run is killed after the shut-out, so that the leaked certificate can be tried while its CA is trusted."""
+    """The second run is killed, so that the leaked certificate can be tried while its CA is trusted."""
     old, options = SavedCredentials(site, "old"), ("-e", "rotate_mode=leak", *DOWNTIME)
     site.kubectl("create", "clusterrolebinding", "planted", "--clusterrole=view", "--user=planted")
+    if problem := shut_out_without_worker(site, options):
+        return problem
     killed = kill_at(site, "playbooks/rotate_ca.yml", Point("the shut-out", r"TASK \[Load balancers"), *options)
     save_output("rotate-killed", killed)
     if not killed.reached or (status := old.status(site.admin, "/api/v1/secrets")) != 403:
@@ -240,6 +270,7 @@ def leak(site: Site) -> str:
     groups = site.kubectl("get", "clusterrolebinding", "kubeadm:cluster-admins", "-o", "jsonpath={.subjects[*].name}")
     problem = problem_of(run) or expect(old, 401) or no_remains(site)
     problem = problem or ("" if groups == "kubeadm:cluster-admins" else f"the binding has {groups}")
+    problem = problem or ("" if "requested tokens" in run.text else "the token requests were not listed")
     return problem or ("" if "ClusterRoleBinding planted" in run.text else "the planted binding was not listed")
 
 

@@ -18,18 +18,24 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import issued_for
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import slots
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import PREFIX, plan_rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import (
+    PREFIX,
+    plan_rotation,
+    plan_shut_out,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import SERVICE_ACCOUNT, parse_record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import FILE_FLAGS, RotationHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS, SAVED_MANIFESTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import keyring
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.host_results import read_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.ca_rotation_keys import keys_of
+from tests.unit.doubles.api import FakeApi
 
 STACKED = {
     "cp1": ["control_plane", "etcd"],
@@ -163,7 +169,10 @@ class World:
         self.cas = {name: certificate(name, days=self.ca_days) for name in ("ca", "front-proxy", "etcd")}
         self.cas[SERVICE_ACCOUNT] = issue.new_signing_key(self.cas["ca"].key)
         self.machines = {name: Machine(self.folder / name, roles) for name, roles in self.roles.items()}
+        admins = {"metadata": {"resourceVersion": "1"}, "subjects": [{"kind": "Group", "name": leak.ADMINS}]}
+        self.api = FakeApi({leak.BINDING: admins})
         for name, machine in self.machines.items():
+            vars(machine.steps)["api"] = lambda **_options: self.api
             for slot in slots.slots_of(machine.roles):
                 self._fill(name, machine, slot)
 
@@ -197,8 +206,25 @@ class World:
     def plan(self, **request):
         return plan_rotation(self.facts(), RotationRequest(**request))
 
+    def shut_out(self, **request):
+        plan = plan_shut_out(self.facts(), RotationRequest(**request), keyring.new_admin_group())
+        machines = [self.machines[member["name"]] for member in plan.members()]
+        for machine in machines:
+            options = {"step": "admit", "roles": machine.roles, "group": plan.values["group"]}
+            keys = {"rotation": {"current": machine.steps.files.current_keys()}}
+            changes = issued_for(options, keys, machine.steps.files.read())["changes"]
+            machine.steps.switch_admin(plan.values["group"], changes)
+        if machines:
+            leak.shut_out(self.api)
+        return plan
+
+    def admins(self):
+        """The groups that have cluster-admin."""
+        return [subject["name"] for subject in self.api.objects[leak.BINDING]["subjects"]]
+
     def run(self, after_step=lambda: None, **request):
-        """Do what the playbook does with the plan, except for the API and the probes."""
+        """Do what the playbook does with the plan, except for the probes and most of the API."""
+        self.shut_out(**request)
         plan = self.plan(**request)
         assert not plan.is_refused, plan.findings
 
@@ -210,18 +236,27 @@ class World:
         for machine in hosts("prepare"):
             given = self.issued(machine, "prepare")
             machine.steps.files.prepare(parse_record(given["record"]), given["keys"])
-        for name, stage in plan.values["stages"].items():
-            for part, machine in ((kind, one) for kind in slots.PARTS for one in hosts(f"{name}_{kind}")):
-                changes = self.issued(machine, "apply", stage, part)["changes"]
-                machine.steps.apply(stage, part, changes, api_down=True)
-                after_step()
-            for machine in hosts(f"{name}_all"):
-                self.issued(machine, "prove", stage)
-                machine.steps.note_proof(stage)
+        self._run_stages(plan.values["stages"], hosts, after_step)
+        for machine in hosts("leak"):
+            machine.steps.switch_admin(leak.ADMINS, self.issued(machine, "readmit")["changes"])
         finished = hosts("finish")
         for step in [*(one.steps.finish for one in finished), *(one.steps.files.forget for one in finished)]:
             step()
         return plan
+
+    def _run_stages(self, stages, hosts, after_step):
+        def apply(machine, stage, part):
+            machine.steps.apply(stage, part, self.issued(machine, "apply", stage, part)["changes"], api_down=True)
+
+        for machine in hosts("revive"):
+            apply(machine, next(iter(stages.values())), slots.KUBELET)
+        for name, stage in stages.items():
+            for part, machine in ((kind, one) for kind in slots.PARTS for one in hosts(f"{name}_{kind}")):
+                apply(machine, stage, part)
+                after_step()
+            for machine in hosts(f"{name}_all"):
+                self.issued(machine, "prove", stage)
+                machine.steps.note_proof(stage)
 
     def issued(self, machine, step, stage=None, part=None):
         options = {"step": step, "roles": machine.roles, "stage": stage, "part": part}

@@ -7,18 +7,20 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ..certificates.inventory import MONITOR
+from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common import pem, x509
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, RemoveHost, Rerun
 from ..common.x509 import expiry_of
 from .facts import RotationFacts, RotationMachine, RotationRequest
 from .record import (
+    CAS,
     CLUSTER_CA,
     DROP,
     EXTEND,
     FINISH,
     LEAK,
+    OLD,
     PREPARE,
     ROLLBACK_STAGES,
     ROTATE,
@@ -36,7 +38,7 @@ def _refusal(found: str, next_step: str, host: str = "") -> Finding:
     return fatal(host, CHECK, found, next_step)
 
 
-def check_request(facts: RotationFacts, request: RotationRequest) -> Iterator[Finding]:
+def check_options(facts: RotationFacts, request: RotationRequest) -> Iterator[Finding]:
     if unknown := [name for name in request.subjects if name not in SUBJECTS]:
         yield _refusal(f"rotate has the unknown name {', '.join(unknown)}", f"Choose from {', '.join(SUBJECTS)}")
     if request.drop and request.rollback:
@@ -51,127 +53,184 @@ def check_request(facts: RotationFacts, request: RotationRequest) -> Iterator[Fi
         yield _refusal(found, "Add service-account to rotate")
     if (request.drop or request.rollback) and request.mode not in ("", ROTATE):
         yield _refusal(f"rotate_mode={request.mode} finishes in one run", "Remove rotate_drop and rotate_rollback")
-    if facts.rotation:
-        yield from _conflicts(facts.rotation, facts.stage, request)
 
 
-def _conflicts(rotation: Rotation, stage: str, request: RotationRequest) -> Iterator[Finding]:
-    if request.mode not in ("", rotation.mode) or set(request.subjects or rotation.subjects) != set(rotation.subjects):
+def check_conflicts(facts: RotationFacts, rotation: Rotation, request: RotationRequest) -> Iterator[Finding]:
+    stage, subjects = facts.stage, set(request.subjects or rotation.subjects)
+    if request.mode not in ("", rotation.mode) or subjects not in (set(rotation.subjects), set(rotation.replaced)):
         found = f"a rotation of {', '.join(rotation.subjects)} with rotate_mode={rotation.mode} is in progress"
-        yield _refusal(found, f"Continue it first: {request.command()}")
-    if request.rollback and stage != FINISH and (stage == DROP or rotation.mode != ROTATE):
+        yield _refusal(found, NextStep(_how_to_end(facts, rotation, request), ". Then ", Rerun()))
+    elif request.rollback and stage != FINISH and (stage == DROP or rotation.mode != ROTATE):
         found = "the drop has begun" if rotation.mode == ROTATE else f"rotate_mode={rotation.mode} has no rollback"
-        yield _refusal(found, f"Finish the rotation: {request.command()}")
-    if stage in ROLLBACK_STAGES and not request.rollback:
-        yield _refusal("a rollback was interrupted", f"Finish it: {request.command(rotate_rollback=True)}")
+        yield _refusal(found, NextStep("Finish the rotation: ", facts.command()))
+    elif stage in ROLLBACK_STAGES and not request.rollback:
+        yield _refusal("a rollback was interrupted", NextStep("Finish it: ", facts.command(rotate_rollback=True)))
 
 
-def check_unread(facts: RotationFacts, request: RotationRequest) -> Iterator[Finding]:
-    for machine in facts.machines:
-        if machine.problem:
-            removal = playbook_command("remove_node", inventory=request.inventory, nodes=machine.name)
-            step = f"Repair it, or remove it first: {removal}"
-            yield _refusal(f"it would be cut off, because it cannot be read: {machine.problem}", step, machine.name)
+def _how_to_end(facts: RotationFacts, rotation: Rotation, request: RotationRequest) -> NextStep:
+    """One run that ends the rotation in progress."""
+    if rotation.mode != ROTATE or facts.stage in (DROP, FINISH):
+        return NextStep("Finish it: ", facts.command())
+    if not facts.is_paused:
+        return NextStep("Roll it back: ", facts.command(rotate_rollback=True))
+    # After a leak, the old keys must go whatever depends on them.
+    force = {"rotate_force": True} if request.mode == LEAK else {}
+    return NextStep("Finish it: ", facts.command(rotate_drop=True, **force))
 
 
-def check_machines(facts: RotationFacts, request: RotationRequest, subjects: Collection[str]) -> Iterator[Finding]:
-    for machine in facts.machines:
-        if not machine.problem:
-            yield from (_refusal(found, step, machine.name) for found, step in _problems(machine, request, subjects))
+def _how_to_leave_out(facts: RotationFacts, machines: Collection[RotationMachine]) -> NextStep:
+    """No machine can join during a rotation, so a lost one leaves the cluster until the rotation is over."""
+    names = [machine.name for machine in machines]
+    members = [machine.name for machine in machines if _is_member(facts, machine)]
+    parts = ["run ", Playbook("remove_node", nodes=members), " and "] if members else []
+    for name in names:
+        parts += [RemoveHost(name), ", "]
+    rerun = NextStep("then run it again with ", Rerun(allow_downtime=True))
+    is_smaller = facts.without(names).needs_downtime and not facts.needs_downtime
+    return NextStep(*parts, rerun if is_smaller else THEN_RERUN, ". After the rotation, site can add machines again")
+
+
+def _is_member(facts: RotationFacts, machine: RotationMachine) -> bool:
+    """Whether remove_node has anything left to do. It deletes the Node last."""
+    if machine.is_node:
+        return machine.name in facts.cluster.nodes or bool(facts.cluster.problem)
+    return machine.roles != (MONITOR,)
+
+
+def is_absent(machine: RotationMachine) -> bool:
+    """Whether it is down or wiped. A monitor that has not been set up yet needs no files."""
+    return bool(machine.problem) or not (machine.files or machine.roles == (MONITOR,))
+
+
+def check_absent(facts: RotationFacts) -> Iterator[Finding]:
+    absent = list(filter(is_absent, facts.machines))
+    for machine in absent:
+        is_needed = [role for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) if role in machine.roles]
+        repair = NextStep(Manual("Repair it", machine.name), ", ", THEN_RERUN)
+        if any(not facts.having(role) for role in is_needed):
+            step = NextStep(repair, ". The cluster has no other machine with its role")
+        elif machine.problem:
+            step = NextStep(repair, OR, ". If it is lost, ", _how_to_leave_out(facts, absent))
+        else:
+            step = NextStep("Continue without it: ", _how_to_leave_out(facts, absent))
+        cut_off = f"it would be cut off, because it cannot be read: {machine.problem}"
+        yield _refusal(cut_off if machine.problem else "it has no certificates", step, machine.name)
     listed = {machine.name for machine in facts.machines if machine.is_node}
-    if missing := sorted(set(facts.cluster.nodes) - listed):
-        found = f"these nodes would be cut off, because they are not in the inventory: {', '.join(missing)}"
-        yield _refusal(found, "Add them to the inventory, or delete their Node objects")
+    for name in sorted(set(facts.cluster.nodes) - listed):
+        step = NextStep(AddHost(name), OR, ", or remove it: ", Playbook("remove_node", nodes=name))
+        yield _refusal(f"a node would be cut off, because it is not in the inventory: {name}", step)
 
 
-def _problems(
-    machine: RotationMachine, request: RotationRequest, subjects: Collection[str]
-) -> Iterator[tuple[str, str]]:
-    if not machine.pipelining:
-        found = "SSH pipelining is off, so Ansible would write private keys to temporary files"
-        yield found, "Set `pipelining = true` in the section [connection] of ansible.cfg"
-    if not machine.files and machine.roles != (MONITOR,):
-        yield (
-            "it has no certificates",
-            f"Remove it from the inventory, or set it up: {playbook_command('site', inventory=request.inventory)}",
-        )
-        return
-    if machine.stopped and machine.marker != MARKER_ACTION:
-        yield f"an interrupted {machine.marker or 'recovery'} has stopped its static pods", "Run its playbook again"
-    for subject in set(machine.missing_keys).intersection(subjects):
-        yield f"the private key of {AUTHORITIES[subject]} is missing", "Copy it from another host with the same role"
-    for flag in machine.custom_flags:
-        yield f"a file other than kubeadm's would not be replaced: {flag}", "Remove that flag, then run rolling_restart"
+def check_connections(facts: RotationFacts) -> Iterator[Finding]:
+    for machine in facts.machines:
+        if not machine.pipelining:
+            found = "SSH pipelining is off, so Ansible would write private keys to temporary files"
+            yield _refusal(found, "Set `pipelining = true` in the section [connection] of ansible.cfg", machine.name)
+
+
+def check_keys(facts: RotationFacts, subjects: Collection[str]) -> Iterator[Finding]:
+    for machine in facts.machines:
+        for subject in sorted(set(machine.missing_keys).intersection(subjects)) if machine.files else ():
+            found = f"the private key of {AUTHORITIES[subject]} is missing"
+            yield _refusal(found, "Copy it from another host with the same role", machine.name)
+    if unheld := [subject for subject in subjects if not facts.holders(subject)]:
+        step = NextStep(Manual("Start a host that has it"), ", ", THEN_RERUN, OR, ", or leave it out of rotate")
+        yield _refusal(f"no host that could be read has the key of {', '.join(unheld)}", step)
+
+
+def check_manifests(facts: RotationFacts) -> Iterator[Finding]:
+    """The fixes need the API, so a host whose CA has expired passes."""
+    for machine in facts.machines:
+        if machine.name in facts.expired:
+            continue
+        if machine.stopped and machine.marker != MARKER_ACTION:
+            found = f"an interrupted {machine.marker or 'recovery'} has stopped its static pods"
+            yield _refusal(found, "Run its playbook again", machine.name)
+        for flag in machine.custom_flags:
+            step = NextStep(Manual("Remove that flag"), ", then run ", Playbook("rolling_restart"))
+            yield _refusal(f"a file other than kubeadm's would not be replaced: {flag}", step, machine.name)
 
 
 def check_progress(facts: RotationFacts) -> Iterator[Finding]:
     """Hosts may have prepared different keys only while none of them is trusted."""
     rotation = facts.rotation
-    if rotation is None or facts.stage in (PREPARE, FINISH):
+    if rotation is None or facts.stage in (PREPARE, FINISH) or rotation.mode == EXTEND:
         return
     for machine in facts.machines:
-        if machine.record and machine.record.rotation != rotation:
-            step = "Find out why. If the host was restored from a backup, reset it and join it after the rotation"
+        if machine.record and not machine.record.rotation.is_version_of(rotation):
+            step = NextStep("If the host was restored from a backup, ", _how_to_leave_out(facts, [machine]))
             yield _refusal("it has the record of another rotation", step, machine.name)
-    for subject in rotation.subjects:
+    for subject in rotation.replaced:
         if not any(subject in machine.stored_keys for machine in facts.machines):
-            step = "Restore /etc/kubernetes/pki/rotation.json from a backup that was taken during the rotation"
-            yield _refusal(f"no host has the old and the new key of {subject}", step)
+            restore = "Restore /etc/kubernetes/pki/rotation.json from a backup that was taken during the rotation"
+            yield _refusal(f"no host has the old and the new key of {subject}", restore)
 
 
-def expired_cas(facts: RotationFacts, subjects: Collection[str]) -> list[str]:
-    """The expired CAs that some host is still running with."""
-    pending = [machine for machine in facts.machines if not facts.rotation or _has_pending_part(facts, machine)]
-    bundles = {
-        subject: facts.rotation.trusted(subject, PREPARE) if facts.rotation else pem.blocks(facts.current(subject))
-        for subject in subjects
-        if subject != SERVICE_ACCOUNT and pending
-    }
-    return [subject for subject, found in bundles.items() if found and expiry_of(found[0]) <= facts.now]
-
-
-def _has_pending_part(facts: RotationFacts, machine: RotationMachine) -> bool:
-    parts = machine.parts(facts.rotation.subjects if facts.rotation else ())
-    return facts.stage == PREPARE or not all(
-        machine.record and machine.record.has_completed(facts.stage, part) for part in parts
+def is_outage(facts: RotationFacts) -> bool:
+    """Whether an expiry has taken the API down, so that nothing can be checked or repaired before an extension."""
+    planes = facts.having(CONTROL_PLANE)
+    if planes and all(plane.name in facts.expired for plane in planes):
+        return True
+    if not facts.cluster.problem:
+        return False
+    servers = [*planes, *facts.having(ETCD)]
+    # renew_certificates is refused during a rotation, and an interrupted extension may have replaced the CAs already.
+    is_extending = bool(facts.rotation and (facts.rotation.mode == EXTEND or facts.rotation.extended))
+    return any(
+        server.name in facts.expired
+        or (facts.rotation is not None and server.has_expired_certificate(facts.now))
+        or (is_extending and server.stopped and server.marker == MARKER_ACTION)
+        for server in servers
     )
 
 
-def check_start(
-    facts: RotationFacts, request: RotationRequest, mode: str, subjects: Collection[str]
-) -> Iterator[Finding]:
+def check_expiry(facts: RotationFacts, request: RotationRequest, extended: Collection[str]) -> Iterator[Finding]:
+    """extended: the CAs that this run extends. A host that has missed an extension catches up in any later stage."""
+    expired = {subject for subjects in facts.expired.values() for subject in subjects if facts.holders(subject)}
+    rotation, step = facts.rotation, NextStep("Extend it: ", facts.command(rotate_mode=EXTEND))
+    if rotation and rotation.extended and not is_outage(facts):
+        expired -= set(rotation.subjects)
+    if rotation and request.rollback:
+        old = {name: rotation.certificates[name][OLD] for name in CAS if name in rotation.subjects}
+        expired |= {name for name, certificate in old.items() if expiry_of(certificate) <= facts.now}
+    if blocking := [name for name in CAS if name in expired and name not in extended]:
+        yield _refusal(f"the CA has expired: {', '.join(blocking)}", step)
+    elif not extended and is_outage(facts):
+        yield _refusal("certificates have expired during the rotation, and the API is down", step)
+
+
+def check_start(facts: RotationFacts, mode: str, subjects: Collection[str]) -> Iterator[Finding]:
     """A rotation starts from a healthy cluster in which every host has the same single CA of each kind."""
-    expired = expired_cas(facts, [name for name in SUBJECTS if not facts.rotation or name in facts.rotation.subjects])
-    if blocking := [name for name in expired if mode != EXTEND or name not in subjects]:
-        yield _refusal(
-            f"the CA has expired: {', '.join(blocking)}", f"Extend it: {request.command(rotate_mode=EXTEND)}"
-        )
     for subject in subjects:
         if (count := len(pem.blocks(facts.current(subject)))) > 1:
             step = "Finish the manual rotation, so that the file has only the entry that signs"
             yield _refusal(f"{AUTHORITIES[subject]} has {count} entries instead of one", step)
     for machine in facts.machines:
-        for found, step in _file_problems(facts, machine, subjects, request if mode != EXTEND else None):
+        for found, step in _file_problems(facts, machine, subjects, replaces_expired=mode == EXTEND):
             yield _refusal(found, step, machine.name)
-    down = sorted(name for name, ready in facts.cluster.nodes.items() if not ready)
-    if down and not expired and mode != LEAK:
-        yield _refusal(f"these nodes are not Ready: {', '.join(down)}", "Repair or remove them first")
+    absent = {machine.name for machine in facts.machines if is_absent(machine)}
+    down = sorted(name for name, ready in facts.cluster.nodes.items() if not ready and name not in absent)
+    if down and not facts.expired and mode != LEAK:
+        repair = NextStep(Manual("Repair them", down[0]), ", ", THEN_RERUN)
+        step = NextStep(repair, OR, ". Or remove them: ", Playbook("remove_node", nodes=down))
+        yield _refusal(f"these nodes are not Ready: {', '.join(down)}", step)
 
 
 def _file_problems(
-    facts: RotationFacts, machine: RotationMachine, subjects: Collection[str], renewal: RotationRequest | None
+    facts: RotationFacts, machine: RotationMachine, subjects: Collection[str], *, replaces_expired: bool
 ) -> Iterator[tuple[str, str]]:
-    """renewal: None if expired certificates are acceptable, because the run replaces them."""
-    for slot in slots_of(machine.roles):
+    for slot in slots_of(machine.roles) if machine.files else ():
         content = machine.files.get(slot.path, {})
-        if slot.subject not in subjects or slot.form == PLAIN:
+        if slot.subject not in subjects or slot.form == PLAIN or not facts.holders(slot.subject):
             continue
         own, trusted = facts.current(slot.subject), content.get("trust", "")
         is_same = own == trusted if slot.subject == SERVICE_ACCOUNT else x509.same_ca(own, trusted)
         if (trusted or (slot.form == BUNDLE and slot.key)) and not is_same:
-            yield f"{slot.path} differs from that of the other hosts", "Find out why with the certificates playbook"
-        if renewal and "cert" in content and (not content["cert"] or expiry_of(content["cert"]) <= facts.now):
             yield (
-                f"{slot.path} has expired or is damaged",
-                f"Renew it first: {playbook_command('renew_certificates', inventory=renewal.inventory)}",
+                f"{slot.path} differs from that of the other hosts",
+                NextStep("Find out why: ", Playbook("certificates")),
             )
+        is_unusable = "cert" in content and (not content["cert"] or expiry_of(content["cert"]) <= facts.now)
+        if is_unusable and not (replaces_expired or facts.expired):
+            step = NextStep("Renew it first: ", Playbook("renew_certificates"))
+            yield f"{slot.path} has expired or is damaged", step

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
@@ -14,7 +13,6 @@ from ..common import pem, x509
 from ..common.polling import wait
 from ..common.times import format_time
 from ..common.unchecked import base64_text, mapping, rows
-from ..core_addons.rollout import wait_for_rollout
 from ..errors import CommandError, KubeadmError
 from ..host import kubeconfig_text
 from ..kube.client import KubeApi, Object, node_path
@@ -34,9 +32,6 @@ CA_BUNDLES = {
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 ISSUED_ACCOUNTS = "/api/v1/namespaces/quorum-kubeadm-users/serviceaccounts"
 TOKEN_SECRET, TLS_SECRET = "kubernetes.io/service-account-token", "kubernetes.io/tls"
-# These pod networks write a token to every node for their CNI plugin, and replace it when they start.
-TOKEN_WRITERS = ("calico-node", "canal")
-RESTARTED_FOR = "quorum.kubeadm/service-account-key"
 
 
 def name_of(obj: Mapping[str, Any]) -> str:
@@ -165,15 +160,3 @@ def reissue_token_secrets(api: KubeApi, key_ids: Collection[str], seconds: float
 
     _require(wait(pending, seconds), "kube-controller-manager has not issued new tokens for these Secrets")
     return names
-
-
-def restart_token_writers(api: KubeApi, key_id: str, seconds: float) -> list[str]:
-    restarted = []
-    for name in TOKEN_WRITERS:
-        for found in api.pages("/apis/apps/v1/daemonsets", {"fieldSelector": f"metadata.name={name}"}):
-            path = f"/apis/apps/v1/namespaces/{found['metadata']['namespace']}/daemonsets/{name}"
-            if mapping(found["spec"]["template"]["metadata"].get("annotations")).get(RESTARTED_FOR) != key_id:
-                api.patch(path, {"spec": {"template": {"metadata": {"annotations": {RESTARTED_FOR: key_id}}}}})
-                restarted.append(name_of(found))
-            _require(wait_for_rollout(api, path, seconds, time.sleep), f"{name} has not restarted")
-    return restarted

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ..certificates.inventory import CONTROL_PLANE
 from ..common import pem, x509
-from ..common.commands import playbook_command
 from ..common.findings import Finding, warning
+from ..common.next_steps import NextStep, Playbook
 from ..common.times import format_time
 from .checks import CHECK
 from .facts import RotationFacts, RotationRequest
@@ -44,15 +44,13 @@ def in_objects(facts: RotationFacts, outgoing: Mapping[str, str]) -> Iterator[De
         yield f"an outgoing CA signed the certificate in the Secrets {_names(names)}", "Reissue these certificates"
 
 
-def issued_kubeconfigs(facts: RotationFacts, request: RotationRequest, start: float, end: float) -> Iterator[Dependent]:
+def issued_kubeconfigs(facts: RotationFacts, start: float, end: float) -> Iterator[Dependent]:
     """The unexpired credentials that the kubeconfig playbook issued between two times."""
     found = [one for one in facts.cluster.credentials if one["expires"] > format_time(facts.now)]
     if users := sorted({one["user"] for one in found if format_time(start) <= one["created"] <= format_time(end)}):
-        revoke = playbook_command(
-            "kubeconfig", inventory=request.inventory, kubeconfig_action="revoke", kubeconfig_user="USER"
-        )
+        revoke = Playbook("kubeconfig", kubeconfig_action="revoke", kubeconfig_user="USER")
         found_text = f"the kubeconfigs of {_names(users)} have a token of the outgoing service account key"
-        yield found_text, f"Revoke each one, and issue a new one: {revoke}"
+        yield found_text, NextStep("Revoke each one, and issue a new one: ", revoke)
 
 
 def signed_at(facts: RotationFacts) -> float:
@@ -63,14 +61,24 @@ def signed_at(facts: RotationFacts) -> float:
 def _tokens(facts: RotationFacts, request: RotationRequest, key_id: str) -> Iterator[Dependent]:
     secrets = [name for name, signer in facts.cluster.token_secrets.items() if signer == key_id]
     if secrets and not request.token_secrets:
-        step = f"Reissue them, then update every copy: {request.command(rotate_token_secrets=True)}"
+        step = NextStep("Reissue them, then update every copy: ", facts.command(rotate_token_secrets=True))
         yield f"the old service account key signed the token Secrets {_names(secrets)}", step
     if pods := [pod for one in facts.machines for pod, signer in one.pod_tokens.items() if signer == key_id]:
         yield f"the pods {_names(pods)} still have a token of the old key", "Restart these pods"
-    stale = {client["user"] for one in facts.machines for client in one.clients if not client["certificate"]}
-    if stale:
-        yield f"the pods of {_names(list(stale))} do not reload their token", "Restart these pods"
-    yield from issued_kubeconfigs(facts, request, 0, signed_at(facts))
+    if stale := _stale_tokens(facts):
+        step = "Restart these pods. To ignore their earlier requests, lower rotate_watch_minutes"
+        yield f"the pods of {_names(stale)} do not reload their token", step
+    yield from issued_kubeconfigs(facts, 0, signed_at(facts))
+
+
+def _stale_tokens(facts: RotationFacts) -> list[str]:
+    """The accounts of existing pods whose last request had a token from before the new key began to sign."""
+    clients = [client for machine in facts.machines for client in machine.clients if not client["certificate"]]
+    clients.sort(key=lambda client: client["time"])
+    latest = {(client["user"], client.get("pod") or client["address"]): client for client in clients}
+    pods, signed = {"", *(pod for host in facts.machines for pod in host.pod_tokens)}, format_time(signed_at(facts))
+    stale = [client for client in latest.values() if client.get("pod", "") in pods]
+    return list({client["user"] for client in stale if client.get("issued", "") <= signed})
 
 
 def _clients(facts: RotationFacts, outgoing: str) -> Iterator[Dependent]:
@@ -94,7 +102,7 @@ def before_drop(facts: RotationFacts, request: RotationRequest, outgoing: Mappin
     for machine in facts.machines:
         if machine.outdated:
             found = f"{machine.name} has outdated files: {_names(list(machine.outdated))}"
-            yield found, f"Replace them: {request.command()}"
+            yield found, NextStep("Replace them: ", facts.command())
     yield from in_objects(facts, outgoing)
     if SERVICE_ACCOUNT in outgoing:
         yield from _tokens(facts, request, key_id(outgoing[SERVICE_ACCOUNT]))

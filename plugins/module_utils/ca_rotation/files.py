@@ -12,9 +12,11 @@ from collections.abc import Collection, Iterable, Mapping
 
 from ..certificates.inventory import ROTATION_RECORD
 from ..common import pem
+from ..common.paths import LEAK_RECORD
 from ..errors import CommandError, RefusedError
 from ..host import kubeconfig_text
 from ..host.atomic_write import KEEP, new_file
+from ..host.file_cache import json_object
 from ..host.host import Host
 from ..kubeadm.host import KubeadmHost
 from .record import HostRecord, parse_record
@@ -66,6 +68,17 @@ class CertificateFiles:
         text = self._host.read_text(ROTATION_RECORD)
         return None if text is None else parse_record(text)
 
+    def leak_group(self) -> str:
+        """The temporary group of admin.conf, if a leaked one is shut out."""
+        return str(json_object(self._host.read_text(LEAK_RECORD) or "").get("group", ""))
+
+    def write_leak_group(self, group: str) -> bool:
+        """An empty group deletes the record."""
+        if self.leak_group() == group:
+            return False
+        self.write(LEAK_RECORD, json.dumps({"group": group}) + "\n" if group else None, 0o600)
+        return True
+
     def write_record(self, record: HostRecord) -> None:
         self.write(ROTATION_RECORD, record.as_text())
 
@@ -77,7 +90,8 @@ class CertificateFiles:
         if not has_keys:
             self.write(KEYS, json.dumps(own) if own else None, 0o600)
         if not has_record:
-            self.write_record(record)
+            # After an extension, the host repeats its stage with the extended CAs.
+            self.write_record(record.entering(current.stage) if current and record.rotation.extended else record)
         return not (has_record and has_keys)
 
     def forget(self) -> bool:

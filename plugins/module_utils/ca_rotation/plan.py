@@ -9,12 +9,17 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
-from ..common.findings import FATAL, WARNING, Finding, fatal
+from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import NextStep, Playbook
+from ..common.times import format_minute
+from ..common.x509 import expiry_of
 from ..operation.plan import OperationPlan
 from . import checks, dependents
 from .checks import CHECK
-from .facts import RotationFacts, RotationMachine, RotationRequest
+from .facts import QUORUM_SURVIVES, RotationFacts, RotationMachine, RotationRequest
 from .record import (
+    CAS,
+    CLUSTER_CA,
     DROP,
     EXTEND,
     FINISH,
@@ -22,7 +27,7 @@ from .record import (
     NEW,
     OLD,
     PREPARE,
-    PROOF,
+    ROLLBACK_STAGES,
     ROTATE,
     SERVICE_ACCOUNT,
     SIGN,
@@ -32,7 +37,7 @@ from .record import (
     UNSIGN,
     UNTRUST,
 )
-from .slots import KUBELET, PARTS, restarted_pods, slots_of
+from .slots import ADMIN_CONF, KUBELET, PARTS, restarted_pods, slots_of
 
 PREFIX = "kube_rotate_"
 # The playbook makes three passes over the hosts. A rollback and an extension reuse them.
@@ -53,8 +58,7 @@ ACTIONS = {
     KUBELET: "restart the kubelet on {hosts}; pods keep running",
 }
 MAX_HOSTS = 8
-# With fewer control planes, the API may be down while one restarts.
-QUORUM_SURVIVES = 3
+SHUT_OUT = "Shut out the leaked admin.conf: unbind its group, delete the bootstrap tokens, and reissue it on {hosts}"
 
 
 def route(stage: str, mode: str, request: RotationRequest) -> tuple[str, ...]:
@@ -70,58 +74,117 @@ def route(stage: str, mode: str, request: RotationRequest) -> tuple[str, ...]:
     return tuple(one for one in stages if STAGES.index(one) >= STAGES.index(stage or PREPARE))
 
 
+def _mode_of(facts: RotationFacts, request: RotationRequest) -> str:
+    """Without rotate_mode, a run continues what is unfinished."""
+    if request.mode:
+        return request.mode
+    if facts.rotation:
+        return facts.rotation.mode
+    return LEAK if facts.leak_group and not (request.drop or request.rollback) else ROTATE
+
+
+def _skipped(facts: RotationFacts, request: RotationRequest) -> list[str]:
+    """The hosts that an extension leaves out while the API is down. It keeps the keys, so they are not cut off."""
+    if _mode_of(facts, request) != EXTEND or not checks.is_outage(facts):
+        return []
+    return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
+
+
+def _starts_over(facts: RotationFacts, request: RotationRequest) -> bool:
+    """Whether an extension replaces the rotation in progress, which is safe while each CA has a single key."""
+    if not facts.rotation or request.mode != EXTEND:
+        return False
+    if facts.rotation.mode != EXTEND:
+        return facts.stage in (PREPARE, FINISH)
+    return any(subject not in facts.rotation.subjects for subjects in facts.expired.values() for subject in subjects)
+
+
 class _Planner:
-    def __init__(self, facts: RotationFacts, request: RotationRequest) -> None:
-        self.facts, self.request, rotation = facts, request, facts.rotation
-        self.mode = rotation.mode if rotation else request.mode or ROTATE
-        defaults = tuple(name for name in SUBJECTS if self.mode != EXTEND or name != SERVICE_ACCOUNT)
-        self.subjects = rotation.subjects if rotation else tuple(filter((request.subjects or defaults).count, SUBJECTS))
-        # A control plane whose pods are stopped comes first, because no other one may stop until it is back.
+    def __init__(self, inventory: RotationFacts, request: RotationRequest) -> None:
+        self.skipped = _skipped(inventory, request)
+        self.outage = _mode_of(inventory, request) == EXTEND and checks.is_outage(inventory)
+        facts = (inventory.without_records() if _starts_over(inventory, request) else inventory).without(self.skipped)
+        self.inventory, self.facts, self.request, rotation = inventory, facts, request, facts.rotation
+        self.mode = rotation.mode if rotation else _mode_of(facts, request)
+        # An extension during a rotation reissues the CAs in its record, and repeats the current stage with them.
+        self.amends = request.mode == EXTEND and self.mode != EXTEND
+        self.subjects = self._subjects()
+        # A host that serves nothing comes first, because no other one may stop until it is back.
         # Otherwise the first kubelet to restart is a worker's.
-        self.machines = sorted(facts.machines, key=lambda one: (not one.stopped, CONTROL_PLANE in one.roles))
-        self.stages = route(facts.stage, self.mode, request)
+        self.idle = [machine.name for machine in facts.machines if machine.stopped or machine.name in facts.expired]
+        self.machines = sorted(facts.machines, key=lambda one: (one.name not in self.idle, CONTROL_PLANE in one.roles))
+        self.stages = (facts.stage,) if self.amends else route(facts.stage, self.mode, request)
         self.starts = facts.stage in ("", PREPARE) and not request.rollback
-        self.finishes = not self.stages or self.stages[-1] != SIGN
-        self.outage = self.mode == EXTEND and bool(checks.expired_cas(facts, self.subjects))
+        is_last = not self.stages or self.stages[-1] in (DROP, UNTRUST, EXTEND)
+        self.finishes = is_last and not (self.amends and self.skipped)
+
+    def _subjects(self) -> tuple[str, ...]:
+        rotation, requested = self.facts.rotation, self.request.subjects
+        if rotation is None:
+            subjects = requested or (CAS if self.mode == EXTEND else SUBJECTS)
+        elif self.amends:
+            subjects = (*rotation.subjects, *(requested or filter(self.facts.holders, CAS)))
+        else:
+            subjects = rotation.subjects
+        return tuple(name for name in SUBJECTS if name in subjects)
+
+    @property
+    def _extends(self) -> bool:
+        return self.mode == EXTEND or self.amends
 
     def pending(self, stage: str, part: str) -> list[str]:
         return [
             one.name for one in self.machines if part in one.parts(self.subjects) and self._is_due(one, stage, part)
         ]
 
-    @staticmethod
-    def _is_due(machine: RotationMachine, stage: str, part: str) -> bool:
-        if not (machine.record and machine.record.has_completed(stage, part)):
+    def _is_due(self, machine: RotationMachine, stage: str, part: str) -> bool:
+        if self.amends or not (machine.record and machine.record.has_completed(stage, part)):
             return True
         return any(slot.part == part and slot.path in machine.outdated for slot in slots_of(machine.roles))
 
+    def blockers(self) -> list[Finding]:
+        """The first kind of problem that must be solved before any other. Its next step is not refused in turn."""
+        facts, request = self.facts, self.request
+        conflicts = checks.check_conflicts(facts, facts.rotation, request) if facts.rotation and not self.amends else ()
+        return (
+            list(checks.check_expiry(facts, request, self.subjects if self._extends else ()))
+            or ([] if self.outage else list(checks.check_absent(facts)))
+            or list(conflicts)
+        )
+
     def findings(self) -> Iterator[Finding]:
         facts, request = self.facts, self.request
-        yield from checks.check_unread(facts, request)
-        yield from checks.check_machines(facts, request, self.subjects)
+        for name in self.skipped:
+            step = NextStep("When it is back, run ", self.inventory.command(rotate_mode=EXTEND))
+            yield warning(name, CHECK, "it is down or has not joined, so it keeps its expired CA", step)
+        yield from checks.check_connections(facts)
+        yield from checks.check_keys(facts, self.subjects)
+        yield from () if self.outage else checks.check_manifests(facts)
         yield from checks.check_progress(facts)
         if self.starts:
-            yield from checks.check_start(facts, request, self.mode, self.subjects)
-        if facts.cluster.problem and not self.outage and not any(machine.stopped for machine in facts.machines):
-            yield fatal("", CHECK, f"the API does not work: {facts.cluster.problem}", "See docs/troubleshooting.md")
-        if request.drop and self.mode == ROTATE and facts.stage not in (DROP, FINISH) and not self._is_paused():
-            yield fatal("", CHECK, "not every host signs with the new keys yet", f"Continue: {request.command()}")
-        elif not any(machine.problem for machine in facts.machines):
+            yield from checks.check_start(facts, self.mode, self.subjects)
+        # A rollback is the way out of a stage that has broken the API.
+        if facts.cluster.problem and not (self.outage or request.rollback or any(one.stopped for one in self.machines)):
+            step = NextStep("Find the cause: ", Playbook("verify"))
+            yield fatal("", CHECK, f"the API does not work: {facts.cluster.problem}", step)
+        if request.drop and self.mode == ROTATE and facts.stage not in (DROP, FINISH) and not facts.is_paused:
+            yield fatal(
+                "", CHECK, "not every host signs with the new keys yet", NextStep("Continue: ", facts.command())
+            )
+        else:
             yield from self._dependents()
-
-    def _is_paused(self) -> bool:
-        return all(one.record and one.record.has_completed(SIGN, PROOF) for one in self.facts.machines if one.files)
 
     def _dependents(self) -> Iterator[Finding]:
         """Only a drop is refused. A leak and a rollback are urgent, so they name what they break and continue."""
         facts, request, rotation = self.facts, self.request, self.facts.rotation
         age, level = NEW if request.rollback else OLD, WARNING
-        outgoing = {
-            name: rotation.certificates[name][age] if rotation else facts.current(name) for name in self.subjects
-        }
-        if self.mode == EXTEND or facts.stage in (DROP, UNTRUST, FINISH) or not all(outgoing.values()):
+        if rotation:
+            outgoing = {name: rotation.certificates[name][age] for name in rotation.replaced}
+        else:
+            outgoing = {name: facts.current(name) for name in self.subjects}
+        if self._extends or facts.stage in (DROP, UNTRUST, FINISH) or not all(outgoing.values()):
             return
-        if self.mode == ROTATE and not request.rollback and self._is_paused():
+        if self.mode == ROTATE and not request.rollback and facts.is_paused:
             found = list(dependents.before_drop(facts, request, outgoing))
             level = FATAL if request.drop and not request.force else WARNING
             yield from dependents.blind_spots(facts)
@@ -129,41 +192,43 @@ class _Planner:
             found = list(dependents.in_objects(facts, outgoing))
             if SERVICE_ACCOUNT in outgoing:
                 start = rotation.started if rotation and request.rollback else 0
-                found += dependents.issued_kubeconfigs(facts, request, start, facts.now)
+                found += dependents.issued_kubeconfigs(facts, start, facts.now)
         yield from (Finding("", CHECK, level, text, step) for text, step in found)
 
     def groups(self) -> dict[str, list[str]]:
         everyone = [machine.name for machine in self.facts.machines if machine.files]
-        planes = [machine.name for machine in self.facts.machines if CONTROL_PLANE in machine.roles]
+        planes = [machine.name for machine in self.facts.having(CONTROL_PLANE)]
         groups = {
             "all": everyone,
             "prepare": everyone if self.stages else [],
-            "leak": planes if self.mode == LEAK and self.stages else [],
+            "leak": planes if self.mode == LEAK and self.stages and self.finishes else [],
             "finish": everyone if self.finishes else [],
             # The backup at the start is skipped if every minute counts. The one at the end has the new keys.
             "backup_first": planes if self.starts and self.mode == ROTATE else [],
-            "backup_last": planes if self.finishes and (self.stages or self.facts.stage == FINISH) else [],
+            "backup_last": planes if self._ends_with_backup() else [],
         }
         for stage in self.stages:
             name = PASS_OF[stage]
             groups |= {f"{name}_{part}": self.pending(stage, part) for part in PARTS}
-            groups |= {f"{name}_api": planes[:1], f"{name}_all": everyone}
+            groups |= {f"{name}_api": [self.facts.api_host], f"{name}_all": everyone}
         # A kubelet with an expired certificate exits, and would not start the static pods.
+        kubelets = self.pending(self.stages[0], KUBELET) if self.stages else []
+        groups["revive"] = [name for name in kubelets if self.outage or name in self.facts.expired]
         groups["outage"] = planes if self.outage else []
-        groups["revive"] = self.pending(EXTEND, KUBELET) if self.outage and self.stages else []
         position = {machine.name: number for number, machine in enumerate(self.machines)}
         return {f"{PREFIX}{name}": sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
 
+    def _ends_with_backup(self) -> bool:
+        """backup_etcd needs all of its hosts."""
+        return self.finishes and bool(self.stages or self.facts.stage == FINISH) and not self.skipped
+
     def lines(self) -> Iterator[str]:
-        verb = "Roll back the rotation of" if self.request.rollback else "Extend" if self.mode == EXTEND else "Rotate"
-        yield f"{verb} {', '.join(self.subjects)}" + (
-            f" (now at the stage {self.facts.stage})" if self.facts.stage else ""
-        )
-        if self.starts:
+        verb = "Roll back the rotation of" if self.request.rollback else "Extend" if self._extends else "Rotate"
+        subjects = [name for name in self.subjects if name in CAS or not self._extends]
+        yield f"{verb} {', '.join(subjects)}" + (f" (now at the stage {self.facts.stage})" if self.facts.stage else "")
+        if self.starts or self.amends:
             first = {ROTATE: "Take a backup, and generate the new keys", LEAK: "Generate the new keys"}
-            yield f"  {PREPARE}: {first.get(self.mode, 'Record the new certificates')}"
-        if self.mode == LEAK and self.stages:
-            yield "  shut out: Unbind the group of admin.conf, reissue that file, and delete the bootstrap tokens"
+            yield f"  {PREPARE}: {'Record the extended certificates' if self._extends else first[self.mode]}"
         for stage in self.stages:
             yield f"  {stage}: {GOALS[stage]}"
             yield from (f"    - {action}" for action in self._actions(stage))
@@ -178,6 +243,8 @@ class _Planner:
                 yield ACTIONS[part].format(hosts=names, pods=", ".join(pods), pace=pace)
         if stage in (SIGN, UNSIGN) and SERVICE_ACCOUNT in self.subjects and self._reissues_token_secrets():
             yield "reissue the token Secrets"
+        if CLUSTER_CA in self.subjects and (stage in (DROP, EXTEND) or self.amends):
+            yield "restart kube-proxy, CoreDNS and the pod network, which may read the CA only once"
         yield "prove it on every host"
 
     def _is_stacked(self) -> bool:
@@ -187,15 +254,22 @@ class _Planner:
         return self.request.token_secrets or self.request.rollback or self.mode == LEAK
 
     def summary(self) -> list[str]:
-        request = self.request
+        facts = self.inventory
+        is_rollback = self.request.rollback or self.facts.stage in ROLLBACK_STAGES
+        if self.amends and not self.finishes:
+            resume = facts.command(rotate_rollback=True) if is_rollback else facts.command()
+            return [f"The CAs are extended. The rotation is still unfinished. Continue it: {resume}"]
         if not self.finishes:
             return [
                 "The new keys sign, and the old ones still work. Give your users and pipelines new credentials.",
-                f"List what still depends on the old keys: {request.command(rotate_drop=True)} --check",
-                f"Finish: {request.command(rotate_drop=True)}",
-                f"Or roll back: {request.command(rotate_rollback=True)}",
+                *self._deadline(),
+                f"List what still depends on the old keys: {facts.command(rotate_drop=True, check=True)}",
+                f"Finish: {facts.command(rotate_drop=True)}",
+                f"Or roll back: {facts.command(rotate_rollback=True)}",
             ]
-        if request.rollback:
+        if facts.leak_group and self.mode != LEAK:
+            return [f"The keys have not been replaced since the leak. Replace them: {facts.command(rotate_mode=LEAK)}"]
+        if is_rollback:
             return ["The rotation is rolled back. Credentials that were issued with the new keys no longer work."]
         if self.mode == EXTEND:
             return ["The CAs are extended. Clients and pods need the new ca.crt before the previous one expires."]
@@ -204,39 +278,78 @@ class _Planner:
             *(["A rotation removes nothing that an intruder has left. See docs/ca-rotation.md."] * (self.mode == LEAK)),
         ]
 
+    def _deadline(self) -> list[str]:
+        rotation = self.facts.rotation
+        if CLUSTER_CA not in (rotation.replaced if rotation else self.subjects):
+            return []
+        old = rotation.certificates[CLUSTER_CA][OLD] if rotation else self.facts.oldest(CLUSTER_CA)
+        return [f"Finish before the old cluster CA expires, at {format_minute(expiry_of(old))}."] if old else []
+
     def values(self) -> dict[str, Any]:
         facts = self.facts
-        planes = [one.name for one in facts.machines if CONTROL_PLANE in one.roles]
-        down = planes if self.outage else [one.name for one in facts.machines if one.stopped]
+        planes = [machine.name for machine in facts.having(CONTROL_PLANE)]
+        down = [name for name in planes if self.outage or name in self.idle]
         due = {part: {name for stage in self.stages for name in self.pending(stage, part)} for part in PARTS}
         holders = {one.name for subject in self.subjects for one in facts.holders(subject)}
+        # No other operation can be finished, and no safety check can pass, before these hosts work again.
+        is_emergency = self.outage or bool(facts.expired)
         return {
             "mode": self.mode,
             "subjects": list(self.subjects),
             "starts": self.starts,
+            "amends": self.amends,
             "stages": {PASS_OF[stage]: stage for stage in self.stages},
             "holders": sorted(holders) if self.stages else [],
+            "skipped": self.skipped,
+            "api_host": facts.api_host,
+            "balancers": [machine.name for machine in facts.having(LOAD_BALANCER)],
             "outage": self.outage,
+            "emergency": is_emergency,
             # These control planes skip the safety check and the drain in the first pass, because they serve nothing.
             "down": {PASS_OF[stage]: down if stage == self.stages[0] else [] for stage in self.stages},
             "undrained": [name for name in planes if name not in down] if facts.stage in PASS_OF else [],
             "locked": planes if self.outage or len(planes) < QUORUM_SURVIVES else [],
             # These hosts are checked before the first change, and again before each restart.
-            "checked_planes": [] if down else sorted(due[CONTROL_PLANE]),
-            "checked_members": [] if self.outage else sorted(due[ETCD]),
+            "checked_planes": [] if down or is_emergency else sorted(due[CONTROL_PLANE]),
+            "checked_members": [] if is_emergency else sorted(due[ETCD]),
             "restarts_etcd": ETCD in restarted_pods(self.subjects) and self._is_stacked(),
             "token_secrets": self._reissues_token_secrets(),
             "summary": self.summary(),
         }
 
 
+def plan_shut_out(facts: RotationFacts, request: RotationRequest, new_group: str) -> OperationPlan:
+    """The first step after a leak. It needs only the API and one control plane, so nothing else can refuse it."""
+    is_over = facts.stage == FINISH and facts.rotation is not None and facts.rotation.mode == LEAK
+    if _mode_of(facts, request) != LEAK or is_over:
+        return OperationPlan()
+    if refusals := [*checks.check_options(facts, request), *checks.check_connections(facts)]:
+        return OperationPlan(refusals)
+    planes = [
+        plane
+        for plane in facts.having(CONTROL_PLANE)
+        if CLUSTER_CA not in plane.missing_keys and plane.files.get(ADMIN_CONF, {}).get("cert")
+    ]
+    # A control plane that has missed an earlier shut-out cannot bind the group, so it comes after one that can.
+    planes.sort(key=lambda plane: not plane.reaches_api)
+    if not planes or not planes[0].reaches_api:
+        # The plan of the rotation reports why.
+        return OperationPlan()
+    names = [plane.name for plane in planes]
+    lines, values = [SHUT_OUT.format(hosts=", ".join(names))], {"group": facts.leak_group or new_group}
+    return OperationPlan((), lines, {f"{PREFIX}shut_out": names}, values=values)
+
+
 def plan_rotation(facts: RotationFacts, request: RotationRequest) -> OperationPlan:
-    if refusals := list(checks.check_request(facts, request)):
+    if refusals := list(checks.check_options(facts, request)):
         return OperationPlan(refusals)
     planner = _Planner(facts, request)
     if not facts.stage and (request.drop or request.rollback):
         # A host that cannot be read may have a record.
         planner.stages, planner.starts = (), False
-        unread = list(checks.check_unread(facts, request))
+        unread = list(checks.check_absent(facts)) if any(machine.problem for machine in facts.machines) else []
         return OperationPlan(unread, ["No CA rotation is in progress. Nothing to do."], values=planner.values())
-    return OperationPlan(list(planner.findings()), list(planner.lines()), planner.groups(), values=planner.values())
+    findings = planner.blockers() or list(planner.findings())
+    if any(finding.level == FATAL for finding in findings):
+        return OperationPlan(findings)
+    return OperationPlan(findings, list(planner.lines()), planner.groups(), values=planner.values())

@@ -15,6 +15,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, ROTATION_RECORD
+from ..common.next_steps import Manual, NextStep, Rerun
 from ..errors import RefusedError
 
 FORMAT = 1
@@ -22,6 +23,7 @@ CLUSTER_CA, FRONT_PROXY, ETCD_CA, SERVICE_ACCOUNT = "ca", "front-proxy", "etcd",
 # The role of the hosts that have each private key.
 KEY_HOLDERS = {CLUSTER_CA: CONTROL_PLANE, FRONT_PROXY: CONTROL_PLANE, ETCD_CA: ETCD, SERVICE_ACCOUNT: CONTROL_PLANE}
 SUBJECTS = tuple(KEY_HOLDERS)
+CAS = (CLUSTER_CA, FRONT_PROXY, ETCD_CA)
 ROTATE, EXTEND, LEAK = "rotate", "extend", "leak"
 OLD, NEW = "old", "new"
 PREPARE, TRUST, SIGN, DROP, UNSIGN, UNTRUST, FINISH = "prepare", "trust", "sign", "drop", "unsign", "untrust", "finish"
@@ -40,7 +42,7 @@ STAGES = tuple(TRUSTED)
 # Noted in a record like a part, once the host has passed the proof of its stage.
 PROOF = "proof"
 ROLLBACK_STAGES = (UNSIGN, UNTRUST)
-RUN_AGAIN = "Fix this problem, then run the same command again to continue"
+RUN_AGAIN = NextStep(Manual("Fix this problem"), ", then ", Rerun().saying("run the same command again to continue"))
 
 
 @dataclass(frozen=True)
@@ -55,10 +57,22 @@ class Rotation:
     chains: Mapping[str, str] = field(default_factory=dict)
     # After a leak, this group replaces the one of the leaked certificate until the drop.
     admin_group: str = ""
+    # When the CAs were last extended during this rotation, in epoch seconds.
+    extended: int = 0
 
     @property
     def subjects(self) -> tuple[str, ...]:
         return tuple(subject for subject in SUBJECTS if subject in self.certificates)
+
+    @property
+    def replaced(self) -> tuple[str, ...]:
+        """The subjects that get a new key. The others are only extended."""
+        pairs = self.certificates
+        return tuple(name for name in self.subjects if self.mode != EXTEND and pairs[name][OLD] != pairs[name][NEW])
+
+    def is_version_of(self, other: Rotation) -> bool:
+        """Whether this is the same rotation, before or after an extension."""
+        return self == other or (self.started == other.started and self.extended != other.extended)
 
     def trusted(self, subject: str, stage: str) -> list[str]:
         return [self.certificates[subject][age] for age in TRUSTED[stage]]
@@ -85,7 +99,11 @@ class HostRecord:
         return self.stage == stage and part in self.done
 
     def as_dict(self) -> dict[str, Any]:
-        return {"format": FORMAT, **asdict(self.rotation), "stage": self.stage, "done": dict(self.done)}
+        values = {"format": FORMAT, **asdict(self.rotation), "stage": self.stage, "done": dict(self.done)}
+        # Earlier releases refuse a record with this field.
+        if not self.rotation.extended:
+            del values["extended"]
+        return values
 
     def as_text(self) -> str:
         return json.dumps(self.as_dict(), indent=2, sort_keys=True) + "\n"

@@ -15,8 +15,8 @@ from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, FORMER_C
 from ..common import pem
 from ..common.polling import wait
 from ..common.urls import https_url
-from ..common.x509 import is_issued_by
-from ..errors import CommandError, KubeadmError, RefusedError
+from ..common.x509 import expiry_of, is_issued_by
+from ..errors import ApiError, CommandError, KubeadmError, RefusedError
 from ..host.host import Host
 from ..host.kubernetes import read_marker
 from ..host.manifest_flags import flag
@@ -24,10 +24,12 @@ from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load
 from ..kubeadm.kubelet_lease import lease_problem
 from ..kubeadm.static_pods import API, StaticPodIo
-from . import cluster, leak, probes, usage
+from . import cluster, leak, pods, probes, usage
 from .files import CertificateFiles, Contents
 from .record import (
     CLUSTER_CA,
+    DROP,
+    EXTEND,
     FINISH,
     FRONT_PROXY,
     NEW,
@@ -41,7 +43,7 @@ from .record import (
     HostRecord,
 )
 from .restart import SIGNING_FLAG, PartRunner
-from .slots import ADMIN_CONF, AUTHORITIES, KUBELET, SIGNER, key_file
+from .slots import ADMIN_CONF, API_CERTIFICATE, AUTHORITIES, KUBELET, SIGNER, key_file
 from .tokens import key_id
 
 # client-go reads a pod's token again once a minute.
@@ -58,8 +60,8 @@ FILE_FLAGS = {
 
 
 class RotationHost:
-    def __init__(self, host: Host, pods: StaticPodIo, roles: Sequence[str], timeout: float) -> None:
-        self.host, self.pods, self.timeout = host, pods, timeout
+    def __init__(self, host: Host, static_pods: StaticPodIo, roles: Sequence[str], timeout: float) -> None:
+        self.host, self.pods, self.timeout = host, static_pods, timeout
         self.files, self._roles = CertificateFiles(host, roles), roles
 
     @cached_property
@@ -73,13 +75,17 @@ class RotationHost:
         endpoints = [local] if local_only else [local, load(path).server]
         return open_api({"kubeconfig": path, "endpoints": endpoints, "timeout": timeout}, dry_run=False)
 
+    @property
+    def _audit_log(self) -> str:
+        path = flag(self._manifests.get(API, ""), "audit-log-path")
+        return "" if path == "-" else path
+
     def read(self, *, with_cluster: bool, watch_seconds: float = 0) -> dict[str, Any]:
         """The fields of RotationMachine, and of ClusterObjects under `cluster`."""
-        record, audit_log = self.files.record(), flag(self._manifests.get(API, ""), "audit-log-path")
+        record, audit_log = self.files.record(), self._audit_log
         # Until the signing stage was proven, the cluster's own components still used old certificates.
         proven = record.done.get(PROOF) if record and record.stage == SIGN else None
         since = max(proven, time.time() - watch_seconds) if proven else 0
-        has_audit_log = audit_log not in ("", "-")
         facts: dict[str, Any] = {
             "record": record.as_text() if record else "",
             "files": self.files.read(),
@@ -89,8 +95,9 @@ class RotationHost:
             "marker": (read_marker(self.host) or {}).get("action", ""),
             "stopped": bool(self.pods.saved_manifests()),
             "pod_tokens": usage.pod_tokens(self.host),
-            "has_audit_log": has_audit_log,
-            "clients": usage.audited_clients(self.host, audit_log, since) if since and has_audit_log else [],
+            "leak_group": self.files.leak_group(),
+            "has_audit_log": bool(audit_log),
+            "clients": usage.audited_clients(self.host, audit_log, since) if since and audit_log else [],
         }
         if with_cluster:
             try:
@@ -135,9 +142,22 @@ class RotationHost:
 
     def switch_admin(self, group: str, changes: Contents) -> bool:
         """Bind a group, and then install the admin.conf that relies on it."""
-        bound = leak.set_admin_group(self.api(), group, bound=True)
+        changed = group != leak.ADMINS and self.files.write_leak_group(group)
+        # A control plane that was down during an earlier switch is denied, and another one has bound the group.
+        try:
+            changed |= leak.set_admin_group(self.api(), group, bound=True)
+        except ApiError as exc:
+            if exc.status != 403 or group == leak.ADMINS:
+                raise
         self.files.write_all(self.files.rendered(changes))
-        return bound or bool(changes)
+        changed |= leak.set_admin_group(self.api(), group, bound=True)
+        changed |= group == leak.ADMINS and self.files.write_leak_group("")
+        return changed or bool(changes)
+
+    def requested_credentials(self) -> list[str]:
+        if not self._audit_log:
+            return ["unknown, because this API server has no audit log"]
+        return usage.requested_credentials(self.host, self._audit_log, self.record().rotation.started)
 
     def publish(self) -> bool:
         """Make the cluster's objects match this control plane's files."""
@@ -146,7 +166,7 @@ class RotationHost:
         changed = cluster.publish_cas(api, *bundles)
         return cluster.publish_progress(api, record if record and record.stage != FINISH else None) or changed
 
-    def update_cluster(self, *, token_secrets: bool) -> dict[str, Any]:
+    def update_cluster(self, *, token_secrets: bool, after_outage: bool = False) -> dict[str, Any]:
         """Complete a stage that all hosts have completed."""
         changed, api, record, notes = self.publish(), self.api(), self.record(), []
         cluster.wait_for_root_cas(api, self._text(AUTHORITIES[CLUSTER_CA]), self.timeout)
@@ -154,8 +174,21 @@ class RotationHost:
             signer, other = map(key_id, record.rotation.trusted(SERVICE_ACCOUNT, record.stage))
             names = cluster.reissue_token_secrets(api, [other], self.timeout) if token_secrets else []
             notes += [f"reissued the token in the Secret {name}" for name in names]
-            notes += [f"restarted {name}" for name in cluster.restart_token_writers(api, signer, self.timeout)]
-        return {"changed": changed or bool(notes), "notes": notes}
+            notes += [f"restarted {name}" for name in pods.restart_token_writers(api, signer, self.timeout)]
+        if CLUSTER_CA in record.rotation.subjects and (record.stage in (DROP, EXTEND) or record.rotation.extended):
+            signer = pem.fingerprints(record.rotation.trusted(CLUSTER_CA, record.stage)[0])[0]
+            notes += pods.restart_ca_readers(api, signer, self.timeout, at_once=after_outage)
+        return {"changed": changed or bool(notes), "notes": notes + self._older_pods(api, record)}
+
+    def _older_pods(self, api: KubeApi, record: HostRecord) -> list[str]:
+        if record.stage == EXTEND and CLUSTER_CA in record.rotation.subjects:
+            published = float(record.done.get(CONTROL_PLANE, time.time()))
+        elif record.stage == DROP and CLUSTER_CA in record.rotation.replaced:
+            # The signing stage wrote this key, after every namespace had got the new CA.
+            published = os.stat(self.host.real(key_file(API_CERTIFICATE))).st_mtime
+        else:
+            return []
+        return pods.older_pods(api, published, expiry_of(record.rotation.certificates[CLUSTER_CA][OLD]))
 
     def prove(self, stage: str, address: str, given: Sequence[Mapping[str, Any]]) -> bool:
         record = self.record()
@@ -165,6 +198,7 @@ class RotationHost:
             # The cross-signed certificate keeps the clients working that have only the old CA.
             signer, certificates = TRUSTED[stage][0], rotation.certificates[CLUSTER_CA]
             is_crossed = stage == SIGN and is_issued_by(rotation.chains[NEW], certificates[OLD])
+            is_crossed = is_crossed and expiry_of(certificates[OLD]) > time.time()
             cas = {age: certificates[age] for age in (signer, *([OLD] if is_crossed else []))}
 
         def problem() -> str:

@@ -196,6 +196,16 @@ OPERATIONS = (
         permits=(*JOINS, "adopt", "renew_certificates"),
         stale_if="the node is Ready and verify passes",
     ),
+    # A control plane that joined now would get an admin.conf that is shut out.
+    Operation(
+        "leak",
+        "the response to a leak",
+        paths.LEAK_RECORD,
+        ("rotate_ca",),
+        options={"rotate_mode": "leak"},
+        refuses=JOINS,
+        stale_if="the keys have been replaced since the leak",
+    ),
     Operation(
         "encryption",
         "enabling encryption at rest",

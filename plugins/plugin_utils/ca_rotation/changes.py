@@ -14,7 +14,6 @@ from ...module_utils.ca_rotation import probes
 from ...module_utils.ca_rotation.files import Contents
 from ...module_utils.ca_rotation.record import (
     CLUSTER_CA,
-    EXTEND,
     FRONT_PROXY,
     NEW,
     OLD,
@@ -26,16 +25,20 @@ from ...module_utils.ca_rotation.record import (
 from ...module_utils.ca_rotation.slots import (
     ADMIN_CONF,
     API_CERTIFICATE,
+    AUTHORITIES,
     BUNDLE,
     FRONT_PROXY_CLIENT,
     PLAIN,
     SIGNER,
     Slot,
+    key_file,
     slots_of,
 )
 from ...module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
 from ...module_utils.common import pem, x509
+from ...module_utils.common.next_steps import NextStep, Playbook
 from ...module_utils.common.x509 import expiry_of
+from ...module_utils.errors import RefusedError
 from ..certificates import issue
 from ..certificates.issue import KeyPair
 
@@ -130,18 +133,19 @@ class HostStage:
             return {"cert": pem.blocks(self.files[slot.path]["cert"])[0] + self._chain(slot)}
         return change
 
-    def admin_change(self, *, with_group: bool) -> dict[str, dict[str, str]]:
-        """Reissue admin.conf with or without the group of a leak's rotation, from the CA that has signed it."""
-        current, group = self.files[ADMIN_CONF]["cert"], self.rotation.admin_group
-        if (group in issue.groups_of(current)) == with_group:
-            return {}
-        age = NEW if issue.is_issued_by(current, self.rotation.certificates[CLUSTER_CA][NEW]) else OLD
-        groups = [*(one for one in issue.groups_of(current) if one != group), *([group] if with_group else [])]
-        pair = issue.reissued(current, self._pair(CLUSTER_CA, age), self.now, groups)
-        return {ADMIN_CONF: {"cert": pair.cert, "key": pair.key}}
+    def readmitted(self) -> dict[str, dict[str, str]]:
+        """Reissue admin.conf without the temporary group, after the drop."""
+        current = self.files[ADMIN_CONF]["cert"]
+        groups = [group for group in issue.groups_of(current) if group != self.rotation.admin_group]
+        return _admin_change(current, groups, self._pair(CLUSTER_CA, NEW), self.now)
+
+    def _probed_ages(self, subject: str) -> list[str]:
+        """An extended CA has one key, so only one certificate is tried. No server accepts an expired CA."""
+        ages = (OLD, NEW) if subject in self.rotation.replaced else (self._signer,)
+        return [age for age in ages if expiry_of(self.rotation.certificates[subject][age]) > self.now.timestamp()]
 
     def probes(self) -> list[dict[str, Any]]:
-        """The fields of Probe. An extended CA has one key, so only its new certificate is tried."""
+        """The fields of Probe."""
         proxy = self.files.get(FRONT_PROXY_CLIENT, {}).get("cert")
         # The API server accepts a front proxy only under the name of its own client certificate.
         users = {FRONT_PROXY: x509.common_name(pem.der(proxy))} if proxy else {}
@@ -154,5 +158,30 @@ class HostStage:
             }
             for subject in self.rotation.subjects
             if subject != SERVICE_ACCOUNT
-            for age in ((NEW,) if self.stage == EXTEND else (OLD, NEW))
+            for age in self._probed_ages(subject)
         ]
+
+
+def _admin_change(current: str, groups: list[str], ca: KeyPair, now: datetime) -> dict[str, dict[str, str]]:
+    if set(groups) == set(issue.groups_of(current)):
+        return {}
+    pair = issue.reissued(current, ca, now, groups)
+    return {ADMIN_CONF: {"cert": pair.cert, "key": pair.key}}
+
+
+def admitted(files: Contents, ca_key: str, group: str, now: datetime) -> dict[str, dict[str, str]]:
+    """Reissue admin.conf with a temporary group. Every host trusts the CA that signs on this one, in any stage."""
+    pairs = [KeyPair(certificate, ca_key) for certificate in pem.blocks(files[AUTHORITIES[CLUSTER_CA]]["trust"])]
+    ca = next(filter(issue.is_pair, pairs), None)
+    if ca is None:
+        raise mismatch_error(CLUSTER_CA)
+    current = files[ADMIN_CONF]["cert"]
+    return _admin_change(current, list(dict.fromkeys([*issue.groups_of(current), group])), ca, now)
+
+
+def mismatch_error(subject: str) -> RefusedError:
+    return RefusedError(
+        "A private key does not belong to its certificate, or cannot be read",
+        where=key_file(AUTHORITIES[subject]),
+        next_step=NextStep("Find the hosts with a wrong file, and restore it: ", Playbook("certificates")),
+    )

@@ -25,15 +25,19 @@ from .changes import HostStage
 
 def read_facts(roles: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any], now: datetime) -> RotationFacts:
     machines = []
-    cluster: Mapping[str, Any] = {"problem": "no control plane could be read"}
+    views: list[Mapping[str, Any]] = []
     for name, own in roles.items():
         result = plain(result_of(untemplated(hostvars, name), [CA_ROTATION_STATE]))
         if "rotation" not in result:
             machines.append(RotationMachine(name, tuple(own), problem=problem_of(result)[1]))
             continue
         values = dict(result["rotation"])
-        cluster, record = values.pop("cluster", cluster), values.pop("record")
+        view, record = values.pop("cluster", None), values.pop("record")
+        if view is not None:
+            views.append(view)
+            values["reaches_api"] = not view.get("problem")
         machines.append(RotationMachine(name, tuple(own), record=parse_record(record) if record else None, **values))
+    cluster = min(views, key=lambda view: "problem" in view, default={"problem": "no control plane could be read"})
     facts = RotationFacts(machines, ClusterObjects(**cluster), now.timestamp())
     if facts.rotation is None or facts.stage in (PREPARE, FINISH):
         return facts

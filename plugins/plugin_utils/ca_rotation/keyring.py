@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 
 from ...module_utils.ca_rotation.checks import CHECK
-from ...module_utils.ca_rotation.record import CLUSTER_CA, EXTEND, LEAK, NEW, OLD, SERVICE_ACCOUNT, Rotation
-from ...module_utils.ca_rotation.slots import AUTHORITIES, key_file
+from ...module_utils.ca_rotation.record import CAS, CLUSTER_CA, EXTEND, LEAK, NEW, OLD, SERVICE_ACCOUNT, Rotation
 from ...module_utils.certificates.own_ca_variables import VARIABLES
 from ...module_utils.common import pem, x509
 from ...module_utils.common.findings import Finding, fatal, warning
@@ -20,7 +20,7 @@ from ...module_utils.errors import RefusedError
 from ..certificates import issue
 from ..certificates.issue import KeyPair
 from ..certificates.own_ca import OwnCa
-from .changes import Keys
+from .changes import Keys, mismatch_error
 
 
 def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa]) -> Iterator[Finding]:
@@ -68,23 +68,53 @@ def new_rotation(
     new = {subject: _successor(subject, mode, old, own.get(subject), now) for subject, old in current.items()}
     chains = {}
     if CLUSTER_CA in current:
-        earlier = [block for block in pem.blocks(chain) if expiry_of(block) > now.timestamp()]
+        earlier = [_unexpired(chain, now)]
         supplied = own[CLUSTER_CA].chain if CLUSTER_CA in own else ""
         chains = {OLD: chain, NEW: _new_chain(mode, current[CLUSTER_CA], new[CLUSTER_CA].cert, supplied, earlier)}
-    group = f"quorum-kubeadm:rotation-{secrets.token_hex(8)}" if mode == LEAK else ""
+    group = new_admin_group() if mode == LEAK else ""
     certificates = {subject: {OLD: current[subject].cert, NEW: new[subject].cert} for subject in current}
     keys = {subject: {OLD: current[subject].key, NEW: new[subject].key} for subject in current}
     return Rotation(mode, int(now.timestamp()), certificates, chains, group), keys
 
 
+def new_admin_group() -> str:
+    return f"quorum-kubeadm:rotation-{secrets.token_hex(8)}"
+
+
+def extended_rotation(
+    rotation: Rotation, keys: Keys, others: Mapping[str, KeyPair], chain: str, now: datetime
+) -> tuple[Rotation, Keys]:
+    """A rotation in progress, with its old CAs extended. A new CA is extended only if it has expired as well.
+
+    others: the CAs that it does not rotate, which join it with the same certificate as their old and new one.
+    """
+    _require_matching(others)
+    keys = {**keys, **{subject: dict.fromkeys((OLD, NEW), pair.key) for subject, pair in others.items()}}
+    certificates = {**rotation.certificates, **{name: dict.fromkeys((OLD, NEW), others[name].cert) for name in others}}
+    for subject in (name for name in CAS if name in certificates):
+        old, new = (KeyPair(certificates[subject][age], keys[subject][age]) for age in (OLD, NEW))
+        old = issue.self_signed(old, now)
+        if subject not in rotation.replaced:
+            new = old
+        elif expiry_of(new.cert) <= now.timestamp():
+            new = issue.self_signed(new, now)
+        certificates[subject] = {OLD: old.cert, NEW: new.cert}
+    chains = {age: _unexpired(rotation.chains.get(age, chain), now) for age in (OLD, NEW) if CLUSTER_CA in certificates}
+    if CLUSTER_CA in rotation.replaced:
+        old = KeyPair(certificates[CLUSTER_CA][OLD], keys[CLUSTER_CA][OLD])
+        chains[NEW] = pem.joined([issue.cross_signed(certificates[CLUSTER_CA][NEW], old), chains[NEW]])
+    extended = max(int(now.timestamp()), rotation.extended + 1)
+    return replace(rotation, certificates=certificates, chains=chains, extended=extended), keys
+
+
+def _unexpired(chain: str, now: datetime) -> str:
+    return pem.joined(block for block in pem.blocks(chain) if expiry_of(block) > now.timestamp())
+
+
 def _require_matching(current: Mapping[str, KeyPair]) -> None:
     for subject, pair in current.items():
         if not issue.is_pair(pair):
-            raise RefusedError(
-                "A private key does not belong to its certificate, or cannot be read. Nothing was changed",
-                where=key_file(AUTHORITIES[subject]),
-                next_step="Find the hosts with a wrong file with the certificates playbook, and restore it",
-            )
+            raise mismatch_error(subject)
 
 
 def stored_keys(rotation: Rotation, found: Collection[Keys]) -> Keys:

@@ -143,8 +143,11 @@ def _update(entry: dict[str, Any], key: str, pem: str) -> None:
     entry[f"{key}-data"] = base64.b64encode(pem.encode()).decode()
 
 
-def check_destination(path: str, ca_pem: str, endpoints: Collection[str]) -> list[Finding]:
-    """For preflight: the kubeconfig is written after `kubeadm init`, which is too late to refuse it."""
+def check_destination(path: str, ca_pem: str, endpoints: Collection[str], *, rewrites: bool = False) -> list[Finding]:
+    """For a plan: the kubeconfig is written after the cluster has changed, which is too late to refuse it.
+
+    rewrites: the run replaces the credentials, even if the file is this cluster's.
+    """
     try:
         stored = read_replaceable(path, ca_pem, endpoints)
     except RefusedError as exc:
@@ -153,7 +156,7 @@ def check_destination(path: str, ca_pem: str, endpoints: Collection[str]) -> lis
         found = f"the current context of {path} is not {ADMINISTRATOR}. Playbooks use it as it is, and never renew it"
         return [warning("", "kubeconfig", found, "Unless that user is a cluster administrator, move the file away")]
     obstacle = write_obstacle(os.path.dirname(os.path.realpath(path)))
-    if (stored and stored.holds(ca_pem)) or not obstacle:
+    if (stored and stored.holds(ca_pem) and not rewrites) or not obstacle:
         return []
     found = f"{path} cannot be written, because {obstacle}"
     return [fatal("", "kubeconfig", found, "Set kube_kubeconfig to a path that you can write")]

@@ -13,6 +13,9 @@ Options:
     rollback: Return to the old keys.
     force: Drop the old keys even if something depends on them.
     reissue_secrets: Reissue the token Secrets that the old key has signed.
+    kubeconfig: The value of `kube_kubeconfig`.
+    endpoints: The VIP and the API endpoint, to recognize that file as this cluster's.
+    shut_out: Plan only the first step after a leak, which comes before all other checks.
 
 Results:
     plan: The inputs of the later plays.
@@ -27,11 +30,14 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import plan_rotation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationFacts, RotationRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import plan_rotation, plan_shut_out
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import CLUSTER_CA, EXTEND, ROTATE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import WARNING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 
 SPEC: dict[str, Any] = {
     "roles": {"type": "dict", "required": True},
@@ -41,30 +47,55 @@ SPEC: dict[str, Any] = {
     "rollback": {"type": "bool", "default": False},
     "force": {"type": "bool", "default": False},
     "reissue_secrets": {"type": "bool", "default": False, "no_log": False},
+    "kubeconfig": {"type": "path", "default": ""},
+    "endpoints": {"type": "list", "elements": "str", "default": []},
+    "shut_out": {"type": "bool", "default": False},
 }
+
+
+def with_kubeconfig(plan: OperationPlan, facts: RotationFacts, options: Mapping[str, Any]) -> OperationPlan:
+    """Add the file that gets the new admin.conf. If it is not usable, an urgent run keeps only a temporary copy."""
+    path, values = options["kubeconfig"], plan.values
+    findings = []
+    if plan.groups and path not in ("", run_kubeconfig.path()):
+        rewrites = options["shut_out"] or CLUSTER_CA in values["subjects"]
+        findings = check_destination(path, facts.current(CLUSTER_CA), options["endpoints"], rewrites=rewrites)
+    if values.get("mode") != ROTATE or values["amends"] or options["rollback"] or facts.leak_group:
+        findings = [replace(finding, level=WARNING) for finding in findings]
+    destination = run_kubeconfig.path() if findings else path
+    return replace(plan, findings=[*plan.findings, *findings], values={**values, "kubeconfig": destination})
+
+
+def plan_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> OperationPlan:
+    # ansible-test imports plugins where the cryptography package is not installed.
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import host_results, keyring  # noqa: PLC0415 - see above
+
+    now = datetime.now(UTC)
+    facts = host_results.read_facts(options["roles"], hostvars, now)
+    request = RotationRequest(
+        subjects=tuple(name.strip() for name in options["subjects"]),
+        mode=options["mode"] or "",
+        token_secrets=options["reissue_secrets"],
+        **{name: options[name] for name in ("drop", "rollback", "force")},
+    )
+    if options["shut_out"]:
+        return with_kubeconfig(plan_shut_out(facts, request, keyring.new_admin_group()), facts, options)
+    plan = plan_rotation(facts, request)
+    if plan.values.get("starts"):
+        # A host that has missed an extension still needs the renewed CA that the others have.
+        in_use = facts.oldest if plan.values["mode"] == EXTEND else facts.current
+        current = {subject: in_use(subject) for subject in plan.values["subjects"]}
+        own = host_results.read_own_cas(facts, current, hostvars, now)
+        found = keyring.check_targets(plan.values["mode"], current, own)
+        supplied = [f"The new {subject} CA comes from the inventory." for subject in own]
+        plan = replace(plan, findings=[*plan.findings, *found], lines=[*plan.lines, *supplied])
+    return with_kubeconfig(plan, facts, options).unless_refused()
 
 
 class Step(OperationStep):
     SPEC = SPEC
+    # The step runs twice, and the first run usually has nothing to say.
+    REPORTS_NO_FINDINGS = False
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
-        # ansible-test imports plugins where the cryptography package is not installed.
-        from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import host_results, keyring  # noqa: PLC0415 - see above
-
-        now, hostvars = datetime.now(UTC), task_vars["hostvars"]
-        facts = host_results.read_facts(options["roles"], hostvars, now)
-        request = RotationRequest(
-            subjects=tuple(name.strip() for name in options["subjects"]),
-            mode=options["mode"] or "",
-            token_secrets=options["reissue_secrets"],
-            inventory=inventory_of(task_vars),
-            **{name: options[name] for name in ("drop", "rollback", "force")},
-        )
-        plan = plan_rotation(facts, request)
-        if plan.values.get("starts") and not plan.is_refused:
-            current = {subject: facts.current(subject) for subject in plan.values["subjects"]}
-            own = host_results.read_own_cas(facts, current, hostvars, now)
-            found = keyring.check_targets(plan.values["mode"], current, own)
-            supplied = [f"The new {subject} CA comes from the inventory." for subject in own]
-            plan = replace(plan, findings=[*plan.findings, *found], lines=[*plan.lines, *supplied])
-        return plan.unless_refused()
+        return plan_of(options, task_vars["hostvars"])

@@ -9,7 +9,7 @@ from datetime import datetime, timezone
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import cluster, leak
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import cluster, leak, pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import HostRecord, Rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
@@ -114,8 +114,44 @@ def test_calico_restarts_once_for_each_key(server):
     for name in ("calico-node", "flannel"):
         fields = {"kind": "DaemonSet", "spec": {"template": {"metadata": {}}}, "status": status}
         store(server, f"/apis/apps/v1/namespaces/net/daemonsets/{name}", metadata={"generation": 1}, **fields)
-    restarted = [cluster.restart_token_writers(server, key, 0) for key in ("new", "new", "old")]
+    restarted = [pods.restart_token_writers(server, key, 0) for key in ("new", "new", "old")]
     assert restarted == [["net/calico-node"], [], ["net/calico-node"]]
+
+
+def store_workload(server, path, available=1):
+    counts = dict.fromkeys(("desiredNumberScheduled", "updatedNumberScheduled", "observedGeneration"), 1)
+    fields = {"spec": {"template": {"metadata": {}}}, "status": {**counts, "numberAvailable": available}}
+    store(server, f"/apis/apps/v1/namespaces/{path}", metadata={"uid": path}, **fields)
+
+
+def test_the_clusters_own_pods_restart_once_for_each_ca_and_a_stall_is_only_noted(server):
+    for path in ("kube-system/deployments/coredns", "shop/deployments/coredns"):
+        store_workload(server, path)
+    store_workload(server, "kube-flannel/daemonsets/flannel", available=0)
+    first, second = (pods.restart_ca_readers(server, "new", 0, at_once=False) for _again in range(2))
+    assert first[:2] == ["restarted kube-flannel/flannel", "restarted kube-system/coredns"]
+    assert first[2:] == second
+    assert ["flannel has stalled" in note for note in second] == [True]
+
+
+def test_after_an_outage_a_dead_node_does_not_hold_up_the_other_pods(server):
+    owner, collection = "kube-system/daemonsets/kube-proxy", "/api/v1/namespaces/kube-system/pods"
+    store_workload(server, owner, available=0)
+    owned = {"ownerReferences": [{"uid": owner}]}
+    for name, metadata in {"old": owned, "new": {**owned, "annotations": {pods.CA_KEY: "new"}}, "other": {}}.items():
+        store(server, f"{collection}/{name}", metadata=metadata)
+    assert pods.restart_ca_readers(server, "new", 0, at_once=True) == ["restarted kube-system/kube-proxy"]
+    assert [request.path for request in server.sent("DELETE *")] == [f"{collection}/old"]
+
+
+def test_older_pods_that_mount_the_ca_are_listed_with_the_deadline(server):
+    mounted = {"volumes": [{"projected": {"sources": [{"configMap": {"name": "kube-root-ca.crt"}}]}}]}
+    for name, year, spec in (("old", 1970, mounted), ("new", 1971, mounted), ("offline", 1970, {})):
+        status = {"phase": "Running", "startTime": f"{year}-01-01T00:00:00Z"}
+        store(server, f"/api/v1/namespaces/a/pods/{name}", spec=spec, status=status)
+    (note,) = pods.older_pods(server, 60, 86400)
+    assert "after 1970-01-02 00:00 UTC" in note
+    assert note.endswith(": a/old")
 
 
 def test_a_leak_unbinds_only_kubeadms_group_and_deletes_bootstrap_tokens(server):
@@ -135,10 +171,10 @@ def test_the_report_has_new_and_edited_objects_but_no_status_updates_or_managed_
     def written(**more):
         return {"managedFields": [{"time": "2020-01-30T00:00:00Z", "manager": "kubectl", **more}]}
 
-    recent, pods = "2020-01-29T00:00:00Z", "/api/v1/namespaces/a/pods"
+    recent, collection = "2020-01-29T00:00:00Z", "/api/v1/namespaces/a/pods"
     store(server, f"{leak.RBAC}/clusterrolebindings/edited", metadata=written())
-    store(server, f"{pods}/new", recent)
-    store(server, f"{pods}/managed", recent, {"ownerReferences": [{}]})
-    store(server, f"{pods}/running", metadata=written(subresource="status"))
+    store(server, f"{collection}/new", recent)
+    store(server, f"{collection}/managed", recent, {"ownerReferences": [{}]})
+    store(server, f"{collection}/running", metadata=written(subresource="status"))
     expected = ["2020-01-30T00:00:00Z ClusterRoleBinding edited (by kubectl)", f"{recent} Pod a/new"]
     assert leak.recent_objects(server, 7) == expected

@@ -21,7 +21,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of, same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from tests.unit.rotation_world import EXTERNAL, STACKED, KilledError, World
 
 MANAGER = "kube-controller-manager"
@@ -149,22 +148,6 @@ def test_an_extension_keeps_the_keys_and_replaces_only_expired_certificates(tmp_
     assert same_ca(extended, world.cas["ca"].cert)
     assert expiry_of(extended) > expiry_of(world.cas["ca"].cert) + 3600 * 86400
     assert ([text for _machine, _slot, text in world.contents("cert")] == before) == (days > 0)
-
-
-def test_admin_conf_has_the_temporary_group_only_during_a_leak(tmp_path, monkeypatch):
-    world = World(tmp_path, SMALL)
-    killed_at(monkeypatch, 3)
-    with pytest.raises(KilledError):
-        world.run(mode="leak")
-    machine = world.machines["cp1"]
-    group = machine.steps.record().rotation.admin_group
-    for step, groups in (("admit", ["kubeadm:cluster-admins", group]), ("readmit", ["kubeadm:cluster-admins"])):
-        files = machine.steps.files
-        files.write_all(files.rendered(world.issued(machine, step)["changes"]))
-        assert issue.groups_of(files.read()[slots.ADMIN_CONF]["cert"]) == groups
-        assert world.issued(machine, step) == {"changes": {}}
-    assert list(world.run().values["stages"]) == ["trust", "sign", "drop"]
-    assert group in world.keyring["record"]
 
 
 @contextmanager

@@ -75,6 +75,32 @@ def test_the_audit_log_gives_each_clients_last_request(tmp_path):
     assert seen == {"bob": ("bb", "4"), "carol": ("dd", "3"), "stale": ("", "4")}
 
 
+def test_a_stale_token_is_dated_by_its_annotation(tmp_path):
+    machine = World(tmp_path).machines["cp1"]
+    note = {usage.STALE_TOKEN: "subject: system:serviceaccount:web:app, seconds after warning threshold: 53"}
+    stale = json.loads(event("system:serviceaccount:web:app", "JTI=1", 4, annotations=note))
+    stale["user"]["extra"][usage.POD_NAME] = ["app-0"]
+    machine.put("/log/audit.log", json.dumps(stale))
+    (client,) = usage.audited_clients(machine, "/log/audit.log", 0)
+    assert (client["pod"], client["issued"]) == ("web/app-0", "2020-01-03T22:59:00Z")
+
+
+def test_tokens_and_certificates_that_were_obtained_during_a_leak_are_reported(tmp_path):
+    def request(user, day, code=201, verb="create", **target):
+        return event(user, "", day, verb=verb, objectRef=target, responseStatus={"code": code})
+
+    account = {"resource": "serviceaccounts", "namespace": "ci", "name": "deployer"}
+    lines = [request(user, day, subresource="token", **account) for user, day in (("early", 1), ("eve", 3), ("eve", 4))]
+    lines += [request("denied", 3, 403, subresource="token", **account), request("no token", 3, **account)]
+    lines += [request("system:node:w1", 3, resource="certificatesigningrequests", name="csr-a")]
+    machine = World(tmp_path).machines["cp1"]
+    machine.put("/log/audit.log", "".join(lines))
+    assert usage.requested_credentials(machine, "/log/audit.log", datetime(2020, 1, 2, tzinfo=UTC).timestamp()) == [
+        "eve (from 192.0.2.7) requested tokens (2): ci/deployer",
+        "system:node:w1 (from 192.0.2.7) requested certificates (1): csr-a",
+    ]
+
+
 def test_pod_tokens_are_named_by_their_claims(tmp_path):
     machine, folder = World(tmp_path).machines["w1"], "/var/lib/kubelet/pods/1/volumes/kubernetes.io~projected/api"
     machine.put(f"{folder}/token", token("key", **{"kubernetes.io": {"namespace": "web", "pod": {"name": "a"}}}))

@@ -94,7 +94,7 @@ def test_expiry_names_the_command_that_helps(tmp_path):
 
 def test_a_rotation_in_progress_refuses_another_one(paused):
     assert "in progress" in refusals(paused, subjects=("etcd",))
-    assert "in progress" in refusals(paused, mode="extend")
+    assert "in progress" in refusals(paused, mode="leak")
     assert refusals(paused, drop=True) == refusals(paused, rollback=True) == refusals(paused) == ""
 
 
@@ -148,6 +148,21 @@ def test_each_dependent_blocks_the_drop_by_name(paused):
     assert "fresh" not in found
     assert "web/public" not in found
     assert refusals(paused, drop=True, force=True) == refusals(paused) == ""
+
+
+@pytest.mark.parametrize(
+    ("pod", "issued", "blocks"), [("web/a", "2020", True), ("web/a", "2999", False), ("web/deleted", "2020", False)]
+)
+def test_a_restart_of_a_pod_that_reads_its_token_once_unblocks_the_drop(paused, pod, issued, blocks):
+    client = {"user": "app", "address": "", "certificate": "", "time": "2999", "pod": pod, "issued": issued}
+    paused.overrides = {"cp1": {"clients": [client]}, "w1": {"pod_tokens": {"web/a": "new"}}}
+    assert ("do not reload their token" in refusals(paused, drop=True)) == blocks
+
+
+def test_a_rollback_does_not_need_the_api(paused):
+    paused.cluster = {"problem": "the certificate is not trusted"}
+    assert "API does not work" in refusals(paused)
+    assert refusals(paused, rollback=True) == ""
 
 
 def test_a_new_admin_conf_passes_but_does_not_hide_an_old_one(paused):
