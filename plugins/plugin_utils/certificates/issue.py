@@ -6,32 +6,36 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any, cast
 
-from cryptography import x509
-from cryptography.exceptions import InvalidSignature
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+# ansible-core depends on cryptography, but ansible-test imports every plugin file without it.
+with suppress(ImportError):
+    from cryptography import x509
+    from cryptography.exceptions import InvalidSignature
+    from cryptography.hazmat.primitives import hashes, serialization
+    from cryptography.hazmat.primitives.asymmetric import ec, rsa
+    from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+
+    PrivateKey = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
+    PEM = serialization.Encoding.PEM
+    # These describe the subject. All other extensions, such as revocation URLs, belong to the issuer and are not copied.
+    COPIED = (
+        x509.BasicConstraints,
+        x509.KeyUsage,
+        x509.ExtendedKeyUsage,
+        x509.SubjectAlternativeName,
+        x509.NameConstraints,
+    )
+    CA_USAGE = x509.KeyUsage(True, False, False, False, False, True, False, False, False)
 
 # kubeadm's defaults.
 CA_LIFETIME, LEAF_LIFETIME = timedelta(days=3650), timedelta(days=365)
 # New certificates are backdated, so that a host whose clock is behind accepts them.
 CLOCK_SKEW = timedelta(minutes=5)
 PROBE_LIFETIME = timedelta(hours=1)
-PrivateKey = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
-PEM = serialization.Encoding.PEM
-# These describe the subject. All other extensions, such as revocation URLs, belong to the issuer and are not copied.
-COPIED = (
-    x509.BasicConstraints,
-    x509.KeyUsage,
-    x509.ExtendedKeyUsage,
-    x509.SubjectAlternativeName,
-    x509.NameConstraints,
-)
-CA_USAGE = x509.KeyUsage(True, False, False, False, False, True, False, False, False)
 
 
 @dataclass(frozen=True)

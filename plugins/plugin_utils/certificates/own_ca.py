@@ -11,16 +11,11 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import combinations
 from typing import Any, TypeVar
-
-from cryptography import x509
-from cryptography.exceptions import UnsupportedAlgorithm
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from ...module_utils.certificates.own_ca_variables import VARIABLES, CaVariables
 from ...module_utils.common import addresses
@@ -32,16 +27,25 @@ from ...module_utils.errors import InputError
 from . import issue
 from .issue import KeyPair
 
+# ansible-core depends on cryptography, but ansible-test imports every plugin file without it.
+with suppress(ImportError):
+    from cryptography import x509
+    from cryptography.exceptions import UnsupportedAlgorithm
+    from cryptography.hazmat.primitives import hashes, serialization
+    from cryptography.hazmat.primitives.asymmetric import ec, rsa
+    from cryptography.x509.oid import ExtendedKeyUsageOID
+
+    CURVES = (ec.SECP256R1, ec.SECP384R1, ec.SECP521R1)
+    SERVER, CLIENT = ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH
+    USAGE_NAMES = {SERVER: "serverAuth", CLIENT: "clientAuth"}
+    USAGES = {"ca": (SERVER, CLIENT), "front-proxy": (CLIENT,), "etcd": (SERVER, CLIENT)}
+    # Go rejects name constraints of other types, and OpenSSL would apply them to subjects that Kubernetes dictates.
+    CONSTRAINT_TYPES = (x509.DNSName, x509.IPAddress, x509.RFC822Name, x509.UniformResourceIdentifier)
+    Extension = TypeVar("Extension", bound=x509.ExtensionType)
+
 # kubeadm's certificates are valid for a year, and it does not shorten them to the validity of their CA.
 MINIMUM_LIFETIME = timedelta(days=365)
 MINIMUM_RSA_BITS = 2048
-CURVES = (ec.SECP256R1, ec.SECP384R1, ec.SECP521R1)
-SERVER, CLIENT = ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH
-USAGE_NAMES = {SERVER: "serverAuth", CLIENT: "clientAuth"}
-USAGES = {"ca": (SERVER, CLIENT), "front-proxy": (CLIENT,), "etcd": (SERVER, CLIENT)}
-# Go rejects name constraints of other types, and OpenSSL would apply them to subjects that Kubernetes dictates.
-CONSTRAINT_TYPES = (x509.DNSName, x509.IPAddress, x509.RFC822Name, x509.UniformResourceIdentifier)
-Extension = TypeVar("Extension", bound=x509.ExtensionType)
 
 
 @dataclass(frozen=True)
