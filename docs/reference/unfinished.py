@@ -58,7 +58,7 @@ def resume(operation: Operation) -> str:
     advice = CODE.sub(r"`\g<0>`", operation.advice)
     if operation.ends_itself:
         return advice
-    command = operation.command().removeprefix("ansible-playbook quorum.kubeadm.").replace(" -i INVENTORY", "")
+    command = str(operation.command()).removeprefix("ansible-playbook quorum.kubeadm.").replace(" -i INVENTORY", "")
     return f"`{command}`. {advice}" if advice else f"`{command}`"
 
 

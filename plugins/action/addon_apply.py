@@ -29,7 +29,7 @@ class ActionModule(ControllerApiAction):
         addons = published.render_addons(
             variables, nodes=options["nodes"], installed=lambda: {} if options["new_cluster"] else read_records(api)
         )
-        show, warn = (_ignore, _ignore) if options["quiet"] else (self._display.display, self._display.warning)
+        show, warn = (_ignore, _ignore) if options["quiet"] else (self.messages.display, self.messages.warning)
         waiter = Waiter(options["wait_seconds"], show, self.require_lock)
         installation = Installation(addons, waiter, warn, diff=bool(self._task.diff))
         return installation.preview() if options["new_cluster"] else installation.run(api)

@@ -55,7 +55,7 @@ class ActionModule(ControllerApiAction):
             for gate in closed:
                 if (key := (gate.addon, gate.unmet.condition.name)) not in shown:
                     shown.add(key)
-                    self._display.display(f"Waiting to drain {host_list(options['nodes'])}: {gate}")
+                    self.messages.display(f"Waiting to drain {host_list(options['nodes'])}: {gate}")
 
         request = gates.GateRequest(options["nodes"], options["wait_seconds"], options["leaving"], options["resume"])
         addons, began = gates.gated(read_records(api), options["skip"]), time.monotonic()

@@ -27,5 +27,5 @@ class ActionModule(ControllerApiAction):
         request = AddonRemovalRequest(
             options["name"], listed, catalog.known_names(), options["confirm"], options["cluster"]
         )
-        plan = remove_addon(api, request, Waiter(options["wait_seconds"], self._display.display, self.require_lock))
+        plan = remove_addon(api, request, Waiter(options["wait_seconds"], self.messages.display, self.require_lock))
         return {"changed": plan.has_work, "deleted": list(map(title, plan.deleted)), "kept": list(map(str, plan.kept))}

@@ -19,7 +19,7 @@ class ActionModule(ApiAction):
         result = super().run(tmp, task_vars)
         if steps := result.get("steps"):
             title = f"CoreDNS and kube-proxy settings that {'would change' if self._task.check_mode else 'changed'}:"
-            self._display.display("\n  ".join([title, *steps]))
+            self.messages.display("\n  ".join([title, *steps]))
         for note in result.get("notes") or ():
-            self._display.warning(note)
+            self.messages.warning(note)
         return result

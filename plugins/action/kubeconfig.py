@@ -12,13 +12,13 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.modules.kubeconfig import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import PasteableAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
@@ -88,7 +88,7 @@ def store(dest: str, admin: bytes, *, effects: bool) -> dict[str, Any]:
     return {"changed": bool(files), **result}
 
 
-class ActionModule(ActionBase):
+class ActionModule(PasteableAction):
     """Copies the file from the host unless the local copy still works. The result never includes its content."""
 
     TRANSFERS_FILES = False
@@ -109,13 +109,13 @@ class ActionModule(ActionBase):
             if effects:
                 run_kubeconfig.follow(dest, admin)
         except OSError as exc:
-            step = "Set kube_kubeconfig to a path that you can write"
+            step = NextStep(SetVariable("kube_kubeconfig"), " to a path that you can write")
             error = KubeadmError("The kubeconfig cannot be written", where=dest, found=str(exc), next_step=step)
             return result | self._failure(error)
         except KubeadmError as exc:
             return result | self._failure(exc)
         for text in outcome.pop("warnings", []):
-            self._display.warning(text)
+            self.messages.warning(text)
         return result | outcome | {"changed": outcome["changed"] or ignored, "path": dest}
 
     def _read(self, src: str, task_vars: dict[str, Any] | None) -> bytes:
@@ -126,5 +126,5 @@ class ActionModule(ActionBase):
 
     def _failure(self, error: KubeadmError) -> dict[str, Any]:
         # The task has no_log, which would hide the reason.
-        self._display.error(str(error))
+        self.messages.error(str(error))
         return {"failed": True, **error.result()}

@@ -13,6 +13,7 @@ from typing import Any
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.modules.machine_wait import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
@@ -23,7 +24,7 @@ PAUSE_SECONDS = 2.0
 TIMED_OUT = {
     "responding": ("The machine did not respond", "Power it on or check its console"),
     "healthy": ("The machine did not come back", "Check its console"),
-    "stopped": ("The machine did not shut down", "Check `systemctl list-jobs` on it"),
+    "stopped": ("The machine did not shut down", NextStep("Check ", Shell("systemctl list-jobs"), " on it")),
 }
 
 
@@ -47,7 +48,7 @@ def wait(
     raise UnreachableError(
         f"{what} within {seconds:g} s",
         found=result.get("waiting") or problem_of(result)[1],
-        next_step=f"{step}, then run the same playbook again",
+        next_step=NextStep(step, ", ", THEN_RERUN),
     )
 
 

@@ -17,7 +17,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import table
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
@@ -116,11 +116,11 @@ def report_others(api: KubeApi, credential: IssuedCredential, say: Say) -> None:
         if other.user == credential.user and other.name != credential.name and other.expires > now
     ]
     if others:
-        command = playbook_command("kubeconfig", kubeconfig_action=REVOKE, kubeconfig_user=credential.user)
+        command = Playbook("kubeconfig", kubeconfig_action=REVOKE, kubeconfig_user=credential.user)
         say(f"These earlier credentials of {credential.user} still work:\n{credentials_table(others, now)}")
         say(
-            f"To revoke all of them and the new one: {command}\n"
-            "Add kubeconfig_role and kubeconfig_namespace to revoke only those that match."
+            f"To revoke all of them and the new one: {command}\nAdd kubeconfig_role and kubeconfig_namespace "
+            "to revoke only those that match."
         )
 
 
@@ -172,4 +172,4 @@ class ActionModule(ControllerApiAction):
     SPEC = SPEC
 
     def work(self, api: KubeApi, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:  # noqa: ARG002 - the base class's signature
-        return manage(api, options, self._display.display)
+        return manage(api, options, self.messages.display)

@@ -59,6 +59,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import RotationHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Wait
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, still_busy
@@ -74,7 +75,9 @@ SPEC: dict[str, Any] = {
 
 def read(host: RotationHost, scope: str, watch_minutes: int = 0) -> dict[str, Any]:
     if still_busy(host.timeout, host.host.real(LOCK)):
-        raise KubeadmError("Another operation is still running on this host", next_step="Wait until it has finished")
+        raise KubeadmError(
+            "Another operation is still running on this host", next_step=NextStep(Wait("it has finished"))
+        )
     if scope == "keys":
         return {"current": host.files.current_keys(), "stored": host.files.stored_keys()}
     if scope == "files":

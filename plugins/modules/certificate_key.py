@@ -123,6 +123,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import bootstrap_tokens as tokens
@@ -154,7 +155,7 @@ def check_token(api: KubeApi, token_id: str, least: timedelta) -> None:
     secret = api.find(secret_path(tokens.secret_name(tokens.check_id(token_id))))
     why = tokens.expiry_problem(tokens.from_secret(secret) if secret else None, api.now(), least)
     if why:
-        step = "Create another one on a control plane: kubeadm token create"
+        step = NextStep("Create another one on a control plane: ", Shell("kubeadm token create"))
         raise RefusedError(f"Bootstrap token {token_id} {why}", where=api.endpoint, next_step=step)
 
 

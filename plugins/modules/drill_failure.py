@@ -87,6 +87,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.failure import DrillRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.host import DrillHost, read_machine
@@ -122,7 +123,7 @@ def end(host: Host, timeout: float, *, effects: bool) -> dict[str, Any]:
                 f"The drill has not ended after {timeout:g} s; the host keeps retrying",
                 where=SERVICE,
                 found=host.journal(SERVICE, LOG_LINES),
-                next_step=f"Follow it on the machine with journalctl -fu {SERVICE}",
+                next_step=NextStep("Follow it on the machine with ", Shell(f"journalctl -fu {SERVICE}")),
             )
 
     return {"changed": True, "steps": ["end the drill"]}

@@ -122,7 +122,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import run as backup_run
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import states
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.run import BackupIo, read_config
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import json_object
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -145,7 +145,7 @@ def make_backup(io: BackupIo, path: str, effects: bool) -> dict[str, Any]:
             "The backup or one of its copies failed",
             where=config.host,
             found="; ".join(problems),
-            next_step=f"Fix these problems, then run {playbook_command('backup_etcd')}. The timer will also retry",
+            next_step=NextStep("Fix these problems, then run ", Playbook("backup_etcd"), ". The timer will also retry"),
         )
     return {"changed": True, "status": json_object(status.text())}
 

@@ -76,6 +76,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_health import NodeHealthCheck
@@ -113,7 +114,7 @@ def wait_until_healthy(host: Host, params: dict[str, Any], since: float) -> None
             "The machine is running but did not become healthy in time, so it stays out of service",
             where=params["node"],
             found=exc.found,
-            next_step="Fix these problems, then run the same playbook again. It does not repeat a reboot",
+            next_step=NextStep("Fix these problems, ", THEN_RERUN, ". It does not repeat a reboot"),
         ) from exc
 
 

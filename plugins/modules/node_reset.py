@@ -135,6 +135,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
@@ -155,7 +156,7 @@ def failure(name: str, result: Mapping[str, Any]) -> dict[str, Any]:
         "The host was reset, but some things are left on it",
         where=name,
         found="; ".join(result["leftovers"]),
-        next_step="Run the same playbook again. If they are still there, remove them manually or reboot the machine",
+        next_step=NextStep(Rerun(), OR, ". If they are still there, remove them manually or reboot the machine"),
     )
     return {**result, **error.result()}
 

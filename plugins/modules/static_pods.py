@@ -113,6 +113,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain import append_chain, read_chain
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -157,7 +158,7 @@ def require_images(plan: StaticPodPlan) -> None:
             "Images for the new manifests are missing on this host; nothing was stopped",
             where="containerd, namespace k8s.io",
             found=", ".join(missing),
-            next_step="Run the same playbook again: it installs the images before it stops anything",
+            next_step=NextStep(Rerun(), ": it installs the images before it stops anything"),
         )
 
 
@@ -172,7 +173,7 @@ def renew_certificates(host: KubeadmHost, kubeadm: str, documents: list[dict[str
             f"kubeadm could not renew the certificates (exit {code})",
             where=" ".join(argv),
             found=redact(printed)[-1000:],
-            next_step="Fix the problem that kubeadm reports, then run the same playbook again: it continues here",
+            next_step=NextStep("Fix the problem that kubeadm reports, ", THEN_RERUN, ": it continues here"),
         )
 
 

@@ -16,8 +16,8 @@ COMMAND = re.compile(r"(?:playbooks/|quorum\.kubeadm\.)(\w+)(?:\.yml)?((?:\s+(?:
 VARIABLE = re.compile(r"-e\s+(\w+)=")
 # bundle runs on the controller and needs no inventory.
 WITHOUT_INVENTORY = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(?!bundle\b)\w+(?!\w|\s+-i\s)")
-# Parameters of playbook_command() itself.
-OF_ANSIBLE = {"inventory", "limit"}
+# Parameters of Playbook() itself.
+OF_ANSIBLE = {"inventory", "limit", "check"}
 FOLDERS = ("plugins", "playbooks", "roles", "docs", "inventories")
 FILES = sorted(
     path
@@ -46,11 +46,11 @@ def written(text: str) -> list[tuple[str, str]]:
 
 
 def called(text: str) -> list[tuple[str, str]]:
-    """Like written, for every playbook_command() call in Python. "" stands for the playbook with no variable."""
+    """Like written, for every Playbook() call in Python. "" stands for the playbook with no variable."""
     calls = [node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Call)]
     found = []
     for call in calls:
-        if isinstance(call.func, ast.Name) and call.func.id == "playbook_command":
+        if isinstance(call.func, ast.Name) and call.func.id == "Playbook" and isinstance(call.args[0], ast.Constant):
             playbook = ast.literal_eval(call.args[0])
             found += [(playbook, option.arg or "") for option in call.keywords if option.arg not in OF_ANSIBLE]
             found.append((playbook, ""))
@@ -89,4 +89,4 @@ def test_commands_are_found() -> None:
     assert load(ROOT / "playbooks" / "reset.yml")
     assert written('"ansible-playbook playbooks/reset.yml "\n    "-e node={host}"') == [("reset", "node")]
     assert WITHOUT_INVENTORY.search("ansible-playbook quorum.kubeadm.reset -e reset_hosts=w1")
-    assert called("playbook_command('reset', limit='a', node=host)") == [("reset", "node"), ("reset", "")]
+    assert called("Playbook('reset', limit='a', node=host)") == [("reset", "node"), ("reset", "")]

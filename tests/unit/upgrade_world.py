@@ -145,7 +145,6 @@ class UpgradeCase:
     unreachable: Mapping[str, str] = field(default_factory=dict)
     # Workers of the inventory that have not joined.
     missing: tuple[str, ...] = ()
-    inventory: tuple[str, ...] = ()
     allow_downtime: bool = False
 
     def machine(self, node: NodeToUpgrade) -> Machine:
@@ -164,7 +163,6 @@ def findings_of(case: UpgradeCase) -> list[Finding]:
         case.etcd,
         case.etcd_problem,
         balancers=case.balancers,
-        inventory=case.inventory,
     )
     return check(UpgradeScope(snapshot, tuple(case.nodes), case.target), allow_downtime=case.allow_downtime)
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..kube.manifest import group_kind, title
 from ..kube.pod_templates import field_at
 from .live import LiveObjects, kubectl
@@ -107,7 +108,10 @@ class Dependents:
             )
         for obj in (obj for obj in self._own if obj["kind"] in self._record.keep and group_kind(obj) in kinds):
             command = kubectl("delete", ObjectRef.of(obj))
-            step = f"Once its data is no longer needed, delete it while the add-on still runs: {command}"
+            step = NextStep(
+                "Once its data is no longer needed, delete it while the add-on still runs: ",
+                Shell(f"{command}", CONTROLLER),
+            )
             yield Blocker(f"{title(obj)} still exists, and is never deleted automatically", step)
 
     def _is_users(self, obj: Object, kinds: set[tuple[str, str]]) -> bool:

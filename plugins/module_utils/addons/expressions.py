@@ -10,6 +10,7 @@ from functools import cache
 from typing import Any
 
 from ..common import validators as read
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.times import try_parse_time
 from ..errors import InputError
 
@@ -20,7 +21,9 @@ def _compile(expression: str) -> Any:
     except ImportError:
         raise InputError(
             "This add-on needs the Python package jmespath on the controller",
-            next_step="Install it next to ansible-core: python3 -m pip install jmespath",
+            next_step=NextStep(
+                "Install it next to ansible-core: ", Shell("python3 -m pip install jmespath", CONTROLLER)
+            ),
         ) from None
     return jmespath.compile(expression)
 

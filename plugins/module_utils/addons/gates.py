@@ -11,6 +11,7 @@ from typing import Any
 
 from ..common import polling
 from ..common.findings import Finding, warning
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun
 from ..common.text_tables import host_list
 from ..errors import InputError, RefusedError
 from ..kube.client import KubeApi, node_path
@@ -142,20 +143,30 @@ def _refusal(
     closed: Sequence[ClosedGate], nodes: Sequence[str], stranded: Sequence[str], waited: float
 ) -> RefusedError:
     if stranded:
-        advice = (
-            f"An interrupted run left {host_list(stranded)} out of service, which may be the cause. Finish or repair "
-            "that node first (with -e roll_batch=1, or -e nodes=NODE in rolling_restart), then run the same "
-            "playbook again"
+        advice = NextStep(
+            NextStep(
+                f"An interrupted run left {host_list(stranded)} out of service, which may be the cause. Finish or "
+                "repair that node first (with ",
+                Rerun(roll_batch=1),
+                OR,
+                ", or ",
+                Playbook("rolling_restart", nodes=stranded),
+                ")",
+            ),
+            ", ",
+            THEN_RERUN,
         )
     else:
-        advice = f"Then run the same playbook again. To wait longer, add -e {SECONDS_OPTION}=SECONDS"
+        advice = NextStep("Then ", Rerun(), OR, ". To wait longer, add ", Rerun(**{SECONDS_OPTION: "SECONDS"}))
     hints = [gate.unmet.condition.hint or f"Check the add-on {gate.addon}" for gate in closed]
     names = ",".join(dict.fromkeys(gate.addon for gate in closed))
     return RefusedError(
         f"It is not safe to drain {host_list(nodes)} now, after waiting {waited:g} s for the add-ons",
         where="add-on gates",
         found="; ".join(map(str, closed)),
-        next_step=_sentences(*dict.fromkeys(hints), advice, f"To accept the risk, add -e {SKIP_OPTION}={names}"),
+        next_step=_sentences(
+            *dict.fromkeys(hints), advice, NextStep("To accept the risk, add ", Rerun(**{SKIP_OPTION: names}))
+        ),
     )
 
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..common.next_steps import RUN_THIS_AGAIN, NextStep
 from ..errors import ApiError
 from ..kube.client import KubeApi
 from ..kube.manifest import group_kind, title
@@ -116,12 +117,16 @@ def _delete_together(api: KubeApi, waiter: Waiter, subject: str, pending: list[O
             if not webhook_is_down(exc):
                 exc.what = f"{title(obj)} was not deleted: {exc.what}"
                 raise
-            return NotReady(f"{title(obj)}: {exc.found}", "Check the pods behind this webhook, then run this again")
+            return NotReady(
+                f"{title(obj)}: {exc.found}", NextStep("Check the pods behind this webhook, then ", RUN_THIS_AGAIN)
+            )
         if left is None:
             pending.remove(obj)
             return None
         finalizers = ", ".join(left["metadata"].get("finalizers") or ()) or "none"
-        step = f"Check its controller's log, then run this again: {kubectl('describe', ObjectRef.of(obj))}"
+        step = NextStep(
+            "Check its controller's log, then ", RUN_THIS_AGAIN, f": {kubectl('describe', ObjectRef.of(obj))}"
+        )
         return NotReady(f"{title(obj)} is still being deleted (finalizers: {finalizers})", step)
 
     waiter.until(subject, "Some objects still exist", lambda: list(filter(None, map(attempt, list(pending)))))

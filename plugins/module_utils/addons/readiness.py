@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook
 from ..kube.client import KubeApi
 from ..kube.label_selectors import selects
 from ..kube.manifest import group_kind, title
@@ -128,9 +129,13 @@ def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
     failed = is_job and _holds(workload, "Failed")
     if failed:
         state, command = _explained(_condition(workload, "Failed")), kubectl("delete", ObjectRef.of(workload))
-    step = "Fix the cause, delete the Job and run site again" if failed else "Fix the cause and run site again. Details"
+    step = (
+        NextStep("Fix the cause, delete the Job, then run ", Playbook("site"), " again")
+        if failed
+        else NextStep("Fix the cause, then run ", Playbook("site"), " again. Details")
+    )
     return NotReady(
-        f"{title(workload)}: {state}" + (f" ({cause})" if cause else ""), f"{step}: {command}", left, failed
+        f"{title(workload)}: {state}" + (f" ({cause})" if cause else ""), NextStep(step, f": {command}"), left, failed
     )
 
 
@@ -138,7 +143,11 @@ def obstacle(api: KubeApi, obj: dict[str, Any]) -> NotReady | None:
     """Read an object of a kind in AWAITED. Returns None once it is ready."""
     live = api.find(api.resource(obj).path(obj))
     if live is None:
-        return None if expires(obj) else NotReady(f"{title(obj)} was deleted", "Run site again", final=True)
+        return (
+            None
+            if expires(obj)
+            else NotReady(f"{title(obj)} was deleted", NextStep("Run ", Playbook("site"), " again"), final=True)
+        )
     if group_kind(obj) != CRD:
         return _workload_obstacle(api, live)
     names = _condition(live, "NamesAccepted")

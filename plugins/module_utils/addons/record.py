@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, fields
 from typing import Any, TypeVar
 
+from ..common.next_steps import NextStep, Playbook
 from ..errors import InputError
 from ..kube.client import KubeApi
 from .compatibility import KubernetesRange
@@ -110,7 +111,7 @@ def parse_record(stored: Mapping[str, Any]) -> AddonRecord:
         raw["kubernetes"] = _known(KubernetesRange, raw["kubernetes"]) if raw["kubernetes"] else None
         return _known(AddonRecord, raw)
     except (AttributeError, KeyError, TypeError, ValueError) as exc:
-        step = "Delete the ConfigMap, then run site to write it again"
+        step = NextStep("Delete the ConfigMap, then run ", Playbook("site"), " to write it again")
         raise InputError("An add-on record is damaged", where=where, found=repr(exc), next_step=step) from None
 
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep, Rerun, SetVariable
 from ..errors import InputError, RefusedError
 from ..kube.client import KubeApi
 from ..kube.manifest import group_kind
@@ -45,13 +46,13 @@ def _check_request(request: AddonRemovalRequest) -> None:
             "remove_addon needs the name of one add-on",
             where="addon",
             found=found,
-            next_step="Name one add-on, as in -e addon=metallb",
+            next_step=NextStep("Name one add-on, as in ", Rerun(addon="NAME").saying("-e addon=metallb")),
         )
     if request.name in request.listed:
         raise RefusedError(
             f"{request.name} is still in kube_addons, so site would install it again; nothing was changed",
             where="the inventory",
-            next_step="Take it out of kube_addons, then run remove_addon again",
+            next_step=NextStep(SetVariable("kube_addons").saying("Take it out of kube_addons"), ", ", THEN_RERUN),
         )
 
 
@@ -61,7 +62,7 @@ def _check_confirmation(request: AddonRemovalRequest) -> None:
             "Removing an add-on must be confirmed with the cluster's name; nothing was changed",
             where="confirm",
             found=repr(request.confirmation[:80]) if request.confirmation else "nothing",
-            next_step=f"To remove {request.name} from this cluster, add -e confirm={request.cluster}",
+            next_step=NextStep(f"To remove {request.name} from this cluster, add ", Rerun(confirm=request.cluster)),
         )
 
 

@@ -9,6 +9,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..errors import RefusedError
 from ..kube.manifest import title
 from .foreign_owners import ForeignOwner, ForeignOwners
@@ -43,7 +44,13 @@ def refuse_skipped_version(addon: RenderedAddon, old: AddonRecord | None) -> Non
         f"{addon.name} can change by only one minor version at a time; nothing was changed",
         where=f"add-on {addon.name}",
         found=f"{old.version} is installed, and the add-on's file has {addon.rules.version}",
-        next_step=f"Run site with an add-on file for {following} first, such as that of an earlier release",
+        next_step=NextStep(
+            "Run ",
+            Playbook("site"),
+            " ",
+            Manual(f"with an add-on file for {following}"),
+            " first, such as that of an earlier release",
+        ),
     )
 
 
@@ -54,9 +61,14 @@ def _takeover_refusal(name: str, owner: ForeignOwner, objects: Sequence[Object])
         f"{name} would overwrite objects that something else manages; nothing was changed",
         where=f"add-on {name}",
         found=f"{taken} (CustomResourceDefinitions among them: {definitions})" if definitions else taken,
-        next_step=f"To keep that installation, take {name} out of kube_addons. To take it over without deleting "
-        f"anything, add take_over: [{owner.tool}] to the entry, and compare versions and settings with "
-        f"site --check --diff. {owner.caution}",
+        next_step=NextStep(
+            f"To keep that installation, take {name} out of kube_addons",
+            OR,
+            f". To take it over without deleting anything, add take_over: [{owner.tool}] to the entry, and "
+            "compare versions and settings with ",
+            Playbook("site", check=True),
+            f" --diff. {owner.caution}",
+        ),
     )
 
 
@@ -87,8 +99,12 @@ class SharedObjects:
                 f"{addon.name} would overwrite objects of another add-on; nothing was changed",
                 where=f"add-on {addon.name}",
                 found=first_few(taken),
-                next_step=f"Take {addon.name} out of kube_addons, omit these objects with exclude, or first remove the "
-                "other add-on with the remove_addon playbook",
+                next_step=NextStep(
+                    f"Take {addon.name} out of kube_addons, omit these objects with exclude",
+                    OR,
+                    ", or first remove the other add-on: ",
+                    Playbook("remove_addon", addon="NAME"),
+                ),
             )
 
     def _other_addon(self, name: str, ref: ObjectRef) -> str:
@@ -143,15 +159,18 @@ class SharedObjects:
             return obj, ""
         mark = DEFAULT_MARKS[kind][0]
         if name in staying:
-            command = f"kubectl annotate {kind.lower()} {name} {mark}=false --overwrite"
-            return obj, f"{title(obj)} and {other} are both the default. To keep only {other}: {command}"
+            command = NextStep(Shell(f"kubectl annotate {kind.lower()} {name} {mark}=false --overwrite", CONTROLLER))
+            return obj, NextStep(f"{title(obj)} and {other} are both the default. To keep only {other}: ", command)
         annotations = {
             key: text for key, text in obj["metadata"]["annotations"].items() if key not in DEFAULT_MARKS[kind]
         }
         metadata = {key: value for key, value in {**obj["metadata"], "annotations": annotations}.items() if value}
-        command = f"kubectl annotate {kind.lower()} {other} {mark}-"
-        warning = (
-            f"{title(obj)} is not the default, because {other} already is. To switch, run this and then site: {command}"
+        command = NextStep(Shell(f"kubectl annotate {kind.lower()} {other} {mark}-", CONTROLLER))
+        warning = NextStep(
+            f"{title(obj)} is not the default, because {other} already is. To switch, run ",
+            command,
+            ", then ",
+            Playbook("site"),
         )
         return {**obj, "metadata": metadata}, warning
 

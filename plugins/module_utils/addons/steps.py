@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common import validators as read
+from ..common.next_steps import NextStep, Shell
 from ..errors import InputError
 from . import fields
 from .conditions import parse_condition
@@ -99,7 +100,7 @@ FIELDS: dict[str, read.Reader] = {
 def _file(url: str, sha256: str, where: str) -> AddonFile:
     found = AddonFile(url, sha256)
     if not sha256 and not found.is_local:
-        step = f"Set sha256 to the output of: curl -fsSL {url} | sha256sum"
+        step = NextStep("Set sha256 to the output of: ", Shell(f"curl -fsSL {url} | sha256sum"))
         raise InputError("A download needs a checksum", where=where, found="missing: sha256", next_step=step)
     return found
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import KubeadmError
 
 FIRST_PAUSE, LONGEST_PAUSE = 0.25, 3.0
@@ -59,7 +60,7 @@ class Waiter:
             found = first_few([one.found for one in obstacles])
             if obstacles[0].final or now - since >= self.seconds:
                 waited = "" if obstacles[0].final else f" after {self.seconds:.0f} s ({self.setting})"
-                step = obstacles[0].next_step or "Fix the cause, then run the same playbook again"
+                step = obstacles[0].next_step or NextStep("Fix the cause, ", THEN_RERUN)
                 raise KubeadmError(f"{failure}{waited}", where=subject, found=found, next_step=step)
             if found != said and now - reported >= REPORT_SECONDS:
                 self.report(f"{subject}: waiting: {found}")

@@ -9,6 +9,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, NextStep, Playbook, Shell
 from ..errors import ApiError, KubeadmError, RefusedError
 from ..kube.client import APPLY, FIELD_MANAGER, TRANSIENT, KubeApi
 from ..kube.manifest import title
@@ -59,8 +60,15 @@ def rejection(subject: str, obj: Mapping[str, Any], error: ApiError) -> KubeadmE
             f"{title(obj)} cannot be updated, because the change affects an immutable field",
             where=subject,
             found=error.found,
-            next_step="Undo the change in kube_addons. Or, if the object holds no data and can be missing briefly, "
-            f"delete it and run site again: {kubectl('delete', ObjectRef.of(obj))}",
+            next_step=NextStep(
+                "Undo the change in kube_addons",
+                OR,
+                ". Or, if the object holds no data and can be missing briefly, delete it (",
+                Shell(f"{kubectl('delete', ObjectRef.of(obj))}", CONTROLLER),
+                "), then run ",
+                Playbook("site"),
+                " again",
+            ),
         )
     invalid = not error.next_step or _SCHEMA.search(error.found)
     step = "Correct the add-on's settings, values or patches in kube_addons" if invalid else error.next_step
@@ -100,7 +108,7 @@ def apply_all(api: KubeApi, waiter: Waiter, subject: str, objects: Sequence[Obje
         except ApiError as exc:
             if not (is_missing(exc) or webhook_is_down(exc)):
                 raise rejection(subject, obj, exc) from None
-            step = "Check the pods behind this webhook, then run the same playbook again"
+            step = NextStep("Check the pods behind this webhook, ", THEN_RERUN)
             return NotReady(f"{title(obj)}: {exc.what} ({exc.found})", step if webhook_is_down(exc) else exc.next_step)
         pending.remove(obj)
         return None

@@ -9,7 +9,7 @@ import posixpath
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook
 from ..common.urls import host_port, split_endpoint, with_port
 from ..common.version import Version, known_version
 from ..host.kubernetes import parse_version
@@ -174,7 +174,7 @@ def survey_host(files: Mapping[str, Any]) -> Survey:
         survey.refuse("its kubelet has the paths of a machine-controller worker, which does not use kubeadm", step)
     elif files.get("problem"):
         survey.is_partial = True
-        step = f"Repair the API first. If certificates have expired: {playbook_command('renew_certificates')}"
+        step = NextStep("Repair the API first", OR, ". If certificates have expired: ", Playbook("renew_certificates"))
         survey.refuse(f"it cannot read the cluster's configuration: {files['problem']}", step)
     elif survey.state != NOT_A_NODE:
         _survey_node(survey, files)

@@ -14,6 +14,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..common.next_steps import NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..drift.kubelet import JOIN_FLAGS
 from ..host.delivered import RESOLVED_CONF
@@ -142,7 +143,14 @@ def check_node(survey: Survey, found: Mapping[str, Any]) -> None:
         survey.refuse(f"{SSL} is a mount point, or {PKI} is not a link to it", step)
     if own["renews_certificates"]:
         text = f"{RENEWAL_TIMER} would restart the control plane without the checks of renew_certificates"
-        survey.refuse(text, f"Run: systemctl disable --now {RENEWAL_TIMER}. See docs/certificates.md for a replacement")
+        survey.refuse(
+            text,
+            NextStep(
+                "Run: ",
+                Shell(f"systemctl disable --now {RENEWAL_TIMER}"),
+                ". See docs/certificates.md for a replacement",
+            ),
+        )
     step = "Move it to an Environment line in /etc/systemd/system/kubelet.service.d/50-custom.conf, which stays"
     for key, _value in ASSIGNMENT.findall(own["files"].get(KUBELET_ENV, "")):
         if not FLAG_VARIABLE.fullmatch(key):

@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.addresses import first
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
 from ..common.input_types import as_dict, as_list
+from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, RemoveHost, Shell
 from ..common.version import known_version
 from ..releases.versions import RELEASES, supported
 from ..site.scope import BALANCERS, PLANES, WORKERS
@@ -95,7 +95,12 @@ def _check_hosts(request: AdoptionRequest) -> Iterator[Finding]:
         yield fatal(name, CHECK, f"it could not be read: {problem}", "Make sure that Ansible can log in as root")
     for name, survey in request.surveys.items():
         if survey.state == NOT_A_NODE and name in listed and not request.rollback:
-            yield fatal(name, CHECK, "it is not a node", "Remove it from the inventory, and add it after the adoption")
+            yield fatal(
+                name,
+                CHECK,
+                "it is not a node",
+                NextStep(RemoveHost(name).saying("Remove it from the inventory"), ", and add it after the adoption"),
+            )
         if survey.node not in ("", name):
             yield fatal(name, CHECK, f"it is the node {survey.node}", f"Call it {survey.node}, and set ansible_host")
     if not request.control_planes and not request.unread:
@@ -106,12 +111,29 @@ def _check_members(request: AdoptionRequest) -> Iterator[Finding]:
     members, known = request.seed.cluster["nodes"], {one.node for one in request.nodes.values()}
     for name in sorted(set(members) - known - set(request.unread)):
         found = f"the node {name} ({members[name]['address']}) is not in the inventory"
-        yield fatal("", CHECK, found, f"Add it. If the machine no longer exists: kubectl delete node {name}")
+        yield fatal(
+            "",
+            CHECK,
+            found,
+            NextStep(
+                AddHost(name).saying("Add it"),
+                OR,
+                ". If the machine no longer exists: ",
+                Shell(f"kubectl delete node {name}", CONTROLLER),
+            ),
+        )
     for name, survey in request.nodes.items():
         if survey.node not in members:
-            yield fatal(name, CHECK, "it is not a node of this cluster", "Remove it from the inventory")
+            yield fatal(
+                name, CHECK, "it is not a node of this cluster", RemoveHost(name).saying("Remove it from the inventory")
+            )
         elif survey.state == FOREIGN and not members[survey.node]["ready"] and not request.rollback:
-            yield fatal(name, CHECK, "the node is not Ready", f"Find the reason: kubectl describe node {survey.node}")
+            yield fatal(
+                name,
+                CHECK,
+                "the node is not Ready",
+                NextStep("Find the reason: ", Shell(f"kubectl describe node {survey.node}", CONTROLLER)),
+            )
 
 
 def _check_groups(request: AdoptionRequest) -> Iterator[Finding]:
@@ -186,7 +208,7 @@ def _plan_rollback(request: AdoptionRequest, refusals: list[Finding]) -> Adoptio
             refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
     pending = [name for name, one in request.nodes.items() if one.state in (STARTED, TAKEN, ADOPTED)]
     if pending and "kube_vip" in _missing(request):
-        step = f"Run {playbook_command('adopt', adopt_rollback=True)} with the inventory that adopt has written"
+        step = NextStep("Run ", Playbook("adopt", adopt_rollback=True), " with the inventory that adopt has written")
         refusals.append(fatal("", CHECK, "the inventory does not describe the cluster", step))
     return AdoptionPlan(ROLLBACK if pending else NOTHING, refusals, pending)
 

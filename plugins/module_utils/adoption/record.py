@@ -12,6 +12,7 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 from typing import Any
 
+from ..common.next_steps import THEN_RERUN, NextStep, Wait
 from ..errors import CommandError, RefusedError
 from ..host import source_files as sources
 from ..host.atomic_write import copy_file, move, new_file, write_file
@@ -117,7 +118,7 @@ def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
         for path in saved:
             _copy(host.real(path), host.real(COPIES + path))
     except OSError as exc:
-        step = "Free some disk space, then run the same playbook again"
+        step = NextStep("Free some disk space, ", THEN_RERUN)
         raise CommandError("The node's files cannot be saved", where=COPIES, found=str(exc), next_step=step) from exc
     installed = read_packages(host, packages) if host.which("apt-mark") else {}
     held = read_held_packages(host, packages)
@@ -134,7 +135,7 @@ def _convert(host: Host, found: Mapping[str, Any]) -> None:
             text = selected_settings(host.read_text(COPIES + CONTAINERD_CONFIG) or "", names)
             layout.write(host, CARRIED_FILE, text, 0o644)
     except OSError as exc:
-        step = "Check the free disk space, then run the same playbook again"
+        step = NextStep("Check the free disk space, ", THEN_RERUN)
         raise CommandError(
             "The node's files cannot be converted", where=str(exc.filename), found=str(exc), next_step=step
         ) from exc
@@ -153,7 +154,7 @@ def _mark_packages(host: Host, verb: str) -> None:
     packages = read_record(host).get("holds", [])
     result = host.run(["apt-mark", verb, *packages]) if packages else None
     if result and result.code:
-        step = "Wait until apt has finished, then run the same playbook again"
+        step = NextStep(Wait("apt has finished"), ", ", THEN_RERUN)
         raise CommandError(f"Cannot {verb} {', '.join(packages)}", where="apt-mark", found=result.text, next_step=step)
 
 

@@ -6,9 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import partial
 
-from ..common.commands import playbook_command
+from ..common.next_steps import Playbook
 from ..common.text_tables import host_list
 from ..common.urls import split_endpoint
 from ..common.version import Version, known_version, parse_version
@@ -66,50 +65,49 @@ def _has_older_etcd(request: AdoptionRequest) -> bool:
     return parse_version(versions["etcd"].partition("-")[0]) < parse_version(release_for(versions["kubernetes"]).etcd)
 
 
-def _later_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[tuple[str, str]]:
-    command = partial(playbook_command, inventory=inventory)
+def _later_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
     needed = {
         resolved_by.partition(",")[0] for one in request.nodes.values() for _found, resolved_by in one.differences
     }
     if _has_own_endpoint(request):
         yield (
             "Move the endpoint to a VIP. First set kube_vip and fill kube_lb: see docs/endpoint.md",
-            command("change_endpoint"),
+            Playbook("change_endpoint"),
         )
     elif "change_endpoint" in needed:
-        yield "Point the kubelets and kube-proxy at the endpoint", command("change_endpoint")
+        yield "Point the kubelets and kube-proxy at the endpoint", Playbook("change_endpoint")
     if len(request.control_planes) < QUORUM:
-        yield "Grow to three control planes. First add them to kube_control_plane", command("add_nodes", nodes="NAMES")
+        yield "Grow to three control planes. First add them to kube_control_plane", Playbook("add_nodes", nodes="NAMES")
     for playbook, text in (
         ("renew_certificates", "Add the missing names to the API certificates"),
         ("rolling_restart", "Apply the remaining flags and etcd's patch release"),
         ("upgrade_containerd", "Upgrade containerd"),
     ):
         if playbook in needed:
-            yield text, command(playbook)
-    yield from _upgrade_steps(request, inventory)
-    yield "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true", command("enable_encryption")
+            yield text, Playbook(playbook)
+    yield from _upgrade_steps(request)
+    yield "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true", Playbook("enable_encryption")
 
 
-def _upgrade_steps(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[tuple[str, str]]:
-    command = partial(playbook_command, inventory=inventory)
+def _upgrade_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
     if "kube_control_plane_etcd_image_tag" in request.seed.cluster_variables and _has_older_etcd(request):
-        yield "Upgrade etcd. First remove kube_control_plane_etcd_image_tag", command("upgrade")
+        yield "Upgrade etcd. First remove kube_control_plane_etcd_image_tag", Playbook("upgrade")
     running, target = parse_version(request.seed.versions["kubernetes"]), parse_version(DEFAULT_VERSION)
     containerd = release_for(running).containerd
     for version in upgrade_path(running, target) if running < target else ():
-        yield f"Upgrade to {version}, then set kube_version to it", command("upgrade", kube_version=version)
+        yield f"Upgrade to {version}, then set kube_version to it", Playbook("upgrade", kube_version=version)
         if release_for(version).containerd != containerd:
             containerd = release_for(version).containerd
-            yield f"Upgrade containerd to {containerd}", command("upgrade_containerd")
+            yield f"Upgrade containerd to {containerd}", Playbook("upgrade_containerd")
 
 
 def path_lines(request: AdoptionRequest, inventory: Sequence[str]) -> Iterator[str]:
-    steps = [("Take over the nodes", playbook_command("adopt", inventory=inventory)), *_later_steps(request, inventory)]
+    """inventory: the sources of the later runs, which include the file that adopt writes."""
+    steps = [("Take over the nodes", Playbook("adopt")), *_later_steps(request)]
     yield "Path to a highly available, current cluster:"
     for number, (text, command) in enumerate(steps, 1):
         yield f"  {number}. {text}"
-        yield f"       {command}"
+        yield f"       {Playbook(command.name, inventory=inventory, **command.options)}"
 
 
 def _series_to_pass(running: Version) -> list[str]:

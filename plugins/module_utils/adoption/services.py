@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..common.kubelet_checks import CLUSTER_OWNED
+from ..common.next_steps import CONTROLLER, NextStep, Rerun, SetVariable, Shell
 from ..common.secret_flags import shown_flag
 from ..common.version import known_version, parse_version
 from ..drift.kubelet import JOIN_FLAGS
@@ -85,7 +86,7 @@ def _check_service(survey: Survey, name: str, service: Mapping[str, Any]) -> boo
             survey.refuse(found, step)
         if service["stale"]:
             found = f"{service['stale']} changed after {name} started, so a restart could affect the pods"
-            survey.refuse(found, f"Check the file, then run: systemctl restart {name}")
+            survey.refuse(found, NextStep("Check the file, then run: ", Shell(f"systemctl restart {name}")))
     return binary == f"/usr/bin/{name}"
 
 
@@ -126,7 +127,12 @@ def _kubelet_config(survey: Survey, own: Mapping[str, Any], stored: Mapping[str,
         survey.refuse(f"{KUBELET_CONFIG} has {name}, which may be secret", "Remove it, and restart the kubelet")
     for name in sorted(set(edited) & set(CLUSTER_OWNED)):
         found = f"the kubelet has another {name} than the ConfigMap kubelet-config, but all nodes share this field"
-        survey.refuse(found, "Give both the same value: kubectl -n kube-system edit configmap kubelet-config")
+        survey.refuse(
+            found,
+            NextStep(
+                "Give both the same value: ", Shell("kubectl -n kube-system edit configmap kubelet-config", CONTROLLER)
+            ),
+        )
     return edited
 
 
@@ -173,7 +179,10 @@ def _check_lost_settings(survey: Survey, found: Mapping[str, Any]) -> None:
             f"{HIGHEST_VERSION} if that is higher. Leave it in config.toml, and do not restart containerd"
         )
         if name in REGISTRY_SETTINGS:
-            step = "Set containerd_registry_mirrors and kube_source_logins instead, delete it, and restart containerd"
+            step = NextStep(
+                SetVariable("containerd_registry_mirrors"),
+                " and kube_source_logins instead, delete it, and restart containerd",
+            )
         survey.refuse(f"containerd has a custom {name}, and adopt replaces config.toml", step)
     # A record of an earlier release lacks this key.
     for path in found["containerd"].get("too_new_imports", ()):
@@ -188,7 +197,7 @@ def _check_arguments(survey: Survey, arguments: list[str]) -> None:
     names = ", ".join(word.partition("=")[0] for word in arguments if word.startswith("-")) or "arguments"
     step = f"Set the same values in {CONFIG}, remove the arguments from the unit, and restart containerd"
     if survey.state == STARTED:
-        step = f"Roll back with -e adopt_rollback=true. Then: {step}"
+        step = NextStep("Roll back with ", Rerun(adopt_rollback=True), ". Then: ", step)
     survey.refuse(f"containerd runs with {names}, which the new unit would drop", step)
 
 

@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.flag_values import REPEATED, render_flags
+from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.secret_flags import shown_value
 from ..common.unchecked import items, mapping, rows
 from ..drift.manifests import ENV, FLAG_VARIABLES, VOLUME, settings_of
@@ -152,7 +153,15 @@ def _etcd_variables(survey: Survey, flags: dict[str, Any]) -> dict[str, Any]:
 def _check_stored(survey: Survey, component: str, running: Mapping[str, str], stored: Mapping[str, Any]) -> None:
     for name in (name for name in extra_args(stored, component) if f"--{name}" not in running):
         found = f"kubeadm-config gives {component} the flag --{name}, but its manifest does not have it"
-        survey.refuse(found, "Add it to the manifest, or remove it: kubectl -n kube-system edit cm kubeadm-config")
+        survey.refuse(
+            found,
+            NextStep(
+                "Add it to the manifest",
+                OR,
+                ", or remove it: ",
+                Shell("kubectl -n kube-system edit cm kubeadm-config", CONTROLLER),
+            ),
+        )
 
 
 def _note_defaults(survey: Survey, component: str, running: Mapping[str, str]) -> None:

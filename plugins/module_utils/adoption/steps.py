@@ -9,6 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
+from ..common.next_steps import Manual, NextStep, Rerun, Shell
 from ..core_addons.rollout import RECORD as CORE_ADDONS
 from ..drift.node_files import CONFIG_MAPS
 from ..errors import CommandError
@@ -75,5 +76,11 @@ class NodeSteps:
                         f"{name} did not restart with its original files",
                         where=f"systemctl {' '.join(words)}",
                         found=result.text[-500:],
-                        next_step=f"Fix the problem in its log (journalctl -u {name}), then run the same command again",
+                        next_step=NextStep(
+                            Manual("Fix the problem in its log"),
+                            " (",
+                            Shell(f"journalctl -u {name}"),
+                            "), then ",
+                            Rerun().saying("run the same command again"),
+                        ),
                     )

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.addresses import LOOPBACKS, first
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import comparable_name
@@ -145,7 +146,7 @@ def _kubelets(survey: Survey, text: Any, variables: Mapping[str, Any]) -> Docume
     # Each node has its own value, which survey_kubelet checks.
     config.pop("containerRuntimeEndpoint", None)
     if config.pop("staticPodURLHeader", None):
-        step = "Remove it: kubectl -n kube-system edit configmap kubelet-config"
+        step = NextStep("Remove it: ", Shell("kubectl -n kube-system edit configmap kubelet-config", CONTROLLER))
         survey.refuse("kubelet-config has staticPodURLHeader, which may be secret, so adopt does not copy it", step)
     return non_empty({"kube_control_plane_kubelet_config": config})
 

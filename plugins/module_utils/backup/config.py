@@ -12,7 +12,7 @@ from dataclasses import MISSING, dataclass, field, fields
 from typing import Any
 
 from ..common import user_text
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..errors import InputError
 from ..host.file_specs import check_path
 from ..site import backup_encryption
@@ -129,7 +129,7 @@ class BackupConfig:
 
 
 def _invalid(where: str, found: str) -> InputError:
-    next_step = f"Correct the variables of the etcd_backup role, then run {playbook_command('backup_etcd')}"
+    next_step = NextStep("Correct the variables of the etcd_backup role, then run ", Playbook("backup_etcd"))
     return InputError("The backup configuration is not valid", where=where, found=found, next_step=next_step)
 
 

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.times import format_time
 from ..errors import CommandError, KubeadmError
 from ..etcd.client import EtcdApi, member_id
@@ -188,5 +188,5 @@ def connect_any_member(endpoints: Sequence[str], connect: Callable[[str], EtcdAp
         "No etcd member answers a linearizable read, so etcd has no majority",
         where=", ".join(endpoints),
         found="; ".join(errors),
-        next_step=f"Start the other members. To see what is wrong: {playbook_command('verify')}",
+        next_step=NextStep(Manual("Start the other members"), ". To see what is wrong: ", Playbook("verify")),
     )

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import NextStep, Shell
 from ..errors import CommandError, KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.options import connector
@@ -99,7 +100,9 @@ def wait_for_turn(io: BackupIo, config: BackupConfig, coordinator: BackupCoordin
         "Another host's backup is taking too long",
         where=status.holder,
         found=f"not finished after {waited:.0f} s",
-        next_step=f"Check its log on {status.holder}: journalctl -u quorum-kubeadm-etcd-backup",
+        next_step=NextStep(
+            f"Check its log on {status.holder}: ", Shell("journalctl -u quorum-kubeadm-etcd-backup", status.holder)
+        ),
     )
 
 

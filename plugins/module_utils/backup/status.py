@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.prometheus import Sample, gauge
 from ..common.report_rows import Row
 from ..site.backup_encryption import ENCRYPT_STEP, EXPOSED
@@ -22,9 +22,9 @@ FILE = "etcd-backup.json"
 TAKEN, SKIPPED, FAILED, AHEAD = "taken", "fresh", "failed", "ahead"
 PREFIX = "quorum_kubeadm_etcd_backup"
 METRICS = "quorum_kubeadm_etcd_backup.prom"
-BACK_UP_NOW = playbook_command("backup_etcd")
-MISPLACED_STEP = (
-    f"run {BACK_UP_NOW}, which deletes the archives that a control plane also has. Move the others to a safe place"
+BACK_UP_NOW = NextStep(Playbook("backup_etcd"))
+MISPLACED_STEP = NextStep(
+    "run ", BACK_UP_NOW, ", which deletes the archives that a control plane also has. Move the others to a safe place"
 )
 
 
@@ -113,7 +113,9 @@ def check_backups(results: Mapping[str, Mapping[str, Any]], now: float) -> list[
         status = parse_status(json.dumps(result.get("status")))
         if status is None:
             found = str(result.get("msg") or "this host has never taken a backup")
-            step = f"check the timer with systemctl list-timers on {host}, then run {BACK_UP_NOW}"
+            step = NextStep(
+                "check the timer with ", Shell("systemctl list-timers", host), f" on {host}, then run ", BACK_UP_NOW
+            )
             rows.append(Row("backups", host, "fail", found, step))
         else:
             statuses[host] = status
@@ -141,7 +143,12 @@ def misplaced_text(paths: Sequence[str]) -> str:
 
 
 def _host_rows(host: str, status: BackupStatus, now: float) -> list[Row]:
-    step = f"check the log on {host}: journalctl -u quorum-kubeadm-etcd-backup. To back up now: {BACK_UP_NOW}"
+    step = NextStep(
+        f"check the log on {host}: ",
+        Shell("journalctl -u quorum-kubeadm-etcd-backup", host),
+        ". To back up now: ",
+        BACK_UP_NOW,
+    )
     if status.result == FAILED:
         return [Row("backups", host, "fail", f"failed {format_age(now - status.at)} ago: {status.error}", step)]
     if now - status.at > status.old_after:
@@ -159,7 +166,7 @@ def _newest_rows(statuses: Sequence[BackupStatus], now: float) -> list[Row]:
 def _newest_backup(statuses: Sequence[BackupStatus], subject: str, now: float) -> list[Row]:
     latest = max(statuses, key=lambda status: status.newest_at)
     if not latest.newest_at and all(now - status.since < status.old_after for status in statuses):
-        step = f"wait for the timer, or back up now: {BACK_UP_NOW}"
+        step = NextStep(Wait().saying("wait for the timer"), OR, ", or back up now: ", BACK_UP_NOW)
         return [Row("backups", subject, "warn", "none yet, the timer is new", step)]
     if not latest.newest_at:
         return [Row("backups", subject, "fail", "no backup has ever been taken", BACK_UP_NOW)]
@@ -181,7 +188,11 @@ def _copy_rows(backup: BackupResult, subject: str, text: str) -> list[Row]:
     good = sum(not copy.error for copy in backup.copies)
     summary = f"{text}, {backup.name}, verified by {backup.verified}, {good} copies elsewhere"
     if not good:
-        step = "set etcd_backup_destinations, or use more than one etcd host"
+        step = NextStep(
+            SetVariable("etcd_backup_destinations").saying("set etcd_backup_destinations"),
+            OR,
+            ", or use more than one etcd host",
+        )
         found = f"{summary}: if its host is lost, the backup is lost, too"
         rows.append(Row("backups", subject, "fail" if rows else "warn", found, step))
     return rows or [Row("backups", subject, "ok", summary)]

@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterable, Mapping
 
 from ..certificates.inventory import ROTATION_RECORD
 from ..common import pem
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.paths import LEAK_RECORD
 from ..errors import CommandError, RefusedError
 from ..host import kubeconfig_text
@@ -141,5 +142,5 @@ class CertificateFiles:
                 "A file of the CA rotation cannot be written",
                 where=path,
                 found=str(exc.strerror),
-                next_step="Check the disk's free space and mount options, then run the same playbook again",
+                next_step=NextStep("Check the disk's free space and mount options, ", THEN_RERUN),
             ) from exc

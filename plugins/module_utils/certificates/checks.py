@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from ..common.commands import playbook_command
+from ..common.next_steps import Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, names
 from ..common.times import parse_time
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
@@ -27,12 +27,12 @@ DAY = 86400.0
 CA_NOTICE = timedelta(days=365)
 # These are copies of the cluster CA under other names.
 SAME_CA = {"haproxy-ca": "ca", "monitor-ca": "ca"}
-EXTEND_CA = f"extend the CA first, because its certificates expire with it: {EXTEND}"
+EXTEND_CA = NextStep("extend the CA first, because its certificates expire with it: ", EXTEND)
 RENEWAL = {
-    KUBEADM: f"run {playbook_command('renew_certificates')}",
-    ON_ETCD: f"run {playbook_command('renew_certificates')}, which issues it on an etcd machine",
+    KUBEADM: NextStep("run ", Playbook("renew_certificates")),
+    ON_ETCD: NextStep("run ", Playbook("renew_certificates"), ", which issues it on an etcd machine"),
     KUBELET: "restart the kubelet, which renews it while it is valid. If it has expired, rejoin the node",
-    MONITORING: f"run {playbook_command('monitoring')}",
+    MONITORING: NextStep("run ", Playbook("monitoring")),
     NOT_RENEWED: "move it aside, run kubeadm init phase kubeconfig, and restart what uses it",
 }
 # A problem is a tuple of status, finding and next step.
@@ -78,7 +78,7 @@ def _has_no_certificates(host_certificates: Sequence[CertificateStatus]) -> bool
 
 
 def _no_certificates_row(host: str) -> Row:
-    step = f"join it to the cluster: {playbook_command('site')}"
+    step = NextStep("join it to the cluster: ", Playbook("site"))
     return Row("certificates", host, WARN, "it has no certificates: it is not part of a cluster", step)
 
 
@@ -102,7 +102,11 @@ def _file(certificate: CertificateStatus) -> Iterator[Problem]:
     if certificate.state == ABSENT:
         yield FAIL, f"{path} is absent", f"copy it from another host: {path}" if certificate.kind == CA else step
     elif certificate.state not in (PRESENT, MEMORY):
-        yield FAIL, f"{path} is {certificate.state}: {certificate.found}", f"check {path} on {host}, then {step}"
+        yield (
+            FAIL,
+            f"{path} is {certificate.state}: {certificate.found}",
+            NextStep(f"check {path} on {host}, then ", step),
+        )
     elif certificate.kind == KUBECONFIG and not (certificate.is_readable or certificate.uses):
         yield WARN, f"{path} has no client certificate", "nothing, if it uses another kind of authentication"
 
@@ -169,7 +173,11 @@ def _signer(certificate: CertificateStatus) -> Iterator[Problem]:
     path = certificate.path
     if certificate.signed == NO:
         signer = f"the CA {certificate.signer} of this host" if certificate.signer else "itself"
-        step = f"find out which cluster it belongs to. If it belongs to this one, {RENEWAL[certificate.renewed_by]}"
+        step: str = NextStep(
+            Manual("find out which cluster it belongs to"),
+            ". If it belongs to this one, ",
+            RENEWAL[certificate.renewed_by],
+        )
         yield FAIL, f"is not signed by {signer}; its issuer is {certificate.issuer}", step
     if certificate.trusts == NO:
         step = f"move {path} aside and generate a new one: kubeadm init phase kubeconfig"
@@ -201,7 +209,11 @@ def _key(certificate: CertificateStatus) -> Iterator[Problem]:
     """Check the private key. A CA key may be absent, because it can be stored elsewhere."""
     path, mode, allowed = certificate.key_path, certificate.key_mode, certificate.key_mode_allowed
     if mode and int(mode, 8) & ~int(allowed, 8):
-        yield FAIL, f"{path} has mode {mode}", f"chmod {allowed} {path}, and find out who may have read it"
+        yield (
+            FAIL,
+            f"{path} has mode {mode}",
+            NextStep(Shell(f"chmod {allowed} {path}", certificate.host), ", and find out who may have read it"),
+        )
     if certificate.state != PRESENT:
         return
     step = RENEWAL[certificate.renewed_by]

@@ -17,7 +17,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ..common import x509 as pki
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file
@@ -216,7 +216,7 @@ class RenewalHost:
             raise InputError(
                 f"The group {group} does not exist on this host",
                 where=key_file,
-                next_step=f"Create it with {playbook_command('site')}",
+                next_step=NextStep("Create it with ", Playbook("site")),
             )
         self._host.set_permission(key_file, number, location.key_mode)
 

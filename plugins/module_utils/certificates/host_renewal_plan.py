@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook
 from ..common.times import format_minute
 from ..common.x509 import comparable_name
 from ..errors import InputError
@@ -262,9 +262,10 @@ def _refusals(
 
 
 def _expired_ca(name: str, ca: CaStatus) -> str:
-    return (
+    return NextStep(
         f"the CA {name} expired on {format_minute(ca.expires)}, so the certificates that it signs are no longer "
-        f"accepted, and renewing them does not help. Extend the CA: {EXTEND}"
+        f"accepted, and renewing them does not help. Extend the CA: ",
+        EXTEND,
     )
 
 
@@ -277,11 +278,12 @@ def _ca_problems(name: str, ca: CaStatus | None, request: RenewalRequest) -> Ite
         yield _expired_ca(name, ca)
     elif ca.expires < request.now + request.validity:
         left = ca.expires - request.now
-        command = playbook_command("renew_certificates", renew_valid_days=left.days)
-        yield (
+        command = Playbook("renew_certificates", renew_valid_days=left.days)
+        yield NextStep(
             f"the CA {name} expires on {format_minute(ca.expires)}, in {_format_duration(left)}, before a new "
-            f"certificate would ({_format_duration(request.validity)}). Extend the CA with {EXTEND}"
-            f"{f', or renew for the remaining time: {command}' if left.days else ''}"
+            f"certificate would ({_format_duration(request.validity)}). Extend the CA with ",
+            EXTEND,
+            *((OR, ", or renew for the remaining time: ", command) if left.days else ()),
         )
     if ca.is_bundle:
         yield (

@@ -13,6 +13,7 @@ from functools import partial
 from typing import Protocol
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
@@ -33,7 +34,7 @@ SERVED_SECONDS = scaled(30.0)
 POLL_SECONDS = 0.5
 KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 KUBELET_PEMS = "/var/lib/kubelet/pki/kubelet-client-*.pem"
-RUN_AGAIN = "Fix this problem, then run the same playbook again to continue"
+RUN_AGAIN = NextStep("Fix this problem, ", THEN_RERUN, " to continue")
 
 
 class RenewalIo(Protocol):
@@ -100,7 +101,7 @@ class RenewalRunner:
                 "The certificates of this host cannot be renewed now; nothing was changed",
                 where="/etc/kubernetes",
                 found="; ".join(plan.refusals),
-                next_step="Fix these problems, then run the same playbook again. See docs/certificates.md",
+                next_step=NextStep("Fix these problems, ", THEN_RERUN, ". See docs/certificates.md"),
             )
         if FILES in stages:
             for due in plan.renew:

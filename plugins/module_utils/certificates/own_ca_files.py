@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from ..common.next_steps import NextStep, SetVariable
 from ..common.pem import only_certificates
 from ..common.x509 import same_ca
 from ..errors import RefusedError
@@ -47,7 +48,9 @@ def different_ca(purpose: str) -> RefusedError:
         f"This host already has a different {names.title}; nothing was changed",
         where=f"{names.path}.crt, {names.path}.key",
         found=f"it differs from {names.cert}",
-        next_step=f"Set {names.cert} and {names.key} to the values that the cluster was created with",
+        next_step=NextStep(
+            SetVariable(names.cert), f" and {names.key} to the values that the cluster was created with"
+        ),
     )
 
 

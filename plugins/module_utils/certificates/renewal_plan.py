@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, Manual, NextStep, Playbook
 from ..etcd.quorum import quorum
 from .host_renewal_plan import JOIN
 from .inventory import CONTROL_PLANE, ETCD, WORKER
@@ -147,18 +147,27 @@ def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
 
 def _other_causes(hosts: Sequence[HostRenewal], api_down: bool, expired: bool, api_error: str) -> list[str]:
     """Problems that a renewal does not solve."""
-    found = []
+    found: list[str] = []
     if api_down and not expired:
         found.append(
-            f"no API server can be used ({api_error}), although no certificate has expired. Renewing certificates does "
-            f"not help: find the cause with {playbook_command('verify')}"
+            NextStep(
+                f"no API server can be used ({api_error}), although no certificate has expired. Renewing "
+                "certificates does not help: find the cause with ",
+                Playbook("verify"),
+            )
         )
     voters = [host for host in hosts if ETCD in host.roles]
     reachable = [host for host in voters if host.plan is not None]
     if api_down and len(reachable) < quorum(len(voters)):
         found.append(
-            f"only {len(reachable)} of {len(voters)} etcd hosts can be reached, and {quorum(len(voters))} are "
-            f"needed. Start the others. If they are permanently lost: {playbook_command('recover_quorum')}"
+            NextStep(
+                f"only {len(reachable)} of {len(voters)} etcd hosts can be reached, and {quorum(len(voters))} are "
+                "needed. ",
+                Manual("Start the others"),
+                OR,
+                ". If they are permanently lost: ",
+                Playbook("recover_quorum"),
+            )
         )
     return found
 

@@ -14,7 +14,7 @@ from datetime import datetime, timezone
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..common.urls import https_url
 from ..errors import InputError
 from ..etcd.options import OPTIONS, connector
@@ -108,7 +108,7 @@ class TimerHost:
             raise InputError(
                 "kubeadm's configuration is missing from the cluster, or cannot be read",
                 where="ConfigMap kube-system/kubeadm-config",
-                next_step=f"Upload it again: {playbook_command('site')}",
+                next_step=NextStep("Upload it again: ", Playbook("site")),
             )
         own = {
             "apiVersion": cluster["apiVersion"],

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..errors import InputError
 from .host_renewal_plan import (
     FILES,
@@ -32,7 +32,7 @@ from .renewal_plan import UNUSED
 PATH = "/etc/quorum-kubeadm/certificate-renewal.json"
 UNIT = "quorum-kubeadm-certificates.service"
 # The playbook covers what the timer cannot do. It also works without the API and with expired certificates.
-MANUAL_COMMAND = playbook_command("renew_certificates")
+MANUAL_COMMAND = Playbook("renew_certificates")
 # The kubelet stage is omitted, because it is needed only after the kubelet's certificate has expired.
 TIMER_STAGES = (FILES, PODS, PROOF)
 
@@ -66,7 +66,7 @@ def parse_config(text: str | None, where: str = PATH) -> TimerConfig:
             "The certificate renewal configuration is not valid",
             where=where,
             found=str(exc) if text else "the file is missing or empty",
-            next_step=f"Regenerate it: {playbook_command('site')}",
+            next_step=NextStep("Regenerate it: ", Playbook("site")),
         ) from None
 
 

@@ -15,6 +15,7 @@ from datetime import datetime, timedelta
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.next_steps import NextStep
 from ..errors import ApiError, KubeadmError, RefusedError, UnreachableError
 from ..run_lock.lock import LockHolder
 from .host_renewal_plan import (
@@ -78,7 +79,7 @@ def run(
     try:
         return _run(io, config, clock, sleep)
     except KubeadmError as exc:
-        hint = "" if MANUAL_COMMAND in str(exc) else f". To renew manually: {MANUAL_COMMAND}"
+        hint = "" if str(MANUAL_COMMAND) in str(exc) else f". To renew manually: {MANUAL_COMMAND}"
         return TimerReport(FAILED, reason=f"{exc}{hint}")
 
 
@@ -108,7 +109,7 @@ def _plan(io: TimerIo, config: TimerConfig, validity: timedelta) -> TimerPlan:
             "The timer cannot renew the certificates of this host; nothing was changed",
             where=config.host,
             found="; ".join(plan.refusals),
-            next_step=f"Renew them manually: {MANUAL_COMMAND}",
+            next_step=NextStep("Renew them manually: ", MANUAL_COMMAND),
         )
     return plan
 
@@ -129,7 +130,7 @@ def _wait_for_lock(
                 "Without the API, the timer cannot tell whether another run is in progress; nothing was changed",
                 where=exc.where,
                 found=f"{exc.found or exc.what}; to do on this host: {', '.join(plan.steps)}",
-                next_step=f"Renew manually, which works without the API: {MANUAL_COMMAND}",
+                next_step=NextStep("Renew manually, which works without the API: ", MANUAL_COMMAND),
             ) from exc
         if holder is None:
             break

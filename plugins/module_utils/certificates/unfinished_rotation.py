@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ..common.commands import playbook_command
+from ..common.next_steps import Playbook
 from ..host.operations import CA_ROTATION
 
-EXTEND = playbook_command("rotate_ca", rotate_mode="extend")
+EXTEND = Playbook("rotate_ca", rotate_mode="extend")
 FINISH = CA_ROTATION.resume_step()

@@ -18,6 +18,7 @@ from .kubelet_settings import (
     defaults_layer,
     merge,
 )
+from .next_steps import OR, NextStep, SetVariable
 
 NODE, CLUSTER = "kubelet_config", "kube_control_plane_kubelet_config"
 MIB = 2**20
@@ -34,10 +35,10 @@ CLUSTER_OWNED = {
         ),
         "Remove it: kubeadm and the playbooks depend on its value",
     ),
-    "clusterDomain": "Set kube_dns_domain instead",
-    "podCIDR": "Set kube_pod_cidr instead",
-    "registerWithTaints": "Set kube_node_taints instead",
-    "serverTLSBootstrap": "Set kube_kubelet_serving_certificates instead",
+    "clusterDomain": NextStep(SetVariable("kube_dns_domain"), " instead"),
+    "podCIDR": NextStep(SetVariable("kube_pod_cidr"), " instead"),
+    "registerWithTaints": NextStep(SetVariable("kube_node_taints"), " instead"),
+    "serverTLSBootstrap": NextStep(SetVariable("kube_kubelet_serving_certificates"), " instead"),
 }  # fmt: skip
 # All other flags have the name of their field.
 FLAG_NAMES = {
@@ -105,7 +106,11 @@ def _requirements(config: Mapping[str, Any]) -> Iterator[FieldProblem]:
     if config.get("memoryManagerPolicy") == "Static" and not config.get(RESERVED_BY["memory"]):
         yield FieldProblem("memoryManagerPolicy is Static, but reservedMemory is not set", "Set reservedMemory")
     if config.get("cpuManagerPolicy") == "static" and not (config.get(RESERVED_BY["cpu"]) or _reserved(config, "cpu")):
-        step = "Set kubelet_reserve_resources: true, or use reservedSystemCPUs, kubeReserved or systemReserved"
+        step = NextStep(
+            SetVariable("kubelet_reserve_resources", True).saying("Set kubelet_reserve_resources: true"),
+            OR,
+            ", or use reservedSystemCPUs, kubeReserved or systemReserved",
+        )
         yield FieldProblem("cpuManagerPolicy is static, but no CPU is reserved", step)
 
 

@@ -5,7 +5,7 @@
 
     NextStep("Replace it: ", Playbook("replace_node", nodes=name))
     NextStep(AddHost(name), OR, ", or run ", Playbook("remove_node", nodes=name))
-    NextStep(Manual("Make it reachable"), ", ", THEN_RERUN)
+    NextStep("Make it reachable, ", THEN_RERUN)
 
 Never format an action or a NextStep into a string, because that keeps only the text. Nest it in another NextStep.
 """
@@ -26,16 +26,22 @@ ANY_INVENTORY = "-i INVENTORY"
 # The hosts of a shell command that have no inventory name: the controller, and the host that the message is about.
 CONTROLLER = "localhost"
 THIS_HOST = ""
+# In the options of a playbook, a host can call itself this. The controller replaces it too.
+OWN_NAME = "THIS_HOST"
 # `-e name=value` would misparse whitespace, quotes, escapes and templates.
 _NEEDS_JSON = re.compile(r"[\s'\"\\{}]")
+_BEFORE_THEN = re.compile(r"(.+)[,;.] [Tt]hen\b")
+_PUNCTUATION = " .,;:"
 
 
 @dataclass(frozen=True)
 class NextAction:
     """One thing to do. str() is its text. A value in capitals, such as NAME, is for the operator to fill in."""
 
-    # A command is printed as it is. Other actions are phrases, which get a capital at the start of a sentence.
+    # A command is never wrapped.
     IS_COMMAND: ClassVar[bool] = False
+    # A generated phrase gets a capital at the start of a sentence.
+    IS_PHRASE: ClassVar[bool] = True
 
     def saying(self, words: str) -> NextStep:
         """This action, with other words than its own."""
@@ -49,7 +55,7 @@ class NextAction:
 class Playbook(NextAction):
     """Run one of the collection's playbooks. Lists are joined with commas, which is the format the playbooks accept."""
 
-    IS_COMMAND = True
+    IS_COMMAND, IS_PHRASE = True, False
 
     name: str
     options: Mapping[str, object] = field(hash=False)
@@ -99,7 +105,7 @@ class Rerun(NextAction):
 class Shell(NextAction):
     """Run a command: as root on a host, or as the operator on the CONTROLLER. The words around it say where."""
 
-    IS_COMMAND = True
+    IS_COMMAND, IS_PHRASE = True, False
 
     command: str
     host: str = THIS_HOST
@@ -171,6 +177,8 @@ class Wait(NextAction):
 class Manual(NextAction):
     """Work that needs a person, such as a repair. `host` names the machine, if there is one."""
 
+    IS_PHRASE = False
+
     words: str
     host: str = ""
 
@@ -190,7 +198,8 @@ class NextStep(str):
     """The text of a next step, which also knows its actions. It is a string, so it goes wherever plain advice goes.
 
     `alternatives` lists the ways to proceed, the recommended one first. Each is a sequence of actions. What follows
-    a nested NextStep applies to all of its alternatives. An alternative that has only words counts as Manual.
+    a nested NextStep applies to all of its alternatives. Words count as Manual if their alternative has no action,
+    or if they lead up to its first action with "then".
     """
 
     alternatives: tuple[tuple[NextAction, ...], ...]
@@ -205,16 +214,19 @@ class NextStep(str):
                 starts.append(len(text))
                 continue
             words = str(part)
-            if isinstance(part, NextAction) and not part.IS_COMMAND and (not text or text.endswith(". ")):
+            if isinstance(part, NextAction) and part.IS_PHRASE and (not text or text.endswith(". ")):
                 words = words[:1].upper() + words[1:]
-            text += words
             choices = ((part,),) if isinstance(part, NextAction) else alternatives_of(part) or ((),)
+            lead = _BEFORE_THEN.match(text[starts[-1] :] + words[: len("then")])
+            if lead and choices != ((),) and branches[-1] == [()]:
+                branches[-1] = [(Manual(lead[1].strip(_PUNCTUATION)),)]
+            text += words
             branches[-1] = [(*before, *choice) for before in branches[-1] for choice in choices]
         if branches == [[()]]:
             return cls.of(text, [])
         alternatives: list[Sequence[NextAction]] = []
         for branch, start, end in zip(branches, starts, [*starts[1:], len(text)]):
-            alternatives += [actions or [Manual(text[start:end].strip(" .,;:"))] for actions in branch]
+            alternatives += [actions or [Manual(text[start:end].strip(_PUNCTUATION))] for actions in branch]
         return cls.of(text, alternatives)
 
     @classmethod
@@ -238,6 +250,16 @@ class NextStep(str):
 def alternatives_of(step: str) -> tuple[tuple[NextAction, ...], ...]:
     """Plain advice has none."""
     return step.alternatives if isinstance(step, NextStep) else ()
+
+
+def join_steps(separator: str, steps: Iterable[str | NextAction]) -> NextStep:
+    """Like str.join, for steps that are followed in this order."""
+    return NextStep(*[part for step in steps for part in (separator, step)][1:])
+
+
+def fix_first(problems: Iterable[str], step: NextStep) -> NextStep:
+    """The next step of an error that lists its problems. It takes the actions of the first problem that has any."""
+    return NextStep.of(step, next(filter(None, map(alternatives_of, problems)), step.alternatives))
 
 
 def step_entries(step: str, key: str = "next_step") -> dict[str, Any]:
@@ -307,3 +329,5 @@ def _quoted(arguments: Iterable[str]) -> str:
 
 
 THEN_RERUN = NextStep("then ", Rerun())
+# For modules, which also run outside the collection's playbooks.
+RUN_THIS_AGAIN = Rerun().saying("run this again")

@@ -8,8 +8,10 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from .findings import FATAL, Finding
+from .next_steps import alternatives_of
 
 ACTIONS = {
     "init": "first control plane: starts the cluster",
@@ -29,6 +31,7 @@ NAMES_SHOWN = 8
 HOSTS_SHOWN = 30
 MIN_WIDTH = 60
 COLUMN_LIMIT = 30
+UNBREAKABLE = "\N{NO-BREAK SPACE}"
 
 
 def natural(name: str) -> list[tuple[int, int, str]]:
@@ -54,6 +57,15 @@ def aligned(rows: Sequence[Sequence[str]], *, numbers: bool = False) -> list[str
     return lines
 
 
+def wrap(text: str, width: int, **indents: Any) -> list[str]:
+    """Wrap a text without breaking the commands of a NextStep, so that they can be pasted."""
+    commands = {str(action) for actions in alternatives_of(text) for action in actions if action.IS_COMMAND}
+    for command in sorted(commands, key=len, reverse=True):
+        text = text.replace(command, command.replace(" ", UNBREAKABLE))
+    lines = textwrap.wrap(text, width, break_long_words=False, break_on_hyphens=not commands, **indents)
+    return [line.replace(UNBREAKABLE, " ") for line in lines]
+
+
 def table(header: Sequence[str], rows: Sequence[Sequence[str]], width: int) -> list[str]:
     """Format a table. The last two columns share the remaining width and are wrapped."""
     fixed = len(header) - 2
@@ -63,7 +75,7 @@ def table(header: Sequence[str], rows: Sequence[Sequence[str]], width: int) -> l
     widths += [left // 2, left - left // 2]
     lines: list[str] = []
     for row in [header, ["-" * size for size in widths], *rows]:
-        cells = [textwrap.wrap(text, size, break_long_words=False) or [""] for text, size in zip(row, widths)]
+        cells = [wrap(text, size) or [""] for text, size in zip(row, widths)]
         for number in range(max(len(cell) for cell in cells)):
             parts = [(cell[number] if number < len(cell) else "").ljust(size) for cell, size in zip(cells, widths)]
             lines.append("  ".join(parts).rstrip())

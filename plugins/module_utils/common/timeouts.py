@@ -17,6 +17,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..errors import InputError
+from .next_steps import NextStep, SetVariable
 
 VARIABLE = "kube_timeout_factor"
 ENVIRONMENT = "QUORUM_KUBEADM_TIMEOUT_FACTOR"
@@ -95,7 +96,9 @@ def parse_factor(value: object) -> int:
             f"{VARIABLE} must be an integer from 1 to {MAX_FACTOR}",
             where="the inventory or -e",
             found=repr(text),
-            next_step=f"Set {VARIABLE} to 1 for the default timeouts, or to 3 to wait three times as long",
+            next_step=NextStep(
+                SetVariable(VARIABLE), " to 1 for the default timeouts, or to 3 to wait three times as long"
+            ),
         )
     return int(text)
 

@@ -12,6 +12,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..errors import RefusedError
 
 _TOKEN = re.compile(r'#[^\n]*|"(?:[^"\\]|\\.)*"|\n|\S+')
@@ -46,7 +47,7 @@ def server_blocks(corefile: str) -> Iterator[ServerBlock]:
             "The Corefile cannot be parsed",
             where="ConfigMap kube-system/coredns",
             found="its braces do not match",
-            next_step="Correct it: kubectl -n kube-system edit configmap coredns",
+            next_step=NextStep("Correct it: ", Shell("kubectl -n kube-system edit configmap coredns", CONTROLLER)),
         )
 
 
@@ -63,7 +64,9 @@ def _find(corefile: str, zone: str) -> ServerBlock | None:
             f"The zone {zone} shares a server block with other zones",
             where="ConfigMap kube-system/coredns",
             found=", ".join(name or "." for name in block.zones),
-            next_step="Give it a separate block: kubectl -n kube-system edit configmap coredns",
+            next_step=NextStep(
+                "Give it a separate block: ", Shell("kubectl -n kube-system edit configmap coredns", CONTROLLER)
+            ),
         )
     return block
 

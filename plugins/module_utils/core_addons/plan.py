@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
 from ..errors import InputError
@@ -201,7 +202,11 @@ def _proxy_obstacle(change: AddonChange, live: LiveAddons) -> str:
         return f"it would leave its {old} rules behind in {new} mode. Next: Switch to the nftables mode first"
     if change.steps and live.unready_nodes:
         nodes = host_list(live.unready_nodes)
-        return f"its rollout would stall on nodes that are not Ready: {nodes}. Next: Repair them, then run site again"
+        return NextStep(
+            f"its rollout would stall on nodes that are not Ready: {nodes}. Next: Repair them, then run ",
+            Playbook("site"),
+            " again",
+        )
     return ""
 
 

@@ -12,6 +12,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import CONTROLLER, NextStep, Playbook, Shell
 from ..common.unchecked import mapping
 from ..errors import KubeadmError
 from ..kube.client import KubeApi, node_path
@@ -47,7 +48,7 @@ def _document(text: str, where: str) -> Mapping[str, Any]:
     try:
         return mapping(load_yaml(text)) if text else {}
     except ValueError as exc:
-        step = f"Correct it: kubectl -n kube-system edit configmap {where}"
+        step = NextStep("Correct it: ", Shell(f"kubectl -n kube-system edit configmap {where}", CONTROLLER))
         raise KubeadmError("A ConfigMap cannot be parsed", where=where, found=str(exc), next_step=step) from None
 
 
@@ -140,7 +141,7 @@ class CoreAddonsRunner:
                 f"{change.name} did not become available with the new settings. The previous ones were restored",
                 where=f"kubectl -n kube-system get pods -l k8s-app={LABELS[change.name]}",
                 found=f"{'; '.join(change.steps)}: {problem}",
-                next_step="Correct these settings in the inventory, then run site again",
+                next_step=NextStep("Correct these settings in the inventory, then run ", Playbook("site"), " again"),
             )
         if change.name == COREDNS:
             # The new pods avoid the nodes of the old ones, so they can all end up on one node.

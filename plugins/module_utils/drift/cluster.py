@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ..common.addresses import is_address, parse_address
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, AddHost, NextStep, Playbook
 from ..common.secret_flags import shown_value
 from ..common.unchecked import mapping, rows
 from ..etcd.cluster_status import EtcdStatus
@@ -30,14 +30,14 @@ COMPARED_ELSEWHERE = frozenset({
 Api = Mapping[str, Any]
 
 
-def _removal(name: str, area: str, found: str, inventory: Sequence[str]) -> Difference:
-    advice = f"Add it to the inventory, or run {playbook_command('remove_node', inventory=inventory, nodes=name)}"
+def _removal(name: str, area: str, found: str) -> Difference:
+    advice = NextStep(
+        AddHost(name).saying("Add it to the inventory"), OR, ", or run ", Playbook("remove_node", nodes=name)
+    )
     return Difference(name, area, "extra", found, "remove_node", advice)
 
 
-def compare_nodes(
-    expected: Collection[str], nodes: Sequence[Api], joining: Collection[str], inventory: Sequence[str]
-) -> Iterator[Difference]:
+def compare_nodes(expected: Collection[str], nodes: Sequence[Api], joining: Collection[str]) -> Iterator[Difference]:
     """nodes: from cluster_info. joining: the machines that site would join."""
     present = {str(node["name"]) for node in nodes}
     for name in expected:
@@ -46,12 +46,10 @@ def compare_nodes(
         elif name not in present:
             yield Difference(name, NODES, "missing", "the cluster has no Node with this name", REPLACE)
     for name in sorted(present.difference(expected)):
-        yield _removal(name, NODES, "the Node is not in the inventory", inventory)
+        yield _removal(name, NODES, "the Node is not in the inventory")
 
 
-def compare_members(
-    expected: Collection[str], status: EtcdStatus, joining: Collection[str], inventory: Sequence[str]
-) -> Iterator[Difference]:
+def compare_members(expected: Collection[str], status: EtcdStatus, joining: Collection[str]) -> Iterator[Difference]:
     names = {member.name for member in status.members}
     for name in (name for name in expected if name not in names):
         yield Difference(name, MEMBERS, "missing", "it is not an etcd member", SITE if name in joining else REPLACE)
@@ -59,7 +57,7 @@ def compare_members(
         if not member.name:
             yield Difference("", MEMBERS, "unstarted", f"{', '.join(member.peer_urls)} has never started", SITE)
         elif member.name not in expected:
-            yield _removal(member.name, MEMBERS, "the etcd member is not in the inventory", inventory)
+            yield _removal(member.name, MEMBERS, "the etcd member is not in the inventory")
 
 
 def compare_versions(name: str, version: str, node: NodeInfo | None, api: Api) -> Iterator[Difference]:
@@ -81,12 +79,10 @@ def compare_versions(name: str, version: str, node: NodeInfo | None, api: Api) -
         yield Difference(name, VERSION, "kube_version", versus(text, version), "upgrade")
 
 
-def compare_address(
-    name: str, address: str, node: NodeInfo | None, api: Api, inventory: Sequence[str]
-) -> Iterator[Difference]:
+def compare_address(name: str, address: str, node: NodeInfo | None, api: Api) -> Iterator[Difference]:
     """Without the host's facts, only the Node's InternalIP can show a move."""
     if node:
-        for finding in check_address(name, [address], node, inventory):
+        for finding in check_address(name, [address], node):
             yield Difference(name, ADDRESS, "kube_node_ip", finding.found, MOVE, finding.next_step)
         return
     internal = [str(one["address"]) for one in rows(api.get("addresses")) if one["type"] == "InternalIP"]

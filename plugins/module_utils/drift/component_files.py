@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook
 from ..common.unchecked import items
 from ..kubeadm.component_files import component_of
 from ..kubeadm.config import AUDIT_POLICY
@@ -39,5 +40,5 @@ def compare_audit_policy(node: NodeInfo, result: Mapping[str, Any]) -> Iterator[
     flags = node.settings.running.flags.get(API, {}) if node.settings else {}
     if flags.get("audit-policy-file") == AUDIT_POLICY and AUDIT_POLICY in items(result.get("changed_files")):
         found = "the file differs from the collection's default policy, or has other permissions"
-        advice = "Copy the policy to kube_control_plane_audit_policy, then run rolling_restart"
+        advice = NextStep("Copy the policy to kube_control_plane_audit_policy, then run ", Playbook("rolling_restart"))
         yield Difference(node.name, "unmanaged", AUDIT_POLICY, found, "", advice, EDITED)

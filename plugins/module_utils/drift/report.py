@@ -8,10 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass
 from fnmatch import fnmatchcase
-from functools import partial
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook, step_entries
 from ..common.report_rows import counted
 from .difference import EDITED, MOVE, REPLACE, Difference, Unchecked, grouped, unchecked_lines
 
@@ -26,7 +25,6 @@ class DriftReport:
     unchecked: Sequence[Unchecked] = ()
     # The patterns of diff_ignore.
     ignore: Sequence[str] = ()
-    inventory: Sequence[str] = ()
     notes: Sequence[str] = ()
 
     @property
@@ -41,8 +39,7 @@ class DriftReport:
         if one.advice:
             return one.advice
         options = {"nodes": host} if one.playbook in (MOVE, REPLACE) else {}
-        command = partial(playbook_command, one.playbook, inventory=self.inventory)
-        return command(**options)
+        return NextStep(Playbook(one.playbook, **options))
 
     def verdict(self) -> str:
         differences = self.differences
@@ -79,7 +76,7 @@ class DriftReport:
                 "manual": one.origin == EDITED,
                 "keep": one.keep,
                 "playbook": one.playbook,
-                "next_step": self.next_step(one, one.host),
+                **step_entries(self.next_step(one, one.host)),
             }
             for one in sorted(differences, key=lambda one: (one.id, one.host))
         ]

@@ -12,14 +12,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from ..common.commands import playbook_command
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.report_rows import Row, names
 from ..etcd.control_plane_check import MIN_BACKENDS, ControlPlane, check_take_down
 from ..etcd.quorum import Cluster, check_restart, voter_counts
 from .catalog import CONTROL_PLANE, LOAD_BALANCER, NODE, WORKER, Drill
 from .ingress import IngressFacts
 
-VERIFY = playbook_command("verify")
+VERIFY = Playbook("verify")
 
 
 @dataclass(frozen=True)
@@ -83,7 +83,7 @@ def check_cluster(drill: Drill, host: str, facts: DrillFacts) -> list[Row]:
     rows += _workers(drill, host, facts) if drill.role == WORKER else []
     rows += _machine(host, facts.machines.get(host, MachineFacts()))
     if drill.stops_etcd and on_control_plane and not facts.has_backups:
-        step = "Set etcd_backup_enabled, unless another tool backs up this cluster"
+        step = NextStep(SetVariable("etcd_backup_enabled"), ", unless another tool backs up this cluster")
         rows.append(Row("backups", "etcd", "warn", "not enabled in this collection", step))
     return rows + gates
 
@@ -115,7 +115,7 @@ def _etcd(drill: Drill, host: str, facts: DrillFacts) -> Row:
         # The drill does not transfer leadership first, because a real failure would not either.
         reasons += check_restart(etcd.without_leader(), stacked.id).reasons
     found = f"{text} ({'; '.join(reasons)})" if reasons else text
-    return Row("etcd", "members", "fail" if reasons else "ok", found, f"Run {VERIFY}" if reasons else "")
+    return Row("etcd", "members", "fail" if reasons else "ok", found, NextStep("Run ", VERIFY) if reasons else "")
 
 
 def _control_planes(drill: Drill, host: str, facts: DrillFacts) -> Row:
@@ -131,7 +131,9 @@ def _control_planes(drill: Drill, host: str, facts: DrillFacts) -> Row:
         reasons += [one for one in check_take_down(host, facts.control_planes, in_service).reasons
                     if not (reasons and one.startswith("no other"))]  # fmt: skip
     found = f"{text}: {'; '.join(reasons)}" if reasons else text
-    return Row("control planes", "cluster", "fail" if reasons else "ok", found, f"Run {VERIFY}" if reasons else "")
+    return Row(
+        "control planes", "cluster", "fail" if reasons else "ok", found, NextStep("Run ", VERIFY) if reasons else ""
+    )
 
 
 def _balancers(drill: Drill, facts: DrillFacts) -> list[Row]:
@@ -149,7 +151,11 @@ def _balancers(drill: Drill, facts: DrillFacts) -> list[Row]:
     if drill.role == LOAD_BALANCER and len(facts.balancers) < MIN_BACKENDS:
         reasons.append("2 are needed so that one can take over")
     found = f"{text}: {'; '.join(reasons)}" if reasons else text
-    return [Row("load balancers", "cluster", "fail" if reasons else "ok", found, f"Run {VERIFY}" if reasons else "")]
+    return [
+        Row(
+            "load balancers", "cluster", "fail" if reasons else "ok", found, NextStep("Run ", VERIFY) if reasons else ""
+        )
+    ]
 
 
 def _workers(drill: Drill, host: str, facts: DrillFacts) -> list[Row]:
@@ -167,7 +173,13 @@ def _workers(drill: Drill, host: str, facts: DrillFacts) -> list[Row]:
     if evictions.cordoned:
         reasons.append("the node is already cordoned")
     found = f"{text}; {'; '.join(reasons)}" if reasons else text
-    step = f"Check kubectl describe node {host} and the PodDisruptionBudgets of these pods" if reasons else ""
+    step = (
+        NextStep(
+            "Check ", Shell(f"kubectl describe node {host}", CONTROLLER), " and the PodDisruptionBudgets of these pods"
+        )
+        if reasons
+        else ""
+    )
     return [*rows, Row("pods", host, "fail" if reasons else "ok", found, step)]
 
 
@@ -177,7 +189,13 @@ def _machine(host: str, facts: MachineFacts) -> list[Row]:
         return [Row("machine", host, "fail", "could not be read", f"Check {host}: power, network, sshd")]
     rows = []
     if facts.running_drill:
-        step = f"Wait for it to finish, or end it now: systemctl start quorum-kubeadm-drill on {host}"
+        step: str = NextStep(
+            Wait().saying("Wait for it to finish"),
+            OR,
+            ", or end it now: ",
+            Shell("systemctl start quorum-kubeadm-drill", host),
+            f" on {host}",
+        )
         rows.append(
             Row("machine", host, "fail", f"the drill {facts.running_drill} is still running on this host", step)
         )

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from ..common import polling
+from ..common.next_steps import NextStep, Rerun, Shell
 from ..errors import CommandError, KubeadmError, RefusedError
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD, POLL_SECONDS, StaticPodIo
 from .catalog import Drill, KilledService
@@ -83,7 +84,7 @@ class DrillRunner:
                 "The host could not roll back the drill on its own; nothing was stopped",
                 where=armed.node,
                 found=problem,
-                next_step="Fix this on the host, then run the same drill again",
+                next_step=NextStep("Fix this on the host, then ", Rerun().saying("run the same drill again")),
             )
         self._fail(armed.drill)
 
@@ -150,7 +151,7 @@ class DrillRunner:
                 raise CommandError(
                     f"{', '.join(running)} did not stay stopped",
                     found=f"the kubelet kept restarting it for {KILL_SECONDS:.0f} s",
-                    next_step="Check the kubelet's log on this machine: journalctl -u kubelet",
+                    next_step=NextStep("Check the kubelet's log on this machine: ", Shell("journalctl -u kubelet")),
                 )
             self.sleep(POLL_SECONDS)
 

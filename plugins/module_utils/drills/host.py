@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any
 
+from ..common.next_steps import NextStep, Shell
 from ..errors import CommandError
 from ..host.atomic_write import write_file
 from ..host.host import Host
@@ -143,7 +144,7 @@ class DrillHost:
     def _nft(self, *words: str) -> None:
         result = self._host.run(["nft", *words], SYSTEMCTL_SECONDS)
         if result.code:
-            step = "Check that nftables is installed and works: nft list tables"
+            step = NextStep("Check that nftables is installed and works: ", Shell("nft list tables"))
             raise CommandError("nft failed", where=words[-1], found=result.text, next_step=step)
 
     def _api(self, drill: ArmedDrill) -> KubeApi:
@@ -152,7 +153,7 @@ class DrillHost:
     def _systemctl(self, *words: str) -> str:
         result = self._host.run(["systemctl", *words], SYSTEMCTL_SECONDS)
         if result.code:
-            step = "Check the log on the machine: journalctl -b"
+            step = NextStep("Check the log on the machine: ", Shell("journalctl -b"))
             raise CommandError(f"systemctl {words[0]} failed", where=words[-1], found=result.text, next_step=step)
         return result.out
 

@@ -10,6 +10,7 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from ..addons.record import LABEL as ADDON_LABEL
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Rerun, SetVariable, Shell
 from ..common.report_rows import Row, names
 from ..errors import RefusedError
 from ..kube.client import KubeApi, node_path
@@ -20,7 +21,13 @@ DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class"
 # An IngressClass does not refer to its controller's Service, but installers give both the same labels.
 SHARED_LABELS = (ADDON_LABEL, "app.kubernetes.io/instance", "app.kubernetes.io/name")
 SCHEMES = {80: "http", 443: "https"}
-INSTALL = "Add metallb and traefik to kube_addons and run site, or choose another drill"
+INSTALL = NextStep(
+    SetVariable("kube_addons").saying("Add metallb and traefik to kube_addons"),
+    " and run ",
+    Playbook("site"),
+    OR,
+    ", or choose another drill",
+)
 Object = Mapping[str, Any]
 
 
@@ -69,7 +76,9 @@ def choose_service(services: Sequence[BalancedService], ingress_class: Object, w
     if len(chosen) != 1:
         what = f"{wanted[:80]} has no ingress address" if wanted else "Several Services could be the ingress"
         found = f"these have an address and port 80 or 443: {', '.join(service.title for service in web)}"
-        raise _refusal(what, found, "Name the ingress controller's Service: -e drill_service=NAMESPACE/NAME")
+        raise _refusal(
+            what, found, NextStep("Name the ingress controller's Service: ", Rerun(drill_service="NAMESPACE/NAME"))
+        )
     return chosen[0]
 
 
@@ -80,7 +89,13 @@ def read_ingress(api: KubeApi, wanted: str, host: str) -> IngressFacts:
     address, announcers = service.addresses[0], sorted(read_announcers(api).get(service.title, ()))
     if len(announcers) != 1 and not host:
         found = f"MetalLB reports {names(announcers) or 'no node'} as announcing {service.title} in layer 2 mode"
-        step = "Check kubectl get servicel2statuses -A. With another load balancer, name the node: -e nodes=NODE"
+        step = NextStep(
+            "Check ",
+            Shell("kubectl get servicel2statuses -A", CONTROLLER),
+            OR,
+            ". With another load balancer, name the node: ",
+            Rerun(nodes="NODE"),
+        )
         raise _refusal(f"It is not clear which node holds {address}", found, step)
     if announcers and host and host not in announcers:
         found = f"{names(announcers)} announces it"

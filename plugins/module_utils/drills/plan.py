@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.report_rows import Row
 from ..errors import InputError
 from .catalog import CONTROL_PLANE, DRILLS, LOAD_BALANCER, MAX_SECONDS, MIN_SECONDS, NODE, Drill
@@ -106,7 +106,7 @@ def parse_drill(name: str, host: str, seconds: int, hosts: Mapping[str, Sequence
 
 def check_service(drill: Drill, service: str) -> None:
     if service and drill.role != NODE:
-        step = "Omit it, or add -e drill=ingress"
+        step = NextStep("Omit it", OR, ", or add ", Rerun(drill="ingress"))
         raise InputError(
             "Only the ingress drill uses a Service", where="drill_service", found=service[:80], next_step=step
         )
@@ -194,7 +194,7 @@ def plan_text(plan: DrillPlan) -> list[str]:
     ]
 
 
-def confirm_command(request: DrillRequest, plan: DrillPlan, inventory: Sequence[str]) -> str:
+def confirm_command(request: DrillRequest, plan: DrillPlan) -> Playbook:
     """Return the command that runs this plan."""
     options: dict[str, object] = {"drill": plan.drill.name, "confirm": request.cluster}
     if request.host:
@@ -205,4 +205,4 @@ def confirm_command(request: DrillRequest, plan: DrillPlan, inventory: Sequence[
         options["drill_seconds"] = request.seconds
     if request.rate != RATE:
         options["drill_rate"] = request.rate
-    return playbook_command("drill", inventory=inventory, **options)
+    return Playbook("drill", **options)

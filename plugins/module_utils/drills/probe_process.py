@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..errors import CommandError, InputError
 from . import probe_files
 from .observer import HEALTH
@@ -59,7 +60,7 @@ def start_prober(program: bytes, config: Mapping[str, Any]) -> Path:
     raise CommandError(
         "The prober did not start; nothing was stopped",
         found=log_tail or f"no request within {allowed:.0f} s",
-        next_step="Check the API through the VIP: kubectl get --raw /readyz?verbose",
+        next_step=NextStep("Check the API through the VIP: ", Shell("kubectl get --raw /readyz?verbose", CONTROLLER)),
     )
 
 

@@ -16,6 +16,7 @@ from functools import partial
 from pathlib import Path
 
 from ..common import polling
+from ..common.next_steps import NextStep, Shell
 from ..errors import UnreachableError
 from . import probe_files
 from .catalog import INGRESS
@@ -151,7 +152,7 @@ class Prober:
                 raise UnreachableError(
                     f"The API did not accept the prober's objects within {PATIENCE:.0f} s",
                     where=self._plan.access.server,
-                    next_step="Check the API server: curl -k https://ADDRESS:6443/readyz?verbose",
+                    next_step=NextStep("Check the API server: ", Shell("curl -k https://ADDRESS:6443/readyz?verbose")),
                 )
 
     def delete_objects(self) -> None:

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.text_tables import aligned
 from ..common.times import format_minute
 from ..verify.last_drill import AS_EXPECTED
@@ -25,9 +25,11 @@ ALWAYS = "none"
 STEPS = {
     AS_EXPECTED: "",
     SLOWER: "Check the API server and load balancer logs for the time when requests stalled, then repeat the drill",
-    ABORTED: f"Find out what else failed: {playbook_command('verify')}",
-    NOT_MEASURED: "Repeat the drill when the hosts are less busy, or lower the request rate: -e drill_rate=3",
-    FAILED: f"Repair the cluster: {playbook_command('verify')}",
+    ABORTED: NextStep("Find out what else failed: ", Playbook("verify")),
+    NOT_MEASURED: NextStep(
+        "Repeat the drill when the hosts are less busy", OR, ", or lower the request rate: ", Rerun(drill_rate="3")
+    ),
+    FAILED: NextStep("Repair the cluster: ", Playbook("verify")),
 }
 INGRESS_STEP = (
     "Check how fast the load balancer detects a dead node, and that the ingress controller has a short dial timeout "

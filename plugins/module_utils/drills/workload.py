@@ -15,7 +15,7 @@ import time
 from typing import Any
 from urllib.parse import urlencode
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..errors import UnreachableError
 from ..kube import agnhost
 from .channel import ApiAccess, Channel, ProbeRequest, ProbeResponse
@@ -104,7 +104,7 @@ class ProbedWorkload:
                     f"The test workload did not become ready within {START_SECONDS:.0f} s",
                     where=f"namespace {NAMESPACE}",
                     found="its pods did not start or cannot reach each other",
-                    next_step=f"Check that the nodes can pull {self._image}, then run {playbook_command('verify')}",
+                    next_step=NextStep(f"Check that the nodes can pull {self._image}, then run ", Playbook("verify")),
                 )
 
     def delete(self) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import ApiError, RefusedError
 from ..kube.admission import is_denial
 from ..verify import probe_manifests
@@ -50,6 +51,9 @@ def check_workload(api: DryRunApi, image: str) -> None:
                 "An admission policy denies the test workload that protects a change of the pod network",
                 where=f"{body['kind']} {body['metadata']['name']}, in a dry run",
                 found=denials[0],
-                next_step=f"Exempt the namespaces quorum-* and {STAND_INS[-1]} from the policy while the pod "
-                "network changes, then run the same playbook again",
+                next_step=NextStep(
+                    f"Exempt the namespaces quorum-* and {STAND_INS[-1]} from the policy while the pod network "
+                    "changes, ",
+                    THEN_RERUN,
+                ),
             )

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..errors import InputError, RefusedError
 
 KEY_BYTES = 32
@@ -104,7 +104,7 @@ def parse(document: Any, where: str, *, enabling: bool = False) -> EncryptionCon
                 "Encryption at rest is not fully enabled",
                 where=where,
                 found="the identity provider comes first",
-                next_step=f"Finish that first: {playbook_command('enable_encryption')}",
+                next_step=NextStep("Finish that first: ", Playbook("enable_encryption")),
             )
         return replace(parse(_with_identity(document, first=False), where), encrypts=False)
     return _parse_entries(document, entries, where)

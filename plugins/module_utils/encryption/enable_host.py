@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..errors import RefusedError
 from ..host.atomic_write import write_file
 from ..host.kubeadm_files import ENCRYPTION_MARKER
@@ -104,7 +104,7 @@ class EnablingHost:
         config = own or source or parse(load_yaml(new_configuration(secrets.token_bytes)), self.path)
         if self.effects:
             os.makedirs(os.path.dirname(self.path), mode=0o700, exist_ok=True)
-            write_file(self.marker, f"{playbook_command('enable_encryption')} has not finished.\n", 0o600)
+            write_file(self.marker, f"{Playbook('enable_encryption')} has not finished.\n", 0o600)
             self._restart(config.switched(encrypts=False))
         return True
 
@@ -118,7 +118,7 @@ class EnablingHost:
                 "This API server has not started with the encryption key yet",
                 where=self.path,
                 found=mode,
-                next_step=f"Run it again to continue: {playbook_command('enable_encryption')}",
+                next_step=NextStep("Run it again to continue: ", Playbook("enable_encryption")),
             )
         if self.effects:
             self._restart(config.switched(encrypts=True))

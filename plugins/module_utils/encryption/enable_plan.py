@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, Manual, NextStep, Playbook
 from ..errors import InputError, RefusedError
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from .config import EncryptionKey
@@ -86,8 +86,12 @@ def _require_same_keys(servers: Sequence[ServerEncryption]) -> None:
                 f"{server.name}: {' '.join(f'{key.name} ({key.mark[:6]})' for key in server.keys)}"
                 for server in holders
             ),
-            next_step=f"Finish an interrupted rotation with {playbook_command('rotate_encryption_key')}. Otherwise "
-            "compare the files, and move away those that no API server uses",
+            next_step=NextStep(
+                "Finish an interrupted rotation with ",
+                Playbook("rotate_encryption_key"),
+                OR,
+                ". Otherwise compare the files, and move away those that no API server uses",
+            ),
         )
 
 
@@ -100,7 +104,7 @@ def require_modes(servers: Sequence[ServerEncryption], allowed: Sequence[str], s
             f"It is not safe to {step} yet",
             where=", ".join(server.name for server in others),
             found="; ".join(f"the API server on {server.name} {DESCRIPTIONS[server.mode]}" for server in others),
-            next_step=f"Run it again to continue: {playbook_command('enable_encryption')}",
+            next_step=NextStep("Run it again to continue: ", Playbook("enable_encryption")),
         )
 
 
@@ -111,8 +115,9 @@ def require_no_plaintext(stored: Mapping[str, int], examples: Mapping[str, Seque
             "etcd still contains unencrypted Secrets",
             where="etcd",
             found=f"{stored[UNENCRYPTED]}, for example {', '.join(examples.get(UNENCRYPTED, ()))}",
-            next_step="New writes are encrypted. Run it again to rewrite the rest: "
-            + playbook_command("enable_encryption"),
+            next_step=NextStep(
+                "New writes are encrypted. Run it again to rewrite the rest: ", Playbook("enable_encryption")
+            ),
         )
 
 
@@ -138,6 +143,9 @@ def require_inventory(*, enabled: bool, flags: Sequence[str], archived: Sequence
             "Backups would not contain the encryption key, so their Secrets could not be restored",
             where="etcd_backup_pki_paths",
             found=", ".join(archived),
-            next_step=f"Add {config.parent}, and apply it while kube_control_plane_encryption_at_rest is still false: "
-            + playbook_command("site"),
+            next_step=NextStep(
+                Manual(f"Add {config.parent}"),
+                ", and apply it while kube_control_plane_encryption_at_rest is still false: ",
+                Playbook("site"),
+            ),
         )

@@ -14,7 +14,7 @@ import binascii
 import os
 import time
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook
 from ..common.times import format_stamp
 from ..errors import InputError
 from ..host.atomic_write import leftovers
@@ -37,8 +37,12 @@ def read_config(path: str, *, enabling: bool = False) -> EncryptionConfig:
             "The encryption configuration cannot be read",
             where=path,
             found=exc.strerror or type(exc).__name__,
-            next_step="Restore it from another control plane or from a backup. Secrets cannot be read without its "
-            f"keys. If the cluster was created without encryption, run {playbook_command('enable_encryption')}",
+            next_step=NextStep(
+                "Restore it from another control plane or from a backup. Secrets cannot be read without its keys",
+                OR,
+                ". If the cluster was created without encryption, run ",
+                Playbook("enable_encryption"),
+            ),
         ) from None
     except ValueError:
         raise InputError(

@@ -13,7 +13,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.unchecked import mapping
 from ..errors import RefusedError
 from ..host.kubeadm_files import first_container, parse_document
@@ -61,8 +61,14 @@ def _layout_error(where: str) -> RefusedError:
         "The encryption settings cannot be added safely",
         where=where,
         found=f"a layout that kubeadm does not write, or another volume named {VOLUME}",
-        next_step="Regenerate it while kube_control_plane_encryption_at_rest is still false: "
-        + playbook_command("rolling_restart"),
+        next_step=NextStep(
+            "Regenerate it while ",
+            SetVariable("kube_control_plane_encryption_at_rest", False).saying(
+                "kube_control_plane_encryption_at_rest is still false"
+            ),
+            ": ",
+            Playbook("rolling_restart"),
+        ),
     )
 
 

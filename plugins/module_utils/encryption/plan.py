@@ -15,6 +15,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 
+from ..common.next_steps import CONTROLLER, OR, NextStep, Rerun, Shell
 from ..errors import RefusedError
 from .config import EncryptionKey
 
@@ -185,8 +186,12 @@ def require_unused(stored: Mapping[str, int], examples: Sequence[str], new: str)
             where="etcd",
             found=", ".join(f"{count} with {name}" for name, count in sorted(others.items()))
             + f" (for example {', '.join(examples[:MAX_EXAMPLES])})",
-            next_step="Run the same playbook again. Objects of a kind that is no longer in the encryption "
-            "configuration must be rewritten manually: kubectl get KIND -A -o json | kubectl replace -f -",
+            next_step=NextStep(
+                Rerun(),
+                OR,
+                ". Objects of a kind that is no longer in the encryption configuration must be rewritten manually: ",
+                Shell("kubectl get KIND -A -o json | kubectl replace -f -", CONTROLLER),
+            ),
         )
 
 

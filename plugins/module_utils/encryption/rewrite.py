@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 from urllib.parse import quote
 
+from ..common.next_steps import RUN_THIS_AGAIN, NextStep, Rerun
 from ..errors import ApiError, InputError
 from ..kube.https import Response
 
@@ -94,7 +95,9 @@ def _unknown_resource(resource: str) -> InputError:
         f"The API has no resource named {resource}",
         where="the encryption configuration",
         found="an unknown resource",
-        next_step="If no such objects are stored, remove it from the encryption configuration. Then run this again",
+        next_step=NextStep(
+            "If no such objects are stored, remove it from the encryption configuration. Then ", RUN_THIS_AGAIN
+        ),
     )
 
 
@@ -163,5 +166,5 @@ def _rewrite_object(api: RewriteApi, path: str, version: str, counts: RewriteCou
         status=CONFLICT,
         where=path,
         found=f"{MAX_ATTEMPTS} conflicts",
-        next_step="Run the same playbook again. Finished objects are not written again",
+        next_step=NextStep(Rerun(), ". Finished objects are not written again"),
     )

@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ..common.addresses import is_address
-from ..common.commands import playbook_command
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import OR, Manual, NextStep, Playbook, RemoveHost, Rerun, SetVariable, Wait
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
 from ..load_balancer.endpoint_change import EndpointChange
@@ -23,18 +23,23 @@ CHECK = "endpoint"
 REFERENCES_SHOWN = 12
 
 
-def check_machines(facts: EndpointFacts, request: EndpointRequest) -> Iterator[Finding]:
+def check_machines(facts: EndpointFacts) -> Iterator[Finding]:
     """A node that misses the change would be cut off when the previous endpoint is retired."""
-    remove = playbook_command("remove_node", inventory=request.inventory, nodes="NAME")
+    remove = Playbook("remove_node", nodes="NAME")
     for machine in facts.machines:
         if machine.problem:
-            step = f"Make it reachable, or remove it first: {remove}"
+            step = NextStep("Make it reachable", OR, ", or remove it first: ", remove)
             yield fatal(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
         elif machine.is_node and machine.name not in facts.cluster.nodes:
-            step = "Take it out of the inventory, and add it after the endpoint has changed"
+            step = NextStep(
+                RemoveHost(machine.name).saying("Take it out of the inventory"),
+                ", and add it after the endpoint has changed",
+            )
             yield fatal(machine.name, CHECK, "it is not a node of the cluster", step)
     for name in sorted(set(facts.cluster.nodes) - {machine.name for machine in facts.nodes}):
-        yield fatal(name, CHECK, "this node is not in the inventory", f"Add it there, or remove it: {remove}")
+        yield fatal(
+            name, CHECK, "this node is not in the inventory", NextStep("Add it there", OR, ", or remove it: ", remove)
+        )
 
 
 def _unless_resuming(facts: EndpointFacts) -> str:
@@ -55,7 +60,7 @@ def check_health(facts: EndpointFacts) -> Iterator[Finding]:
             yield fatal(machine.name, CHECK, found, "Copy the file from another control plane")
 
 
-def check_kubeconfigs(facts: EndpointFacts, request: EndpointRequest, restarted: Sequence[str]) -> Iterator[Finding]:
+def check_kubeconfigs(facts: EndpointFacts, restarted: Sequence[str]) -> Iterator[Finding]:
     for machine in facts.nodes:
         for name, server in machine.kubeconfigs.items():
             if not server:
@@ -66,8 +71,8 @@ def check_kubeconfigs(facts: EndpointFacts, request: EndpointRequest, restarted:
                 yield fatal(machine.name, CHECK, f"/etc/kubernetes/{name} connects to {server}", step)
         if machine.name in restarted and machine.kubelet_outdated:
             found = f"restarting its kubelet would apply other changes without a drain: {machine.kubelet_outdated}"
-            restart = playbook_command("rolling_restart", inventory=request.inventory)
-            step = f"Apply them first, with the old endpoint in the inventory: {restart}"
+            restart = Playbook("rolling_restart")
+            step = NextStep("Apply them first, ", Manual("with the old endpoint in the inventory"), ": ", restart)
             yield Finding(machine.name, "kubelet", _unless_resuming(facts), found, step)
 
 
@@ -78,7 +83,7 @@ def check_target(change: EndpointChange) -> Iterator[Finding]:
         yield fatal("", CHECK, found, "Choose an address in the cluster's primary IP family")
     if target.vrid and target.vrid == previous.vrid and target.vip != previous.vip:
         found = f"the old and the new VIP would both have the VRRP router ID {target.vrid}"
-        yield fatal("", CHECK, found, "Set kube_lb_vrid to an unused ID")
+        yield fatal("", CHECK, found, NextStep(SetVariable("kube_lb_vrid"), " to an unused ID"))
     if (port := split_endpoint(target.server)[1]) != str(target.port):
         found = f"kube_control_plane_endpoint uses port {port}, but kube_api_port is {target.port}"
         yield fatal("", CHECK, found, "Omit the port from the endpoint, or set both to the same port")
@@ -98,7 +103,7 @@ def check_routes(facts: EndpointFacts) -> Iterator[Finding]:
 def _overridable(request: EndpointRequest, check: str, found: str, step: str) -> Finding:
     if request.force:
         return warning("", check, found, step)
-    return fatal("", check, found, f"{step}. To retire it anyway, add -e endpoint_force=true")
+    return fatal("", check, found, NextStep(step, OR, ". To retire it anyway, add ", Rerun(endpoint_force=True)))
 
 
 def check_references(facts: EndpointFacts, request: EndpointRequest, change: EndpointChange) -> Iterator[Finding]:
@@ -107,7 +112,7 @@ def check_references(facts: EndpointFacts, request: EndpointRequest, change: End
     for machine in facts.nodes:
         for name, addresses in machine.resolved.items():
             if old in addresses and old != new:
-                step = f"Point {name} to {new}, and wait until its TTL has passed"
+                step = NextStep(Manual(f"Point {name} to {new}"), ", and ", Wait("its TTL has passed"))
                 yield fatal(machine.name, CHECK, f"it still resolves {name} to {old}", step)
     for reference in facts.references[:REFERENCES_SHOWN]:
         yield _overridable(request, "reference", f"{reference} has the old endpoint", "Update it")

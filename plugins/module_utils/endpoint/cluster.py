@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any
 
+from ..common.next_steps import OR, THEN_RERUN, NextStep
 from ..common.unchecked import mapping
 from ..core_addons.plan import CONFIG_MAPS, KUBE_PROXY, WORKLOADS
 from ..core_addons.rollout import STRATEGIC, wait_for_rollout
@@ -168,6 +169,10 @@ class ClusterEndpoint:
                 "A rollout with the new endpoint has stalled. Both endpoints still work",
                 where=_name(path),
                 found=stalled,
-                next_step="Check the logs of its pods, then run the same playbook again. To roll back, first "
-                "restore the old endpoint in the inventory",
+                next_step=NextStep(
+                    "Check the logs of its pods, ",
+                    THEN_RERUN,
+                    OR,
+                    ". To roll back, first restore the old endpoint in the inventory",
+                ),
             )

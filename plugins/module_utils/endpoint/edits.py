@@ -9,7 +9,7 @@ import json
 import re
 from collections.abc import Iterable, Sequence
 
-from ..common.commands import playbook_command
+from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.unchecked import mapping
 from ..common.x509 import comparable_name
 from ..errors import RefusedError
@@ -51,7 +51,9 @@ def with_endpoint(text: str, server: str, names: Sequence[str]) -> str:
             "The endpoint cannot be stored safely",
             where=STORED,
             found="a layout that kubeadm does not write",
-            next_step=f"Regenerate it with the old endpoint in the inventory: {playbook_command('rolling_restart')}",
+            next_step=NextStep(
+                "Regenerate it ", Manual("with the old endpoint in the inventory"), ": ", Playbook("rolling_restart")
+            ),
         )
     return edited
 

@@ -64,7 +64,6 @@ class EndpointRequest:
     certificate_names: Sequence[str] = ()
     provider: str = ""
     uses_proxy: bool = False
-    inventory: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ from typing import Any
 from ..certificates.read import NoCertificateError, handshake
 from ..common import paths, x509
 from ..common.http_client import Connection, answered, client_context
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Shell
 from ..common.polling import Clock, wait
 from ..common.timeouts import scaled
 from ..common.urls import split_endpoint
@@ -126,7 +127,7 @@ class EndpointHost:
                 "The API server did not get a certificate with the new names",
                 where=f"{KUBERNETES}/pki/apiserver.crt",
                 found=problem,
-                next_step="Check the API server's log, then run the same playbook again",
+                next_step=NextStep("Check the API server's log, ", THEN_RERUN),
             )
         return True
 
@@ -137,8 +138,12 @@ class EndpointHost:
                     "This node cannot use the new endpoint, so no node was switched to it",
                     where=server,
                     found=problem,
-                    next_step="Check the load balancers, the firewalls and DNS, then run the same playbook again. To "
-                    "roll back, first restore the old endpoint in the inventory",
+                    next_step=NextStep(
+                        "Check the load balancers, the firewalls and DNS, ",
+                        THEN_RERUN,
+                        OR,
+                        ". To roll back, first restore the old endpoint in the inventory",
+                    ),
                 )
 
     def _set_server(self, name: str, server: str) -> bool:
@@ -168,7 +173,9 @@ class EndpointHost:
                 f"The kubelet did not work with the new endpoint, and was returned to {previous}",
                 where=server,
                 found=f"{problem}\n{log}",
-                next_step="Fix the problem in its log (journalctl -u kubelet), then run the same playbook again",
+                next_step=NextStep(
+                    Manual("Fix the problem in its log"), " (", Shell("journalctl -u kubelet"), "), ", THEN_RERUN
+                ),
             )
         os.unlink(self._host.real(RESTART_DUE))
         return True

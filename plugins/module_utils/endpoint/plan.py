@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
 from ..common.x509 import comparable_name
@@ -50,10 +50,16 @@ def choose_change(facts: EndpointFacts, target: Endpoint) -> EndpointChange | No
     return None
 
 
-def _third_endpoint(recorded: EndpointChange, request: EndpointRequest) -> Finding:
+def _third_endpoint(recorded: EndpointChange) -> Finding:
     found = f"the change from {_shown(recorded.previous)} to {_shown(recorded.target)} is not finished"
-    retire = playbook_command("change_endpoint", inventory=request.inventory, endpoint_retire=True)
-    step = f"Set the inventory to {_shown(recorded.target)}, run this playbook, and finish with: {retire}"
+    retire = Playbook("change_endpoint", endpoint_retire=True)
+    step = NextStep(
+        Manual(f"Set the inventory to {_shown(recorded.target)}"),
+        ", ",
+        Playbook("change_endpoint").saying("run this playbook"),
+        ", and finish with: ",
+        retire,
+    )
     return fatal("", checks.CHECK, found, step)
 
 
@@ -160,14 +166,14 @@ def _plan_switch(work: _Work) -> OperationPlan:
         return OperationPlan(lines=[f"The cluster already uses {_shown(change.target)}."])
     findings = [
         *checks.check_health(facts),
-        *checks.check_kubeconfigs(facts, request, work.kubelets),
+        *checks.check_kubeconfigs(facts, work.kubelets),
         *checks.check_target(change),
         *checks.check_routes(facts),
     ]
-    retire = playbook_command("change_endpoint", inventory=request.inventory, endpoint_retire=True)
+    retire = Playbook("change_endpoint", endpoint_retire=True)
     summary = [f"The cluster now uses {_shown(change.target)}."]
     if work.retired:
-        summary += [f"{_shown(change.previous)} still works. When no client needs it: {retire}"]
+        summary += [NextStep(f"{_shown(change.previous)} still works. When no client needs it: ", retire)]
     if request.provider not in NETWORKS:
         summary += ["The pod network is not managed by this collection. If it has the endpoint, update it yourself."]
     is_done = change.stage == SWITCHED and not steps
@@ -227,16 +233,16 @@ def _is_switched(work: _Work) -> bool:
 
 def plan_endpoint(facts: EndpointFacts, request: EndpointRequest) -> OperationPlan:
     """The names of the plan's groups lack PREFIX."""
-    if findings := list(checks.check_machines(facts, request)):
+    if findings := list(checks.check_machines(facts)):
         return OperationPlan(findings)
     change = choose_change(facts, request.target)
     if change is None:
-        return OperationPlan([_third_endpoint(one, request) for one in filter(None, [facts.recorded])])
+        return OperationPlan([_third_endpoint(one) for one in filter(None, [facts.recorded])])
     work = _Work(facts, request, change)
     if change.stage == RETIRING or (request.retire and _is_switched(work)):
         return _plan_retirement(work)
     plan = _plan_switch(work)
     if request.retire and plan.groups:
-        step = f"Switch to it first: {playbook_command('change_endpoint', inventory=request.inventory)}"
+        step = NextStep("Switch to it first: ", Playbook("change_endpoint"))
         return OperationPlan([fatal("", checks.CHECK, f"the cluster does not use {_shown(change.target)} yet", step)])
     return plan

@@ -13,6 +13,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..common.next_steps import OR, NextStep, Shell
 from ..common.urls import is_base_url
 from ..errors import InputError, RefusedError
 from .client import JsonResponse
@@ -143,7 +144,12 @@ def _require_own_bootstrap(request: BootstrapRequest, file_text: str | None) -> 
             "This host has etcd data that does not come from an interrupted bootstrap",
             where="/var/lib/etcd",
             found="data, but no file with the initial members",
-            next_step="If the host belongs to this cluster, run systemctl start etcd. Otherwise move the data aside",
+            next_step=NextStep(
+                "If the host belongs to this cluster, run ",
+                Shell("systemctl start etcd"),
+                OR,
+                ". Otherwise move the data aside",
+            ),
         )
     _require_no_join(file_text)
     raise RefusedError(

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import ApiError, CommandError, UnreachableError
 from .bootstrap_plan import BootstrapFacts, BootstrapPlan, BootstrapRequest, ListedMember, parse_members, plan_bootstrap
 from .member_probe import Connect
@@ -104,7 +105,7 @@ class BootstrapRunner:
             f'The new etcd member "{self.request.name}" did not become healthy',
             where=", ".join(self.endpoints),
             found=f"{self._describe_wait(listed)}; {failure or 'last log lines: ' + self.host.log()}",
-            next_step="Fix the cause shown in the log, then run the same playbook again to continue",
+            next_step=NextStep("Fix the cause shown in the log, ", THEN_RERUN, " to continue"),
         )
 
     def _describe_wait(self, listed: tuple[ListedMember, ...] | None) -> str:

@@ -19,6 +19,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..common.http_client import Connection, answered, client_context, present
+from ..common.next_steps import NextStep, Shell
 from ..errors import ApiError, InputError, UnreachableError
 
 # URL, body, timeout in seconds -> HTTP status, body. Raises OSError when there is no response.
@@ -102,7 +103,11 @@ class EtcdApi:
                 "etcd does not answer",
                 where=self.endpoint,
                 found=str(exc) or type(exc).__name__,
-                next_step="Check etcd on that host: journalctl -u kubelet, /var/log/pods, and its static pod manifest",
+                next_step=NextStep(
+                    "Check etcd on that host: ",
+                    Shell("journalctl -u kubelet"),
+                    ", /var/log/pods, and its static pod manifest",
+                ),
             ) from exc
         response = _parse(raw)
         if status != 200 or response is None:

@@ -8,23 +8,23 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, Manual, NextStep, Playbook, Wait, step_entries
 from .hashes import DataHashes
 from .member_probe import MemberProbe
 from .quorum import LAG_LIMIT, Cluster, Member, quorum
 
 # Fraction of the database quota. At the quota, etcd raises NOSPACE and stops accepting writes.
 QUOTA_WARNING = 0.8
-SITE = playbook_command("site")
-FREE_SPACE = playbook_command("free_etcd_space")
+SITE = Playbook("site")
+FREE_SPACE = Playbook("free_etcd_space")
 # etcd raises CORRUPT under this member ID when no majority agrees on the data, so it cannot tell which member is
 # corrupt.
 WHOLE_CLUSTER = "0"
 ALARM_STEPS = {
-    "NOSPACE": f"Run {FREE_SPACE}: it compacts, defragments and clears the alarm",
+    "NOSPACE": NextStep("Run ", FREE_SPACE, ": it compacts, defragments and clears the alarm"),
     "CORRUPT": "Change nothing else. Use the etcd_info module to find the member whose hash differs, and replace it",
 }
-ORPHAN_STEP = f"Run {SITE}: it completes the join or removes the member"
+ORPHAN_STEP = NextStep("Run ", SITE, ": it completes the join or removes the member")
 
 
 @dataclass(frozen=True)
@@ -36,9 +36,9 @@ class EtcdFinding:
     found: str
     next_step: str
 
-    def result(self) -> dict[str, str]:
+    def result(self) -> dict[str, object]:
         """The finding as modules return it."""
-        return {"level": self.level, "member": self.member, "found": self.found, "next_step": self.next_step}
+        return {"level": self.level, "member": self.member, "found": self.found, **step_entries(self.next_step)}
 
 
 def all_findings(
@@ -49,7 +49,9 @@ def all_findings(
     if not cluster.has_quorum:
         healthy, voters = cluster.healthy(), len(cluster.voters)
         text = f"quorum is lost: {healthy} of {voters} voters are healthy, {quorum(voters)} are needed"
-        step = f"Start the missing members. If they are permanently lost, run {playbook_command('recover_quorum')}"
+        step = NextStep(
+            "Start the missing members", OR, ". If they are permanently lost, run ", Playbook("recover_quorum")
+        )
         found.insert(0, EtcdFinding("fatal", "", text, step))
     versions = sorted({member.version for member in cluster.members if member.version})
     if len(versions) > 1:
@@ -89,11 +91,16 @@ def stray_alarm_findings(alarms: Iterable[tuple[str, str]]) -> tuple[EtcdFinding
 
 def _stray_step(identity: str) -> str:
     if identity != WHOLE_CLUSTER:
-        return f"Run {FREE_SPACE}: it clears the alarm"
-    restore = playbook_command("restore_etcd", snapshot="PATH")
-    return (
-        "Change nothing else. Compare the members' data with the etcd_info module. If it is identical, run "
-        f"{FREE_SPACE}. Otherwise restore a snapshot: {restore}"
+        return NextStep("Run ", FREE_SPACE, ": it clears the alarm")
+    restore = Playbook("restore_etcd", snapshot="PATH")
+    return NextStep(
+        "Change nothing else. ",
+        Manual("Compare the members' data with the etcd_info module"),
+        ". If it is identical, run ",
+        FREE_SPACE,
+        OR,
+        ". Otherwise restore a snapshot: ",
+        restore,
     )
 
 
@@ -113,18 +120,23 @@ def _member_findings(member: Member, probe: MemberProbe, newest: int) -> list[Et
             (True, "fatal", f"has an active {alarm} alarm", ALARM_STEPS.get(alarm, "Check etcd's log"))
             for alarm in member.alarms
         ),
-        (lag > LAG_LIMIT, "fatal", f"is {lag} log entries behind", "Wait, then check its disk and its network"),
+        (
+            lag > LAG_LIMIT,
+            "fatal",
+            f"is {lag} log entries behind",
+            NextStep(Wait(), OR, ", then check its disk and its network"),
+        ),
         (
             member.learner and member.started,
             "warning",
             "is a learner and does not vote",
-            f"Wait for it to be promoted. If its join is no longer running, run {SITE}",
+            NextStep(Wait().saying("Wait for it to be promoted"), OR, ". If its join is no longer running, run ", SITE),
         ),
         (
             quota > 0 and size > quota * QUOTA_WARNING,
             "warning",
             f"uses {size >> 20} MiB of {quota >> 20} MiB",
-            f"Run {FREE_SPACE}, or raise the quota",
+            NextStep("Run ", FREE_SPACE, OR, ", or raise the quota"),
         ),
     )
     return [EtcdFinding(level, name, text, step) for wrong, level, text, step in checks if wrong]

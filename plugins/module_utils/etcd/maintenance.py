@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, RUN_THIS_AGAIN, NextStep, Shell
 from ..errors import ApiError, InputError, RefusedError, UnreachableError
 from .client import revision
 from .database_usage import (
@@ -44,9 +45,11 @@ from .quorum import Member
 IsCompacted = Callable[[int], bool]
 # etcd updates the size in use only on the second write after a compaction, or later if a read still holds old pages.
 MAX_RECOUNTS = 5
-NEXT_STEP = "Fix the problems listed above (the etcd_info module suggests how), then run this again"
+NEXT_STEP = NextStep("Fix the problems listed above (the etcd_info module suggests how), then ", RUN_THIS_AGAIN)
 # Both etcd and the API server allow deletions while NOSPACE is active.
-DELETE_OBJECTS = f"Delete objects, for example with kubectl delete events -A --all, then run {FREE_SPACE}"
+DELETE_OBJECTS = NextStep(
+    "Delete objects, for example with ", Shell("kubectl delete events -A --all", CONTROLLER), ", then run ", FREE_SPACE
+)
 
 
 @dataclass(frozen=True)

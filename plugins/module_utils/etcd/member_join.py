@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ..common.next_steps import RUN_THIS_AGAIN, THEN_RERUN, NextStep, Rerun, Shell, Wait
 from ..errors import ApiError, KubeadmError, RefusedError, UnreachableError
 from . import operations as changes
 from .health import Sample
@@ -83,7 +84,9 @@ class _JoinRun:
             found=f"locked by {holder.kind} on {holder.host}"
             if holder
             else "a lock that is repeatedly taken and released",
-            next_step="Wait for the operation on the other host to finish, then run this again",
+            next_step=NextStep(
+                Wait().saying("Wait for the operation on the other host to finish"), ", then ", RUN_THIS_AGAIN
+            ),
         )
 
     def execute(self, plan: MembershipPlan) -> None:
@@ -110,7 +113,7 @@ class _JoinRun:
                 f'The join of "{self.request.name}" has lost its lock',
                 where="etcd",
                 found=f"this process or etcd was stalled for more than {self.runner.timeouts.orphan:g} s",
-                next_step="Run the same playbook again to continue",
+                next_step=NextStep(Rerun(), " to continue"),
             )
 
     def remove(self, step: RemoveMember, deadline: float) -> None:
@@ -157,7 +160,7 @@ class _JoinRun:
                 f'The member "{self.request.name}" was removed while joining',
                 where=", ".join(self.request.peer_urls),
                 found="it is no longer a member",
-                next_step="Find out who removed it, then run the same playbook again",
+                next_step=NextStep("Find out who removed it, ", THEN_RERUN),
             )
         return sample, own
 
@@ -205,7 +208,9 @@ class _JoinRun:
             where=", ".join(own.peer_urls),
             found=f"{reason} (after {self.runner.timeouts.wait:g} s); {consequence} "
             f"({_voters_text(self.runner.last_sample.cluster)})",
-            next_step="Check its disk, its network and its log (journalctl -u etcd), then run the same playbook again",
+            next_step=NextStep(
+                "Check its disk, its network and its log (", Shell("journalctl -u etcd"), "), ", THEN_RERUN
+            ),
         )
 
 

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeVar
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import ApiError, RefusedError, UnreachableError
 from .client import EtcdApi
 from .health import Sample
@@ -162,7 +163,7 @@ def refused_error(plan: MembershipPlan) -> RefusedError:
         "It is not safe to make this etcd membership change now",
         where="etcd",
         found=f"{'; '.join(plan.reasons)} ({quorum_summary(plan.current)})",
-        next_step="Fix the problems listed above, then run the same playbook again",
+        next_step=NextStep("Fix the problems listed above, ", THEN_RERUN),
     )
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import RefusedError
 from .client import to_int
 from .control_plane_check import ControlPlane, check_take_down
@@ -110,5 +111,5 @@ def wait_until_allowed(
         f"It is not safe to {request.action.replace('_', ' ')} {request.name} now",
         where="etcd",
         found=f"{'; '.join(reasons)} ({quorum_summary(sample.cluster)})",
-        next_step="Fix the problems listed above, then run the same playbook again",
+        next_step=NextStep("Fix the problems listed above, ", THEN_RERUN),
     )

@@ -9,6 +9,7 @@ import os
 import socket
 from urllib.parse import urlsplit
 
+from ..common.next_steps import NextStep, Shell
 from ..errors import CommandError, InputError
 from ..host.atomic_write import write_file
 from ..host.host import Host
@@ -73,7 +74,7 @@ class EtcdService:
                 f"{self._unit} could not be started",
                 where="systemctl start",
                 found=result.text,
-                next_step=f"Run systemctl status {self._unit}",
+                next_step=NextStep("Run ", Shell(f"systemctl status {self._unit}")),
             )
 
     def failure(self) -> str:
@@ -100,7 +101,7 @@ class EtcdService:
                 f"{self._unit} could not be stopped",
                 where="systemctl stop",
                 found=result.text,
-                next_step=f"Run systemctl status {self._unit}",
+                next_step=NextStep("Run ", Shell(f"systemctl status {self._unit}")),
             )
         if self.has_data():
             os.rename(self._host.real(self._data), self._host.real(f"{self._data}-removed-{member}"))

@@ -12,15 +12,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import NextStep, Playbook
 from .client import JsonResponse, member_id
 from .cluster_status import EtcdStatus
 
-NEXT_STEP = (
-    "Change nothing else. Find the cluster that has your data, stop etcd and the API server on every host of the "
-    f"other one, then replace each of these hosts: {playbook_command('replace_node', nodes='HOST')}. "
-    "The commands are in docs/troubleshooting.md#split-brain"
+NEXT_STEP = NextStep(
+    "Change nothing else. Find the cluster that has your data, stop etcd and the API server on every "
+    "host of the other one, then replace each of these hosts: ",
+    Playbook("replace_node", nodes="HOST"),
+    ". The commands are in docs/troubleshooting.md#split-brain",
 )
 
 

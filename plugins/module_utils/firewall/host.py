@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
+from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable
 from ..errors import CommandError
 from ..host.atomic_write import write_file
 from ..host.host import Host
@@ -61,6 +62,12 @@ def apply_plan(host: Host, plan: FirewallPlan) -> None:
                 "The firewall rejected a rule",
                 where=" ".join(command),
                 found=answer.text[-500:],
-                next_step="Fix the cause, then run the same playbook again. Alternatively, set kube_host_firewall to "
-                "ignore and open the ports yourself",
+                next_step=NextStep(
+                    "Fix the cause, ",
+                    THEN_RERUN,
+                    OR,
+                    ". Alternatively, ",
+                    SetVariable("kube_host_firewall", "ignore"),
+                    " and open the ports yourself",
+                ),
             )

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.kubelet_labels import updated_flags
+from ..common.next_steps import OR, THEN_RERUN, NextStep
 from ..errors import InputError, RefusedError
 from . import receipts
 from .boot_swap import without_swap_units
@@ -204,7 +205,9 @@ def _missing_packages(host: Host, names: list[str], *, check_mode: bool) -> tupl
             "Required packages are not installed",
             where="/var/lib/dpkg or the RPM database",
             found=f"missing: {', '.join(missing)}",
-            next_step="Install them, or fix what prevents their installation, then run the same playbook again",
+            next_step=NextStep(
+                NextStep("Install them", OR, ", or fix what prevents their installation"), ", ", THEN_RERUN
+            ),
         )
     return missing
 

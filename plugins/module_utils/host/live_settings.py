@@ -10,6 +10,7 @@ import re
 import socket
 from dataclasses import dataclass
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError, InputError, RefusedError
 from .facts import parse_swaps
 from .file_specs import FileSpec
@@ -148,7 +149,7 @@ def apply_settings(host: Host, settings: list[LiveSetting]) -> None:
             socket.sethostname(setting.new)
         elif setting.kind == "swap":
             what = f"Swap on {setting.old} could not be turned off"
-            _run_or_fail(host, ["swapoff", "-a"], 600, what, "Free some memory, then run the same playbook again")
+            _run_or_fail(host, ["swapoff", "-a"], 600, what, NextStep("Free some memory, ", THEN_RERUN))
 
 
 def _run_or_fail(host: Host, argv: list[str], timeout: float, what: str, next_step: str) -> None:

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from ..common import polling
+from ..common.next_steps import NextStep, Rerun, Shell
 from ..errors import RefusedError
 
 LOCK = "/run/quorum-kubeadm/operation.lock"
@@ -37,7 +38,9 @@ def operation(seconds: float, path: str = LOCK) -> Iterator[int]:
                 "Another quorum.kubeadm operation is still running on this host",
                 where=path,
                 found=f"it did not finish within {seconds:.0f} s",
-                next_step="Check it with `ps -ef | grep kubeadm`, and run the same playbook again when it has finished",
+                next_step=NextStep(
+                    "Check it with ", Shell("ps -ef | grep kubeadm"), ", and ", Rerun(), " when it has finished"
+                ),
             )
         yield descriptor
     finally:

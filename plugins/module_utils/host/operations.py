@@ -8,11 +8,11 @@ The run lock, the check before each plan, verify, reset and docs/unfinished.md a
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from ..common import paths
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, Shell, Wait, alternatives_of
 from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
 from ..load_balancer.endpoint_change import RETIRING, SWITCHED, SWITCHING
 from .file_cache import json_object
@@ -62,6 +62,7 @@ class Operation:
     resumed_by: tuple[str, ...]
     # The options of that playbook. NODE stands for the host that has the record.
     options: Mapping[str, object] = field(default_factory=dict)
+    # What follows the command: plain advice, or a NextStep with the alternatives to it.
     advice: str = ""
     # The host ends the operation without a playbook, so the advice is the only next step.
     ends_itself: bool = False
@@ -86,15 +87,17 @@ class Operation:
             return False
         return self.permits is None or playbook in (*REPAIRS, *self.permits)
 
-    def command(self, host: str = "NODE", inventory: Sequence[str] = ()) -> str:
+    def command(self, host: str = "NODE") -> Playbook:
         options = {name: host if value == "NODE" else value for name, value in self.options.items()}
-        return playbook_command(self.resumed_by[0], inventory=inventory, **options)
+        return Playbook(self.resumed_by[0], **options)
 
-    def resume_step(self, host: str = "NODE", inventory: Sequence[str] = ()) -> str:
+    def resume_step(self, host: str = "NODE") -> str:
         if self.ends_itself:
             return self.advice
-        step = f"Resume it: {self.command(host, inventory)}"
-        return f"{step}. {self.advice}" if self.advice else step
+        step = NextStep("Resume it: ", self.command(host))
+        if alternatives_of(self.advice):
+            return NextStep(step, OR, ". ", self.advice)
+        return NextStep(step, ". ", self.advice) if self.advice else step
 
 
 def _marker(name: str, title: str, resumed_by: tuple[str, ...], stages: tuple[str, ...], advice: str = "") -> Operation:
@@ -116,7 +119,15 @@ CA_ROTATION = Operation(
     "a CA rotation",
     paths.CA_ROTATION,
     ("rotate_ca",),
-    advice="Add -e rotate_drop=true to finish it, or -e rotate_rollback=true to roll it back",
+    advice=NextStep(
+        "Add ",
+        Playbook("rotate_ca", rotate_drop=True).saying("-e rotate_drop=true"),
+        " to finish it",
+        OR,
+        ", or ",
+        Playbook("rotate_ca", rotate_rollback=True).saying("-e rotate_rollback=true"),
+        " to roll it back",
+    ),
     permits=("reboot", "shutdown"),
     config_map="quorum-kubeadm-ca-rotation",
     stale_if=f"no host has {paths.CA_ROTATION}",
@@ -126,7 +137,7 @@ ADOPTION = Operation(
     "an adoption or its rollback",
     paths.UNFINISHED_ADOPTION,
     ("adopt",),
-    advice="To roll back, add -e adopt_rollback=true",
+    advice=Playbook("adopt", adopt_rollback=True).saying("To roll back, add -e adopt_rollback=true"),
     permits=("renew_certificates",),
     refuses=("remove_node",),
     stale_if="adopt has finished on this node",
@@ -149,7 +160,7 @@ RESTARTS = {
         "an update of the static pods",
         ("rolling_restart", "upgrade"),
         ("upgrade",),
-        "If upgrade was interrupted, run that instead",
+        Playbook("upgrade").saying("If upgrade was interrupted, run that instead"),
     ),
     "renew": _marker("renewal", "a certificate renewal", ("renew_certificates",), ("renew",)),
     "rotate_ca": _marker("ca-restart", "a restart for a CA rotation", ("rotate_ca",), ("rotate_ca",)),
@@ -184,7 +195,7 @@ OPERATIONS = (
         "a join",
         (*JOINS, "renew_certificates"),
         ("init", "join", UNKNOWN),
-        "If renew_certificates was interrupted, run that instead",
+        Playbook("renew_certificates").saying("If renew_certificates was interrupted, run that instead"),
     ),
     *RESTARTS.values(),
     Operation(
@@ -234,7 +245,13 @@ OPERATIONS = (
         "a drill",
         paths.DRILL_RECORD,
         ("drill",),
-        advice="The machine recovers automatically. To recover now, run systemctl start quorum-kubeadm-drill there",
+        advice=NextStep(
+            Wait().saying("The machine recovers automatically"),
+            OR,
+            ". To recover now, run ",
+            Shell("systemctl start quorum-kubeadm-drill"),
+            " there",
+        ),
         ends_itself=True,
     ),
 )

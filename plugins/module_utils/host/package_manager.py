@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Sequence
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep, Wait
 from ..errors import CommandError
 from .host import Host, Result
 
@@ -16,7 +17,7 @@ from .host import Host, Result
 LOCK_SECONDS, LOCK_PAUSE = 900.0, 5.0
 # Messages of apt-get and dnf while another process, such as unattended-upgrades, holds the lock.
 BUSY_MESSAGES = ("Could not get lock", "is another process using it", "Waiting for process")
-WAIT_STEP = "Wait until the process that holds the lock has finished, then run the same playbook again"
+WAIT_STEP = NextStep(Wait("the process that holds the lock has finished"), ", ", THEN_RERUN)
 REFRESH_SECONDS, INSTALL_SECONDS = 300.0, 900.0
 # How much of each stream an error message quotes.
 LINES, CHARACTERS = 12, 1500

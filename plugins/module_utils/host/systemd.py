@@ -13,6 +13,7 @@ from types import MappingProxyType
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import NextStep, Shell
 from ..common.timeouts import scaled
 from ..errors import CommandError, InputError
 from .host import Host
@@ -264,4 +265,9 @@ def _failure(host: Host, what: str, names: list[str], output: str) -> CommandErr
         part for part in (states, output, f"its log ends with:\n{log.strip()}" if log.strip() else "") if part
     )
     first = bad[0] if bad else "UNIT"
-    return CommandError(what, where=", ".join(bad), found=found, next_step=f"Check `journalctl -u {first}` on the host")
+    return CommandError(
+        what,
+        where=", ".join(bad),
+        found=found,
+        next_step=NextStep("Check ", Shell(f"journalctl -u {first}"), " on the host"),
+    )

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..errors import RefusedError
@@ -30,8 +31,8 @@ class Unfinished:
         stages = [] if self.operation.stages else sorted(set(self.stages.values()) - {""})
         return f"{text}, in stage {', '.join(stages)}" if stages else text
 
-    def resume_step(self, inventory: Sequence[str]) -> str:
-        return self.operation.resume_step(next(iter(self.stages)), inventory)
+    def resume_step(self) -> str:
+        return self.operation.resume_step(next(iter(self.stages)))
 
     def refuses(self, playbook: str, targets: Collection[str]) -> bool:
         if self.operation.config_map or self.operation.allows(playbook):
@@ -57,9 +58,7 @@ def _refusal(playbook: str, where: str, found: str, next_step: str) -> RefusedEr
     return RefusedError(what, where=where, found=found, next_step=next_step)
 
 
-def require_permitted(
-    playbook: str, unfinished: Sequence[Unfinished], targets: Collection[str] = (), inventory: Sequence[str] = ()
-) -> None:
+def require_permitted(playbook: str, unfinished: Sequence[Unfinished], targets: Collection[str] = ()) -> None:
     """Raise for the first operation that refuses this playbook. targets: the hosts that the playbook acts on."""
     for entry in unfinished:
         operation = entry.operation
@@ -67,26 +66,28 @@ def require_permitted(
         if playbook in operation.resumed_by:
             return
         if entry.refuses(playbook, targets):
-            step = f"{entry.resume_step(inventory)}. If {operation.stale_if}, the file is stale, and you can delete it"
+            step = NextStep(
+                entry.resume_step(), OR, f". If {operation.stale_if}, the file is stale, and you can delete it"
+            )
             raise _refusal(playbook, f"{operation.path} on {names(list(entry.stages))}", entry.found, step)
 
 
 def config_map_refusal(playbook: str, operation: Operation, config_map: Mapping[str, Any]) -> RefusedError:
     data = mapping(config_map.get("data"))
     started, stage = data.get("started", "an unknown time"), data.get("stage", "unknown")
-    delete = f"kubectl -n kube-system delete configmap {operation.config_map}"
+    delete = Shell(f"kubectl -n kube-system delete configmap {operation.config_map}", CONTROLLER)
     return _refusal(
         playbook,
         f"ConfigMap kube-system/{operation.config_map}",
         f"{operation.title} started at {started}, stage {stage}",
-        f"{operation.resume_step()}. If {operation.stale_if}, the ConfigMap is stale: {delete}",
+        NextStep(operation.resume_step(), OR, f". If {operation.stale_if}, the ConfigMap is stale: ", delete),
     )
 
 
-def warning_rows(playbook: str, unfinished: Sequence[Unfinished], inventory: Sequence[str] = ()) -> list[Row]:
+def warning_rows(playbook: str, unfinished: Sequence[Unfinished]) -> list[Row]:
     """The rows for verify. A playbook that imports verify may not have deleted its own record yet."""
     return [
-        Row(CHECK, names(list(entry.stages)), "warn", entry.found, entry.resume_step(inventory))
+        Row(CHECK, names(list(entry.stages)), "warn", entry.found, entry.resume_step())
         for entry in unfinished
         if playbook not in entry.operation.resumed_by
     ]

@@ -7,9 +7,13 @@ from __future__ import annotations
 
 import re
 
+from ..common.next_steps import RUN_THIS_AGAIN, NextStep
+
 # These match ValidatingAdmissionPolicy, webhooks, Pod Security and ResourceQuota, whose status codes vary.
 _DENIAL = re.compile(r"denied request|denied the request|violates PodSecurity|(?:exceeded|failed) quota")
-NEXT_STEP = "An admission policy denies this request. Exempt the object from the policy, then run this again"
+NEXT_STEP = NextStep(
+    "An admission policy denies this request. Exempt the object from the policy, then ", RUN_THIS_AGAIN
+)
 
 
 def is_denial(message: str) -> bool:

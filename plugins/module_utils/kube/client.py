@@ -17,7 +17,7 @@ from email.utils import parsedate_to_datetime
 from typing import Any, Protocol
 from urllib.parse import quote, urlencode, urlsplit
 
-from ..common.next_steps import NextStep, Playbook
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, SetVariable
 from ..errors import ApiError, InputError, UnreachableError
 from . import admission, json_text
 from .discovery import Discovery, Resource
@@ -47,7 +47,7 @@ _NEXT = {
     401: "The client certificate or token has expired or belongs to another cluster. Copy "
     "/etc/kubernetes/admin.conf from a control plane again",
     403: "This kubeconfig's user does not have the permission. Use the admin.conf of a control plane",
-    409: "The object was changed at the same time by something else. Run this again",
+    409: NextStep("The object was changed at the same time by something else. ", Rerun().saying("Run this again")),
 }
 _NEXT_TRANSIENT = "Check the API server on that host (/readyz?verbose and its log), its etcd and its webhooks"
 
@@ -244,9 +244,12 @@ class KubeApi:
         elif any(failure.reason == WITHOUT_ETCD for failure in self._failures.values()):
             advice = NextStep("The kubeconfig is not the cause. Find out why etcd is down: ", Playbook("verify"))
         else:
-            advice = (
-                "Check that an API server is running and can be reached from here. If this machine cannot reach it, "
-                "set kube_api_via to a host that can"
+            advice = NextStep(
+                "Check that an API server is running and can be reached from here",
+                OR,
+                ". If this machine cannot reach it, ",
+                SetVariable("kube_api_via"),
+                " to a host that can",
             )
         where = ", ".join(self._failures)
         return UnreachableError("No API endpoint answered", where=where, found=found, next_step=advice)

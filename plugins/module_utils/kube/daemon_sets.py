@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Shell
 from ..common.polling import Clock, attempts
 from ..common.times import format_time
 from ..errors import RefusedError
@@ -160,6 +161,15 @@ class DaemonSetWait:
             f"{self._node} stays cordoned, because its DaemonSet pods did not recover within {seconds:g} s",
             where=f"node {self._node}",
             found="; ".join(f"{name} {problem}" for name, problem in sorted(problems.items())),
-            next_step=f"Find the cause with `{inspect}`, fix it, then run the same playbook again. To continue without "
-            f"these pods, first run: kubectl annotate node {self._node} {ANNOTATION}-",
+            next_step=NextStep(
+                "Find the cause with ",
+                Shell(f"{inspect}", CONTROLLER),
+                ", ",
+                Manual("fix it"),
+                ", ",
+                THEN_RERUN,
+                OR,
+                ". To continue without these pods, first run: ",
+                Shell(f"kubectl annotate node {self._node} {ANNOTATION}-", CONTROLLER),
+            ),
         )

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, OR, RUN_THIS_AGAIN, NextStep, Shell
 from ..common.polling import Clock
 from ..common.times import format_time
 from ..errors import ApiError, KubeadmError, RefusedError
@@ -32,7 +33,7 @@ def get_node(api: KubeApi, name: str) -> Object:
     """The node with exactly this name. Raises RefusedError when there is none."""
     node = api.find(node_path(name))
     if node is None:
-        step = "Correct the name (see kubectl get nodes)"
+        step = NextStep("Correct the name (see ", Shell("kubectl get nodes", CONTROLLER), ")")
         raise RefusedError("The cluster does not have this node", where=api.endpoint, found=name, next_step=step)
     return node
 
@@ -157,7 +158,8 @@ def uncordon_after_failure(api: KubeApi, node: str, error: KubeadmError) -> bool
     try:
         return f"uncordon {node}" in set_cordon(api, node, "uncordoned")["steps"]
     except KubeadmError as exc:
-        error.next_step += f". {node} is still cordoned ({exc.what}): run this again, or run kubectl uncordon {node}"
+        uncordon = NextStep(RUN_THIS_AGAIN, OR, ", or run ", Shell(f"kubectl uncordon {node}", CONTROLLER))
+        error.next_step = NextStep(error.next_step, f". {node} is still cordoned ({exc.what}): ", uncordon)
         return False
 
 

@@ -9,6 +9,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ..common.next_steps import CONTROLLER, OR, RUN_THIS_AGAIN, NextStep, Rerun, Shell, Wait
 from . import drain_policy as policy
 from .drain_plan import BlockedPod, Budget, NodePods, Pod
 from .drain_policy import Action, DrainOptions
@@ -63,7 +64,11 @@ def _diagnose(pod: Pod, covering: Sequence[Budget], refusal: str) -> tuple[str, 
     if covering and (BUDGET_MESSAGE in refusal or SEVERAL_BUDGETS_MESSAGE in refusal):
         detail, step = _explain_budget(covering[0], pod)
         return policy.BUDGET, f"PDB {covering[0].title} {covering[0].numbers}{detail}", step
-    return policy.API_ERROR, f"the API server refused: {refusal}", "Fix the cause of the refusal, then run this again"
+    return (
+        policy.API_ERROR,
+        f"the API server refused: {refusal}",
+        NextStep("Fix the cause of the refusal, then ", RUN_THIS_AGAIN),
+    )
 
 
 def _explain_budget(budget: Budget, pod: Pod) -> tuple[str, str]:
@@ -73,27 +78,37 @@ def _explain_budget(budget: Budget, pod: Pod) -> tuple[str, str]:
     if not budget.observed:
         return "; its status is older than its last change", "Check that kube-controller-manager is running"
     if budget.allowed > 0:
-        return "", "Run this again: the PDB allows a disruption now"
+        return "", NextStep(Rerun().saying("Run this again"), ": the PDB allows a disruption now")
     if budget.never_allows:
         return "; it never allows one", f"Add a replica to the app, or let PDB {budget.title} allow a disruption"
     if missing > 0:
         own = ", including this pod" if not pod.ready else ""
-        step = f"Repair the app's other pods, or wait for them: kubectl -n {budget.namespace} get pods"
+        step = NextStep(
+            "Repair the app's other pods",
+            OR,
+            ", or ",
+            Wait().saying("wait for them"),
+            ": ",
+            Shell(f"kubectl -n {budget.namespace} get pods", CONTROLLER),
+        )
         return f"; {missing} not ready{own}. With all pods ready it allows {budget.expected - budget.desired}", step
-    return "", "Run this again: its pods are healthy now"
+    return "", NextStep(Rerun().saying("Run this again"), ": its pods are healthy now")
 
 
 def undeletable(row: BlockedPod, refusal: str) -> BlockedPod:
     """Report a pod that the `force` policy would delete if the API server allowed it."""
     found = f"{row.found}; it cannot be deleted either: {refusal}"
-    step = "Allow its eviction or its deletion, then run this again"
+    step = NextStep("Allow its eviction or its deletion, then ", RUN_THIS_AGAIN)
     return replace(row, found=found, next=step, reason=policy.UNDELETABLE)
 
 
 def still_terminating(node: str, pod: Pod) -> BlockedPod:
     """Report a pod that was deleted but did not stop in time."""
     blocked = f", blocked by the finalizers {', '.join(pod.finalizers)}" if pod.finalizers else ""
-    step = f"Check the kubelet on {node} and the pod: kubectl -n {pod.namespace} describe pod {pod.name}"
+    step = NextStep(
+        f"Check the kubelet on {node} and the pod: ",
+        Shell(f"kubectl -n {pod.namespace} describe pod {pod.name}", CONTROLLER),
+    )
     return BlockedPod(
         node, pod.title, "", f"it was deleted, but is still terminating{blocked}", step, policy.TERMINATING
     )

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from ..common.next_steps import NextStep, fix_first, read_step, step_entries
 from ..common.report_rows import counted
 from ..errors import KubeadmError
 from .drain_policy import BUDGET, Action, decide
@@ -163,14 +164,14 @@ class BlockedPod:
     @staticmethod
     def parse(row: Mapping[str, str]) -> BlockedPod:
         """Parse an entry of `blocked` in the result of kube_drain."""
-        rest = (row["found"], row["next"], row.get("reason", BUDGET), row.get("storage", ""))
+        rest = (row["found"], read_step(row, "next"), row.get("reason", BUDGET), row.get("storage", ""))
         return BlockedPod(row["node"], row["pod"], row.get("pdb", ""), *rest)
 
     def action(self, policy: str) -> Action:
         return decide(self.reason, policy, is_storage=bool(self.storage))
 
-    def as_dict(self) -> dict[str, str]:
-        return asdict(self)
+    def as_dict(self) -> dict[str, Any]:
+        return {**asdict(self), **step_entries(self.next, "next")}
 
 
 class DrainError(KubeadmError):
@@ -180,7 +181,8 @@ class DrainError(KubeadmError):
         found = [f"{row.pod}: {row.found}" for row in blocked[:PODS_SHOWN]]
         more = [f"and {len(blocked) - PODS_SHOWN} more pods"] if len(blocked) > PODS_SHOWN else []
         steps = list(dict.fromkeys(row.next for row in blocked[:PODS_SHOWN]))
-        super().__init__(what, where=where, found="; ".join(found + more), next_step=". ".join(steps))
+        step = fix_first(steps, NextStep(". ".join(steps)))
+        super().__init__(what, where=where, found="; ".join(found + more), next_step=step)
         self.blocked = tuple(blocked)
         self.done: dict[str, Any] = {}
 

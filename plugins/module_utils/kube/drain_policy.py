@@ -8,6 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
+from ..common.next_steps import NextStep, Rerun
+
 # These are the values of `reason` in kube_drain's results.
 UNMANAGED = "unmanaged"
 BUDGET = "budget"
@@ -73,4 +75,8 @@ class DrainOptions:
         """Suggest an option in the form that the user would type. Returns "" if the user cannot set it."""
         if self.variable_prefix is None:
             return f"{purpose}, set {MODULE_OPTIONS.get(option, option)}={value}"
-        return f"{purpose}, add -e {self.variable_prefix}{option}={value}" if self.variable_prefix else ""
+        return (
+            NextStep(f"{purpose}, add ", Rerun(**{self.variable_prefix + option: value}))
+            if self.variable_prefix
+            else ""
+        )

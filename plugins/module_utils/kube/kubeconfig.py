@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.next_steps import NextStep, SetVariable
 from ..common.user_text import clean
 from ..common.yaml_subset import UnsupportedYamlError, loads
 from ..errors import InputError
@@ -25,7 +26,7 @@ _FETCH = "Copy /etc/kubernetes/admin.conf from a control plane"
 _UNSUPPORTED = {
     "cluster": {
         "insecure-skip-tls-verify": "Put the cluster's CA into certificate-authority-data",
-        "proxy-url": "Set kube_api_via to a host that can reach the API without a proxy",
+        "proxy-url": NextStep(SetVariable("kube_api_via"), " to a host that can reach the API without a proxy"),
     },
     "user": {
         "exec": "Use a kubeconfig with a client certificate or a token",

@@ -16,6 +16,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..common.findings import Finding, warning
+from ..common.next_steps import CONTROLLER, NextStep, Shell, read_step, step_entries
 from ..common.report_rows import counted
 from ..errors import ApiError
 from .label_selectors import selects
@@ -93,8 +94,8 @@ def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
             # The patch is YAML because Ansible would escape JSON's double quotes, and the command could not be pasted.
             patch = f"[{{op: replace, path: /webhooks/{index}/failurePolicy, value: Ignore}}]"
             bypass = f"kubectl patch {kind} {configuration} --type=json -p '{patch}'"
-            step = f"{risk[1]}: kubectl edit {kind} {configuration}"
-            rows.append({"name": hook["name"], "found": risk[0], "next": step, "bypass": bypass})
+            step = NextStep(f"{risk[1]}: ", Shell(f"kubectl edit {kind} {configuration}", CONTROLLER))
+            rows.append({"name": hook["name"], "found": risk[0], **step_entries(step, "next"), "bypass": bypass})
     return rows
 
 
@@ -120,7 +121,9 @@ def assess(hook: Object, backend: Backend | None, namespaces: Mapping[str, Label
 
 def webhook_findings(rows: Iterable[Mapping[str, str]]) -> list[Finding]:
     """Warnings for a plan, from the result of read_blocking_webhooks."""
-    return [warning("", CHECK, f"admission webhook {row['name']} {row['found']}", row["next"]) for row in rows]
+    return [
+        warning("", CHECK, f"admission webhook {row['name']} {row['found']}", read_step(row, "next")) for row in rows
+    ]
 
 
 def _cold_start_requests(hook: Object, backend: Backend | None, namespaces: Mapping[str, Labels]) -> Iterator[str]:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, Wait
 from ..common.timeouts import VARIABLE
 
 # kubeadm's own timeouts, and the limit for the whole command.
@@ -16,10 +16,13 @@ def repair_step(printed: str) -> str:
     """The first half of the error's next step."""
     # The first control plane node of a restored cluster may inherit an alarm from the snapshot.
     if "database space exceeded" in printed or "corrupt cluster" in printed:
-        return f"etcd is rejecting writes because of an alarm. Run {playbook_command('free_etcd_space')}"
+        return NextStep("etcd is rejecting writes because of an alarm. Run ", Playbook("free_etcd_space"))
     if 'status "Ready" already exists' in printed:
-        return (
-            "If another machine has the same name, rename this one. Otherwise wait a minute until its Node is NotReady"
+        return NextStep(
+            "If another machine has the same name, rename this one",
+            OR,
+            ". Otherwise ",
+            Wait(seconds=60).saying("wait a minute until its Node is NotReady"),
         )
     if any(message in printed for message in TIMEOUT_MESSAGES):
         return f"Fix the problem that kubeadm reports or, if the machine is just slow, increase {VARIABLE} (default 1)"

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
 from ..common.urls import https_url
 from ..errors import CommandError
 from ..host.kubernetes import etcd_servers
@@ -70,5 +71,7 @@ def wait_for_new_etcd(
         f"The API server was not ready with the new etcd members after {timeout:.0f} s",
         where=url,
         found=f"it is running with {', '.join(sorted(running)) or 'none'}",
-        next_step="Check its logs (journalctl -u kubelet, /var/log/pods), then run the same playbook again",
+        next_step=NextStep(
+            Manual("Check its logs"), " (", Shell("journalctl -u kubelet"), ", /var/log/pods), ", THEN_RERUN
+        ),
     )

@@ -16,6 +16,7 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError
 from ..host.atomic_write import sync_path, write_file
 from ..host.host import Host
@@ -128,5 +129,5 @@ def _not_written(error: OSError) -> CommandError:
         "Cannot write the files of the control plane components",
         where=str(error.filename or ROOT),
         found=str(error.strerror),
-        next_step="Check the disk's free space and mount options, then run the same playbook again",
+        next_step=NextStep("Check the disk's free space and mount options, ", THEN_RERUN),
     )

@@ -13,6 +13,7 @@ import ipaddress
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
+from ..common.next_steps import NextStep, SetVariable
 from ..common.x509 import certificates, names_of, same_ca
 from ..errors import InputError, RefusedError
 from .run import KubeadmCommand, KubeadmIo, KubeadmPlan, KubeadmSecrets, find_document, run_plan
@@ -149,7 +150,9 @@ def _missing_ca_files(io: EtcdPkiIo, ca: CaKeyPair) -> tuple[str, ...]:
             "This host already has a different etcd CA; nothing was changed",
             where=f"{CA}.crt",
             found="it differs from etcd_ca_cert",
-            next_step="Set etcd_ca_cert and etcd_ca_key to the values that the cluster was created with",
+            next_step=NextStep(
+                SetVariable("etcd_ca_cert"), " and etcd_ca_key to the values that the cluster was created with"
+            ),
         )
     return tuple(path for path in (f"{CA}.key", f"{CA}.crt") if not io.exists(path))
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import time
 
+from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
 from ..errors import CommandError
 from ..host.host import Host
 from ..host.kubelet_dropins import UNIT_DROP_IN
@@ -88,7 +89,9 @@ class KubeletService:
                     f"The kubelet could not be {what}",
                     where=" ".join(command),
                     found=f"{result.text.strip()[-500:]}\n{self.recent_log()}",
-                    next_step="Fix the problem in its log (journalctl -u kubelet), then run the same playbook again",
+                    next_step=NextStep(
+                        Manual("Fix the problem in its log"), " (", Shell("journalctl -u kubelet"), "), ", THEN_RERUN
+                    ),
                 )
 
     def recent_log(self) -> str:

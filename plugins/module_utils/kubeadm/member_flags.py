@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from ..common.next_steps import NextStep, Rerun
 from ..errors import RefusedError
 from ..host.etcd_manifest import REFUSES, has_uid, joined_with, start_without_data, with_guard, with_uid, without_guard
 from ..host.etcd_start import FIRST_START_ACTIONS, MANIFEST, EtcdProcess, find_process
@@ -48,8 +49,11 @@ def plan_guard(manifest: str, process: EtcdProcess | None) -> GuardPlan:
         "Cannot guard etcd against a start without its data; the manifest was not changed",
         where=MANIFEST,
         found=found,
-        next_step="Add --initial-cluster-state=existing to etcd's command, and list only this member in "
-        "--initial-cluster. This restarts the member. Then run the same playbook again",
+        next_step=NextStep(
+            "Add --initial-cluster-state=existing to etcd's command, and list only this member in "
+            "--initial-cluster. This restarts the member. Then ",
+            Rerun(),
+        ),
     )
 
 

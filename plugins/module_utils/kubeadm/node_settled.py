@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.times import try_parse_time
 from ..errors import CommandError
 from ..kube.node import is_ready, read_node
@@ -115,5 +116,5 @@ def wait_until_settled(
         f"The node was not stable within {timeout:.0f} s",
         where="kubelet and static pods",
         found="; ".join(problems) + "\n" + recent_log(),
-        next_step="Fix these problems, then run the same playbook again: it continues with this node",
+        next_step=NextStep("Fix these problems, ", THEN_RERUN, ": it continues with this node"),
     )

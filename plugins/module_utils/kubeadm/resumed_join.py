@@ -15,6 +15,7 @@ from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Shell
 from ..errors import CommandError, KubeadmError
 from ..kube.client import node_path, open_api
 from ..kube.node import is_ready
@@ -69,8 +70,21 @@ def stopped_kubelet(
                 "The cluster still reports this node as Ready, so kubeadm would refuse to join it again",
                 where=f"node {name}",
                 found=f"Ready, though its kubelet has been stopped for {LOST_SECONDS:.0f} s",
-                next_step="Check the controller managers (kubectl -n kube-system get pods), or delete the Node "
-                f"(kubectl delete node {name}), then run the same playbook again: it continues here",
+                next_step=NextStep(
+                    NextStep(
+                        Manual("Check the controller managers"),
+                        " (",
+                        Shell("kubectl -n kube-system get pods", CONTROLLER),
+                        ")",
+                        OR,
+                        ", or delete the Node (",
+                        Shell(f"kubectl delete node {name}", CONTROLLER),
+                        ")",
+                    ),
+                    ", ",
+                    THEN_RERUN,
+                    ": it continues here",
+                ),
             )
 
         yield

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from ..common import paths
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, OWN_NAME, THEN_RERUN, NextStep, Playbook
 from ..common.paths import ETCD_MEMBER as MEMBER_DIR
 from ..common.paths import ETCD_RESTORED as RESTORE_RECORD
 from ..errors import CommandError, RefusedError
@@ -176,8 +176,12 @@ def plan_kubeadm(io: KubeadmIo, action: str, documents: list[dict[str, Any]]) ->
             f"An earlier {marker.get('action')} on this host was interrupted",
             where=MARKER,
             found=json.dumps(marker, sort_keys=True),
-            next_step="Run the playbook of that operation again to finish it. If the host is not needed, reset it: "
-            + playbook_command("reset", nodes="THIS_HOST", confirm="KUBE_CLUSTER_NAME"),
+            next_step=NextStep(
+                "Run the playbook of that operation again to finish it",
+                OR,
+                ". If the host is not needed, reset it: ",
+                Playbook("reset", nodes=OWN_NAME, confirm="KUBE_CLUSTER_NAME"),
+            ),
         )
     if action == "api_server" and api_server.uses_configured_etcd(io, documents):
         return KubeadmPlan(action, ())
@@ -283,7 +287,7 @@ def run_plan(
                 f"kubeadm could not {command.purpose} (exit {code})",
                 where="kubeadm " + " ".join(command.arguments),
                 found=_tail(lines) + _kubelet_log(io, plan.action),
-                next_step=f"{repair_step(printed)}, then run the same playbook again: it continues here",
+                next_step=NextStep(repair_step(printed), ", ", THEN_RERUN, ": it continues here"),
             )
         output += lines[-5:]
     for path in PRIVATE_FILES:

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from ..common import polling
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, OWN_NAME, THEN_RERUN, Manual, NextStep, Playbook, Shell
 from ..errors import CommandError
 
 ETCD, API = "etcd", "kube-apiserver"
@@ -140,7 +140,7 @@ class StaticPodRunner:
             f"{', '.join(unhealthy)} did not become healthy within {self.timeout:.0f} s",
             where="/etc/kubernetes/manifests",
             found="\n".join(f"{name}: {found}\n{self.pods.recent_log(name)}" for name, found in unhealthy.items()),
-            next_step="Fix the problem in the log, then run the same playbook again",
+            next_step=NextStep("Fix the problem in the log, ", THEN_RERUN),
         )
 
     def _stop(self, plan: StaticPodPlan, names: Sequence[str]) -> None:
@@ -166,7 +166,9 @@ class StaticPodRunner:
                     f"The kubelet did not stop {', '.join(running)} within {self.timeout:.0f} s",
                     where="/etc/kubernetes/manifests",
                     found=self.pods.recent_log(running[0]),
-                    next_step="Check the kubelet's log (journalctl -u kubelet), then run the same playbook again",
+                    next_step=NextStep(
+                        Manual("Check the kubelet's log"), " (", Shell("journalctl -u kubelet"), "), ", THEN_RERUN
+                    ),
                 )
             for name in running if waited >= kubelet_seconds else ():
                 self.pods.stop_processes(name, by_force=waited >= kubelet_seconds + TERMINATE_SECONDS)
@@ -187,9 +189,14 @@ class StaticPodRunner:
                 "The control plane did not start with the new manifests, and the rollback also failed",
                 where=error.where,
                 found=f"{error.found}\n--- rolling back\n{exc.found}",
-                next_step="The other control planes are unchanged and still serving. Fix the problem in the logs, for "
-                "example a missing image or a full disk, then run the same playbook again. Or replace this host: "
-                f"{playbook_command('replace_node', nodes='THIS_HOST')}",
+                next_step=NextStep(
+                    "The other control planes are unchanged and still serving. Fix the problem in the logs, for "
+                    "example a missing image or a full disk, ",
+                    THEN_RERUN,
+                    OR,
+                    ". Or replace this host: ",
+                    Playbook("replace_node", nodes=OWN_NAME),
+                ),
             ) from error
         self.pods.delete_saved()
         raise CommandError(

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..errors import RefusedError
 from ..host.etcd_manifest import with_guard
 from .static_pods import COMPONENTS, ETCD, KUBELET_SECONDS, StaticPodIo, StaticPodRunner
@@ -100,5 +100,5 @@ def require_manifests(status: StaticPodStatus, names: Sequence[str], where: str)
             f"There is no manifest for {', '.join(missing)} on this host",
             where=where,
             found="no active or saved manifest",
-            next_step=f"Regenerate the manifests with kubeadm: {playbook_command('site')}",
+            next_step=NextStep("Regenerate the manifests with kubeadm: ", Playbook("site")),
         )

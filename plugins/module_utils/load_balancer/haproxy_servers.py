@@ -11,6 +11,7 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import OR, NextStep, Playbook
 from ..errors import KubeadmError, RefusedError
 
 # Bits of HAProxy's srv_admin_state. Maintenance: forced, inherited, or because the name did not resolve.
@@ -90,9 +91,8 @@ def find_server(servers: Mapping[str, BackendServer], name: str, backend: str) -
     """The server with exactly this name."""
     if name not in servers:
         names = ", ".join(sorted(servers)) or "none"
-        step = (
-            "Use the name of a control plane. To add a new one to the load balancers, run "
-            "ansible-playbook quorum.kubeadm.site -i INVENTORY"
+        step = NextStep(
+            "Use the name of a control plane", OR, ". To add a new one to the load balancers, run ", Playbook("site")
         )
         raise RefusedError(
             f"The load balancer has no server named {name}",

@@ -7,10 +7,15 @@ from __future__ import annotations
 
 import socket
 
+from ..common.next_steps import NextStep, Shell
 from ..errors import UnreachableError
 
 TIMEOUT = 5.0
-NEXT_STEP = "Check the service: systemctl status haproxy. If it is running, haproxy.cfg needs a stats socket here"
+NEXT_STEP = NextStep(
+    "Check the service: ",
+    Shell("systemctl status haproxy"),
+    ". If it is running, haproxy.cfg needs a stats socket here",
+)
 
 
 class AdminSocket:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import socket
 
 from ..common import polling
+from ..common.next_steps import NextStep, Playbook
 from ..errors import UnreachableError
 
 CONNECT_SECONDS, PAUSE_SECONDS = 3.0, 0.5
@@ -17,9 +18,11 @@ VIP_ADVICE = (
     "addresses: allow the VIP there, or leave kube_lb empty and set kube_vip to your provider's load balancer. "
     "No cluster was started, so you can still change kube_vip"
 )
-OWN_ADVICE = (
-    "Check that your load balancer forwards this port to the first control plane, and that it accepts connections "
-    "from this machine. Then run site again"
+OWN_ADVICE = NextStep(
+    "Check that your load balancer forwards this port to the first control plane, and that it "
+    "accepts connections from this machine. Then run ",
+    Playbook("site"),
+    " again",
 )
 
 

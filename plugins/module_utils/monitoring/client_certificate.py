@@ -17,6 +17,7 @@ from datetime import datetime
 
 from ..certificates.inventory import PKI
 from ..common import x509
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError, InputError, KubeadmError
 from ..host.atomic_write import new_file, write_file
 from ..host.host import Host
@@ -65,7 +66,7 @@ def _openssl(host: Host, purpose: str, words: Sequence[str]) -> str:
             f"openssl could not {purpose}",
             where="openssl " + " ".join(words),
             found=answer.text[-1000:],
-            next_step="Fix this on the host, then run the same playbook again",
+            next_step=NextStep("Fix this on the host, ", THEN_RERUN),
         )
     return answer.out
 

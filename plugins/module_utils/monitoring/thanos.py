@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook, Shell
 from ..releases.checksums import CHECKSUMS
 from ..releases.download_sources import mirrored
 
@@ -71,14 +72,23 @@ def choose_compactor(has_compactor: Mapping[str, bool | None], former: Collectio
     if unread:
         return CompactorChoice(
             "",
-            f"No Thanos compactor was started, because {', '.join(unread)} may have one and is not part of this run. "
-            "Run monitoring again with all monitors, or remove a lost one from kube_monitor",
+            NextStep(
+                f"No Thanos compactor was started, because {', '.join(unread)} may have one and is not part of "
+                "this run. Run ",
+                Playbook("monitoring"),
+                " again with all monitors, or remove a lost one from kube_monitor",
+            ),
         )
     if former:
         return CompactorChoice(
             "",
-            f"No Thanos compactor was started, because the former monitor at {', '.join(sorted(former))} still runs "
-            "Thanos. There, run: systemctl disable --now quorum-kubeadm-thanos-{compact,sidecar,store,query}. "
-            "Then run monitoring again",
+            NextStep(
+                f"No Thanos compactor was started, because the former monitor at {', '.join(sorted(former))} "
+                "still runs Thanos. There, run: ",
+                Shell("systemctl disable --now quorum-kubeadm-thanos-{compact,sidecar,store,query}"),
+                ". Then run ",
+                Playbook("monitoring"),
+                " again",
+            ),
         )
     return CompactorChoice(min(has_compactor))

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..etcd.quorum import check_restart
 from ..site import node_address
 from ..site.facts import NodeInfo
@@ -19,16 +19,16 @@ CHECK = "move"
 
 
 def _replace(request: MoveRequest) -> str:
-    return playbook_command("replace_node", inventory=request.inventory, nodes=request.name)
+    return NextStep("Replace it: ", Playbook("replace_node", nodes=request.name))
 
 
 def check_target(request: MoveRequest, facts: MoveFacts) -> Iterator[Finding]:
     """The other checks need a node that has been read."""
     name, layout = request.name, facts.layout
     if name in layout.etcd_machines:
-        yield fatal(name, CHECK, "an external etcd machine cannot be moved", f"Replace it: {_replace(request)}")
+        yield fatal(name, CHECK, "an external etcd machine cannot be moved", _replace(request))
     elif name not in layout.nodes and name in layout.host_roles:
-        step = f"Apply its new address with {playbook_command('site', inventory=request.inventory)}"
+        step: str = NextStep("Apply its new address with ", Playbook("site"))
         yield fatal(name, CHECK, "it is not a Kubernetes node", step)
     elif name not in layout.nodes:
         found = f"no host in kube_control_plane or kube_node is named exactly {name[:80]!r}"
@@ -44,23 +44,35 @@ def check_kubelet(request: MoveRequest, node: NodeInfo, status: MoveStatus) -> I
         found = "it has an unfinished restart of its static pods"
         yield fatal(name, CHECK, found, "Finish that run with the node's old address in the inventory")
     elif not kubernetes.has_kubelet_conf:
-        step = f"Join it: {playbook_command('add_nodes', inventory=request.inventory, nodes=name)}"
+        step = NextStep("Join it: ", Playbook("add_nodes", nodes=name))
         yield fatal(name, CHECK, "it has not joined the cluster", step)
     elif kubernetes.node_ip_overridden:
-        step = "Remove the flag and apply that with rolling_restart, or change the address in the flag"
+        step = NextStep(
+            "Remove the flag, then apply that with ",
+            Playbook("rolling_restart"),
+            OR,
+            ", or change the address in the flag",
+        )
         yield fatal(name, CHECK, "kubelet_extra_args sets --node-ip, which overrides kube_node_ip", step)
     elif not node_address.joined_addresses(node):
-        yield fatal(name, CHECK, "its kubelet has no address in --node-ip", f"Replace it: {_replace(request)}")
+        yield fatal(name, CHECK, "its kubelet has no address in --node-ip", _replace(request))
     elif [*map(family, node_address.joined_addresses(node))] != [*map(family, status.new)]:
         found = f"it joined with {kubernetes.node_ip}, but kube_node_ip is {','.join(status.new) or 'not an address'}"
-        yield fatal(name, CHECK, found, "Set kube_node_ip to addresses of the same IP families, in the same order")
+        yield fatal(
+            name,
+            CHECK,
+            found,
+            NextStep(SetVariable("kube_node_ip"), " to addresses of the same IP families, in the same order"),
+        )
 
 
 def check_new_address(request: MoveRequest, facts: MoveFacts, status: MoveStatus) -> Iterator[Finding]:
     name = request.name
     for address in status.new:
         if not facts.hosts[name].interface_with(address):
-            step = "Add the new address to the machine, and set kube_node_ip to it"
+            step: str = NextStep(
+                Manual("Add the new address to the machine"), ", and ", SetVariable("kube_node_ip"), " to it"
+            )
             yield fatal(name, CHECK, f"the inventory has {address}, which is not on any of its interfaces", step)
         for other, addresses in (facts.nodes or {}).items():
             if other != name and address in canonical(addresses):
@@ -71,12 +83,23 @@ def check_new_address(request: MoveRequest, facts: MoveFacts, status: MoveStatus
 def check_old_address(request: MoveRequest, status: MoveStatus) -> Iterator[Finding]:
     name, old = request.name, ", ".join(status.old)
     for address in sorted({*status.old, *status.new} & set(canonical([*status.endpoint, request.vip]))):
-        command = playbook_command("change_endpoint", inventory=request.inventory)
-        step = f"Keep the old address in the inventory, and first give the cluster a separate endpoint: {command}"
+        command = Playbook("change_endpoint")
+        step = NextStep(
+            Manual("Keep the old address in the inventory"),
+            ", and first give the cluster a separate endpoint: ",
+            command,
+        )
         yield fatal(name, CHECK, f"{address} is also the API endpoint", step)
     if status.other_uses:
         found = f"{old} is also in settings that the move does not change: {', '.join(status.other_uses)}"
-        yield fatal(name, CHECK, found, "Change them first, with the old address in the inventory and rolling_restart")
+        yield fatal(
+            name,
+            CHECK,
+            found,
+            NextStep(
+                Manual("Change them first"), ", with the old address in the inventory and ", Playbook("rolling_restart")
+            ),
+        )
     if status.missing_keys:
         found = f"it needs new certificates, but lacks {' and '.join(status.missing_keys)}"
         yield fatal(name, CHECK, found, "Put the CA's key there for the duration of the move")
@@ -91,7 +114,7 @@ def check_cluster(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> I
         step = "Repair it first. If control planes have lost their addresses, give them their old ones again"
         yield fatal("", CHECK, "the API does not respond", step)
     elif facts.nodes is not None and name not in facts.nodes:
-        yield fatal(name, CHECK, "the cluster has no Node with this name", f"Replace it: {_replace(request)}")
+        yield fatal(name, CHECK, "the cluster has no Node with this name", _replace(request))
     for other in dict.fromkeys([*layout.control_planes, *layout.load_balancers]):
         if other not in facts.hosts:
             yield fatal(other, CHECK, "it does not respond, so it would keep the old address", "Make it reachable")
@@ -106,10 +129,17 @@ def check_control_plane(request: MoveRequest, facts: MoveFacts, *, is_down: bool
     is_alone = layout.control_planes == [name]
     if is_alone and not is_down and not request.allow_downtime:
         found = "it is the only control plane, so the API is unavailable while it restarts"
-        yield fatal(name, CHECK, found, "To accept that, add -e allow_downtime=true")
+        yield fatal(name, CHECK, found, NextStep("To accept that, add ", Rerun(allow_downtime=True)))
     elif not layout.external_etcd and not (is_alone and is_down):
         for reason in _etcd_problems(request, facts, is_down=is_down):
-            step = "Fix that first. With two members, the machine needs its old address and -e allow_downtime=true"
+            step = NextStep(
+                "Fix that first",
+                OR,
+                ". With two members, ",
+                Manual("the machine needs its old address"),
+                " and ",
+                Rerun(allow_downtime=True),
+            )
             yield fatal(name, CHECK, f"it is not safe to move its etcd member: {reason}", step)
 
 
@@ -138,7 +168,7 @@ def remaining_preflight(request: MoveRequest, facts: MoveFacts) -> Iterator[Find
         resolved |= {("", "evidence"), ("", "lb")}
     for one in facts.preflight:
         if one.host in waiting and one.check == node_address.CHECK:
-            step = f"Afterwards, run {playbook_command('move_node', inventory=request.inventory, nodes=one.host)}"
+            step = NextStep("Afterwards, run ", Playbook("move_node", nodes=one.host))
             yield warning(one.host, CHECK, "its address has also changed", step)
         elif (one.host, one.check) not in resolved:
             yield one

@@ -40,7 +40,6 @@ class MoveRequest:
     vip: str = ""
     allow_downtime: bool = False
     drain_policy: str = "fail"
-    inventory: Sequence[str] = ()
 
 
 @dataclass(frozen=True)

@@ -19,6 +19,7 @@ from ..certificates.chain import append_chain
 from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
 from ..common import paths, polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.unchecked import items
 from ..common.x509 import names_of
 from ..errors import CommandError, KubeadmError, RefusedError
@@ -100,7 +101,7 @@ class MoveHost:
                 f"Cannot set the source address of the node's connections (exit {result.code})",
                 where=" ".join(argv),
                 found=result.err.strip(),
-                next_step="Fix the problem that ip reports, then run the same playbook again",
+                next_step=NextStep("Fix the problem that ip reports, ", THEN_RERUN),
             )
         return result.out
 
@@ -123,7 +124,7 @@ class MoveHost:
                     f"kubeadm could not issue the {phase} certificate for {address} (exit {code})",
                     where=" ".join(argv),
                     found=redact(printed)[-1000:],
-                    next_step="Fix the problem that kubeadm reports, then run the same playbook again",
+                    next_step=NextStep("Fix the problem that kubeadm reports, ", THEN_RERUN),
                 )
             if phase == API_CERTIFICATE:
                 append_chain(self._host, f"{folder}/{name}.crt")
@@ -142,7 +143,7 @@ class MoveHost:
                 f"Cannot update the peer URL of the etcd member {self._settings.name}",
                 where=listed.endpoint,
                 found=f"{len(own)} members have this name" if listed.linearizable else "etcd has no quorum",
-                next_step="Check the other etcd members, then run the same playbook again",
+                next_step=NextStep("Check the other etcd members, ", THEN_RERUN),
             )
         if own[0].get("peerURLs") == urls:
             return False

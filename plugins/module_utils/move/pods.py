@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import quote
 
 from ..common import polling
+from ..common.next_steps import CONTROLLER, THEN_RERUN, Manual, NextStep, Shell
 from ..errors import CommandError
 from ..kube.client import KubeApi, node_path
 from ..kube.node import is_ready
@@ -68,7 +69,9 @@ def recreate_pods(api: KubeApi, node: str, old: Sequence[str], wait_seconds: flo
             f"The Node {node} still has its old address after {wait_seconds:.0f} s",
             where=node_path(node),
             found=", ".join(kept),
-            next_step="Check the kubelet's log (journalctl -u kubelet), then run the same playbook again",
+            next_step=NextStep(
+                Manual("Check the kubelet's log"), " (", Shell("journalctl -u kubelet"), "), ", THEN_RERUN
+            ),
         )
     outdated = outdated_pods(pods())
     for pod in outdated:
@@ -80,7 +83,11 @@ def recreate_pods(api: KubeApi, node: str, old: Sequence[str], wait_seconds: flo
             f"The host-network pods on {node} are not ready after {wait_seconds:.0f} s, so it stays cordoned",
             where=f"DaemonSets {', '.join(unready)}",
             found="no ready pod at the new address",
-            next_step=f"Check them with kubectl get pods -A --field-selector spec.nodeName={node}, then run the same "
-            "playbook again",
+            next_step=NextStep(
+                "Check them with ",
+                Shell(f"kubectl get pods -A --field-selector spec.nodeName={node}", CONTROLLER),
+                ", ",
+                THEN_RERUN,
+            ),
         )
     return {"changed": bool(outdated), "deleted": [_name(pod) for pod in outdated]}

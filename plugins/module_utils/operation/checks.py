@@ -12,8 +12,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, Shell, Wait
 from ..common.text_tables import host_list
 from ..etcd.membership_plan import quorum_summary
 from ..etcd.quorum import Cluster, check_restart
@@ -23,7 +23,7 @@ from ..site.identity import check_identity
 from .order import RollOptions
 from .snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER, ClusterSnapshot, Machine
 
-AGAIN = "then run the same playbook again"
+AGAIN = THEN_RERUN
 # How many machines of each role keep the API available while one of them is down.
 REDUNDANT = {CONTROL_PLANE: (2, "control plane"), ETCD: (3, "etcd member"), BALANCER: (2, "load balancer")}
 
@@ -37,25 +37,32 @@ def is_essential(machine: Machine) -> bool:
 
 def unreachable(machine: Machine) -> Finding:
     found = f"it does not respond: {machine.problem}"
-    return fatal(machine.name, "unreachable", found, f"Make it reachable, or use remove_node; {AGAIN}")
+    return fatal(
+        machine.name,
+        "unreachable",
+        found,
+        NextStep(
+            NextStep("Make it reachable", OR, ", or run ", Playbook("remove_node", nodes=machine.name)), "; ", AGAIN
+        ),
+    )
 
 
 def check_joined(snapshot: Snapshot, machine: Machine) -> Iterator[Finding]:
     if machine.is_node and not (machine.node or machine.problem or snapshot.api.problem):
         found = "it is in the inventory but not a node of the cluster"
-        yield fatal(machine.name, "node", found, f"Run site first, {AGAIN}")
+        yield fatal(machine.name, "node", found, NextStep("Run ", Playbook("site"), " first, ", AGAIN))
 
 
 def check_identities(snapshot: Snapshot) -> Iterator[Finding]:
     """With two addresses swapped in the inventory, one node would be drained and another one changed."""
     for machine in snapshot.responding:
-        yield from check_identity(machine.name, "", machine.facts, snapshot.inventory)
+        yield from check_identity(machine.name, "", machine.facts)
 
 
 def check_api(snapshot: Snapshot) -> Iterator[Finding]:
     if snapshot.api.problem:
         found = f"cannot read the cluster: {snapshot.api.problem}"
-        yield fatal("", "api", found, f"Wait until the API is back, or fix it, {AGAIN}")
+        yield fatal("", "api", found, NextStep(NextStep(Wait("the API is back"), OR, ", or fix it"), ", ", AGAIN))
 
 
 def check_until(until: str, names: Sequence[str]) -> Iterator[Finding]:
@@ -76,10 +83,19 @@ def check_nodes(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Fin
         if machine.node is None or name in unfinished:
             continue
         if not machine.node.ready:
-            step = f"Find the cause with kubectl describe node {name} and fix it, {AGAIN}"
+            step = NextStep(
+                "Find the cause with ",
+                Shell(f"kubectl describe node {name}", CONTROLLER),
+                " and ",
+                Manual("fix it"),
+                ", ",
+                AGAIN,
+            )
             yield fatal(name, "ready", "the node is not Ready", step)
         elif CONTROL_PLANE in machine.roles and not snapshot.api.versions.get(name):
-            step = f"Find the cause with journalctl -u kubelet and fix it, {AGAIN}"
+            step = NextStep(
+                "Find the cause with ", Shell("journalctl -u kubelet"), " and ", Manual("fix it"), ", ", AGAIN
+            )
             yield fatal(name, "api", "its API server does not respond", step)
 
 
@@ -88,17 +104,24 @@ def check_balancers(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator
     control_planes = [machine.name for machine in snapshot.having(CONTROL_PLANE) if machine.node]
     for balancer in snapshot.balancers:
         if balancer.problem:
-            step = f"Run systemctl status haproxy there and fix the cause, {AGAIN}"
+            step = NextStep(
+                "Run ",
+                Shell("systemctl status haproxy", balancer.name),
+                " there and ",
+                Manual("fix the cause"),
+                ", ",
+                AGAIN,
+            )
             yield fatal(balancer.name, "haproxy", f"HAProxy does not respond: {balancer.problem}", step)
             continue
         absent = sorted(name for name in control_planes if name not in balancer.backends)
         down = sorted(name for name, backend in balancer.backends.items() if not backend.up and name not in unfinished)
         if absent:
             found = f"its HAProxy is not configured for {', '.join(absent)}"
-            yield fatal(balancer.name, "haproxy", found, f"Run site, {AGAIN}")
+            yield fatal(balancer.name, "haproxy", found, NextStep("Run ", Playbook("site"), ", ", AGAIN))
         if down:
             found = f"its HAProxy has {', '.join(down)} out of service"
-            yield fatal(balancer.name, "haproxy", found, f"Fix what its health check reports, {AGAIN}")
+            yield fatal(balancer.name, "haproxy", found, NextStep("Fix what its health check reports, ", AGAIN))
 
 
 def check_quorum(
@@ -115,7 +138,7 @@ def check_quorum(
     """
     if not snapshot.etcd.members:
         found = f"cannot read the etcd members: {snapshot.etcd_problem or 'no member responded'}"
-        yield fatal("", "etcd", found, f"Fix this problem, {AGAIN}")
+        yield fatal("", "etcd", found, NextStep("Fix this problem, ", AGAIN))
         return
     healthy = set(unfinished)
     reasons: dict[str, list[str]] = {}
@@ -143,7 +166,7 @@ def check_external_quorum(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _etcd_finding(snapshot: Snapshot, hosts: str, reason: str) -> Finding:
-    return fatal(hosts, "etcd", f"{reason} ({quorum_summary(snapshot.etcd)})", f"Fix this problem, {AGAIN}")
+    return fatal(hosts, "etcd", f"{reason} ({quorum_summary(snapshot.etcd)})", NextStep("Fix this problem, ", AGAIN))
 
 
 def check_downtime(
@@ -168,7 +191,9 @@ def check_downtime(
         if allowed:
             yield warning(affected, "gap", found, "Nothing: allow_downtime accepts it")
         else:
-            step = f"Add {title}s until there are {needed}, or accept the downtime: -e allow_downtime=true"
+            step = NextStep(
+                f"Add {title}s until there are {needed}", OR, ", or accept the downtime: ", Rerun(allow_downtime=True)
+            )
             yield fatal(affected, "gap", found, step)
 
 
@@ -183,7 +208,7 @@ def check_evictions(
     if staying and all(eviction_guard.is_missing(machine.report) for machine in staying):
         level = warning if balancers[0] in unfinished else fatal
         found = f"no control plane runs the eviction guard, so the workers' pods would be evicted during the {noun}"
-        step = f"Install it first: {playbook_command('site', inventory=snapshot.inventory)}"
+        step = NextStep("Install it first: ", Playbook("site"))
         yield level(balancers[0], "evictions", found, step)
 
 

@@ -144,8 +144,6 @@ class ClusterSnapshot(Generic[MachineT_co]):
     balancers: tuple[LoadBalancer, ...] = ()
     workloads: WorkloadStatus = field(default_factory=WorkloadStatus)
     vip: str = ""
-    # The -i arguments of the run, for the commands in messages.
-    inventory: tuple[str, ...] = ()
 
     def extended(self, extend: Callable[[Machine], ExtendedT]) -> ClusterSnapshot[ExtendedT]:
         """The same cluster, with an operation's own facts added to each machine."""

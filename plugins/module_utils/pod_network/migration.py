@@ -16,8 +16,8 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ..common.addresses import overlap, split
-from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, Rerun, SetVariable, Shell, UnsetVariable
 from ..common.pools import Pools
 from ..common.text_tables import natural
 from .running import SERVED_LABEL, NodeNetwork, RunningNetworks
@@ -60,7 +60,6 @@ class MigrationRequest:
     others: Mapping[str, str]
     # The last node of this run; "" for all.
     until: str = ""
-    inventory: tuple[str, ...] = ()
     pools: Pools = field(default_factory=Pools)
 
     @property
@@ -163,13 +162,26 @@ def _possible(request: MigrationRequest, running: RunningNetworks) -> Iterator[F
         return
     if target == FLANNEL and CILIUM in versions and not (FLANNEL in versions and running.is_second):
         found = "Cilium is already the primary pod network, so a rollback to flannel is no longer possible"
-        command = playbook_command("migrate_cni", inventory=request.inventory)
-        step = f"Set kube_cni to cilium, then finish the migration: {command}"
+        command = Playbook("migrate_cni")
+        step = NextStep(SetVariable("kube_cni", "cilium"), ", then finish the migration: ", command)
         yield fatal("", CHECK, found, step)
     unlisted = sorted(set(running.nodes) - set(request.names))
     if unlisted and set(versions) != {target}:
         found = "is in the cluster, but not in the inventory, so its pods would lose connectivity"
-        yield from (fatal(name, CHECK, found, "Add it to the inventory, or remove the node") for name in unlisted)
+        yield from (
+            fatal(
+                name,
+                CHECK,
+                found,
+                NextStep(
+                    AddHost(name).saying("Add it to the inventory"),
+                    OR,
+                    ", or remove the node: ",
+                    Playbook("remove_node", nodes=name),
+                ),
+            )
+            for name in unlisted
+        )
     if target == CILIUM and FLANNEL in versions:
         yield from _settings(request, running)
 
@@ -179,16 +191,35 @@ def _settings(request: MigrationRequest, running: RunningNetworks) -> Iterator[F
     network = request.network
     if not network.kube_proxy:
         found = "kube_proxy is false, but kube-proxy continues to handle Services"
-        yield fatal("", CHECK, found, "Set kube_proxy: true in the inventory")
+        yield fatal(
+            "",
+            CHECK,
+            found,
+            NextStep(SetVariable("kube_proxy", True).saying("Set kube_proxy: true"), " in the inventory"),
+        )
     if any(":" in one for one in split(network.pod_cidr)):
         found = f"kube_pod_cidr is {network.pod_cidr}, but only IPv4-only clusters can be migrated"
-        yield fatal("", CHECK, found, "Set kube_cni back to flannel, or build a new cluster with Cilium")
+        yield fatal(
+            "",
+            CHECK,
+            found,
+            NextStep(
+                SetVariable("kube_cni", "flannel").saying("Set kube_cni back to flannel"),
+                OR,
+                ", or build a new cluster with Cilium",
+            ),
+        )
     if network.routing != VXLAN:
         found = f"kube_cni_cilium_routing is {network.routing}, but Cilium must use VXLAN alongside flannel"
-        yield fatal("", CHECK, found, "Remove kube_cni_cilium_routing")
+        yield fatal("", CHECK, found, UnsetVariable("kube_cni_cilium_routing").saying("Remove kube_cni_cilium_routing"))
     if not network.pool:
         found = "Cilium needs a separate pod CIDR, because flannel's pods keep their addresses during the migration"
-        yield fatal("", CHECK, found, "Set kube_cni_cilium_pod_cidr to a free network, for example 10.245.0.0/16")
+        yield fatal(
+            "",
+            CHECK,
+            found,
+            NextStep(SetVariable("kube_cni_cilium_pod_cidr"), " to a free network, for example 10.245.0.0/16"),
+        )
     elif CILIUM in running.versions and running.pool != network.pool:
         found = f"kube_cni_cilium_pod_cidr is {network.pool}, but Cilium runs with {running.pool}"
         yield fatal("", CHECK, found, "Restore the previous value")
@@ -221,14 +252,16 @@ def _pool(request: MigrationRequest) -> Iterator[Finding]:
 def _consequences(request: MigrationRequest, running: RunningNetworks) -> Iterator[Finding]:
     if running.policies:
         found = f"flannel does not enforce the {running.policies} NetworkPolicies of this cluster. Cilium will"
-        yield warning("", CHECK, found, "Review them first: kubectl get networkpolicies -A")
+        yield warning(
+            "", CHECK, found, NextStep("Review them first: ", Shell("kubectl get networkpolicies -A", CONTROLLER))
+        )
     if len(request.names) == 1:
         found = "there is no other node for its pods, so clients wait while the pods restart"
         yield warning(
             request.names[0],
             CHECK,
             found,
-            "Use a maintenance window and raise the limit: -e kube_cni_client_seconds=900",
+            NextStep("Use a maintenance window and raise the limit: ", Rerun(kube_cni_client_seconds="900")),
         )
 
 

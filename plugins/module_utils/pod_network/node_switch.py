@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.next_steps import CONTROLLER, THEN_RERUN, NextStep, Shell
 from ..errors import CommandError, RefusedError
 from ..kube.client import node_path
 from ..kube.drain_plan import Pod
@@ -110,7 +111,7 @@ class NodeSwitch:
                         f"{pod.title} uses the previous pod network, and would not be recreated if it were deleted",
                         where=self.node,
                         found="a static pod" if pod.mirror else "a pod without a controller",
-                        next_step="Recreate the pod manually, then run the same playbook again",
+                        next_step=NextStep("Recreate the pod manually, ", THEN_RERUN),
                     )
                 if not pod.terminating and pod.uid not in deleted:
                     self.steps.append(f"delete {pod.title}")
@@ -136,5 +137,5 @@ class NodeSwitch:
                 f"{self.node} does not use {self.target} after {self.seconds:.0f} s. It stays cordoned",
                 where=self.node,
                 found=found,
-                next_step=f"Find the cause ({command}), then run the same playbook again",
+                next_step=NextStep("Find the cause (", Shell(f"{command}", CONTROLLER), "), ", THEN_RERUN),
             )

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
+from ..common.next_steps import NextStep, Rerun
 from ..errors import ApiError, RefusedError
 from ..kube.client import node_path
 from ..kube.discovery import Resource
@@ -48,7 +49,7 @@ def refuse_used(running: RunningNetworks, provider: str) -> None:
         raise RefusedError(
             f"{provider} is still needed. Nothing was removed",
             found=", ".join(used),
-            next_step="Run the same playbook again: it moves the remaining pods",
+            next_step=NextStep(Rerun(), ": it moves the remaining pods"),
         )
 
 

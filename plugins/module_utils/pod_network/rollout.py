@@ -12,6 +12,7 @@ from datetime import datetime
 from typing import Any, Protocol
 
 from ..common import polling
+from ..common.next_steps import CONTROLLER, THEN_RERUN, NextStep, Shell
 from ..common.times import parse_time
 from ..errors import RefusedError
 from ..kube.node import condition, is_ready
@@ -124,7 +125,9 @@ class RolloutWatch:
             f"Client requests are failing during the pod network rollout. {stopped}",
             where="; ".join(_text(one, state) for one, state in found.items()),
             found=problem,
-            next_step="Find the cause (kubectl get pods -A -o wide), then run the same playbook again to resume",
+            next_step=NextStep(
+                "Find the cause (", Shell("kubectl get pods -A -o wide", CONTROLLER), "), ", THEN_RERUN, " to resume"
+            ),
         )
 
     def _refuse_late(self, unfinished: Iterable[Workload]) -> None:
@@ -137,7 +140,7 @@ class RolloutWatch:
                     f"A pod network pod has not started within {LATE_SECONDS / 60:.0f} minutes",
                     where=f"{one.kind} {one.namespace}/{one.name}",
                     found=found,
-                    next_step="Fix the problem shown in the pod's events and log, then run the same playbook again",
+                    next_step=NextStep("Fix the problem shown in the pod's events and log, ", THEN_RERUN),
                 )
 
 

@@ -11,6 +11,7 @@ from datetime import datetime
 from typing import Any
 
 from ..common.findings import FATAL, Finding, fatal
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..operation.checks import AGAIN
 from ..operation.snapshot import ClusterSnapshot, Machine
 from ..upgrade import host_checks
@@ -85,13 +86,30 @@ def boot_problems(machine: PoweredMachine) -> Iterator[Finding]:
     """Find what would keep the machine from coming back as it is now."""
     for name, service in sorted(machine.services.items()):
         if not service.starts_at_boot:
-            step = f"Run `systemctl enable {name}` there, or run site if it is missing, {AGAIN}"
+            step = NextStep(
+                NextStep(
+                    "Run ",
+                    Shell(f"systemctl enable {name}", machine.name),
+                    " there",
+                    OR,
+                    ", or run ",
+                    Playbook("site"),
+                    " if it is missing",
+                ),
+                ", ",
+                AGAIN,
+            )
             yield fatal(machine.name, "boot", f"{name} does not start at boot", step)
     kubernetes = machine.facts.kubernetes
     running = machine.node.kubelet_version if machine.node else ""
     if running and kubernetes.kubelet_version not in ("", running):
         found = f"its kubelet runs {running}, but {kubernetes.kubelet_version} would start at the next boot"
-        yield fatal(machine.name, "version", found, f"Complete the upgrade, or reinstall kubelet {running}, {AGAIN}")
+        yield fatal(
+            machine.name,
+            "version",
+            found,
+            NextStep(NextStep("Complete the upgrade", OR, f", or reinstall kubelet {running}"), ", ", AGAIN),
+        )
 
 
 def foreign_cordon(machine: PoweredMachine) -> Finding:
@@ -100,5 +118,9 @@ def foreign_cordon(machine: PoweredMachine) -> Finding:
         machine.name,
         "interrupted",
         "an interrupted run of another playbook left it cordoned",
-        f"Complete that run, or run kubectl uncordon {machine.name}, {AGAIN}",
+        NextStep(
+            NextStep("Complete that run", OR, ", or run ", Shell(f"kubectl uncordon {machine.name}", CONTROLLER)),
+            ", ",
+            AGAIN,
+        ),
     )

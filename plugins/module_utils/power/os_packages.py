@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError, RefusedError
 from ..host.atomic_write import write_file
 from ..host.facts import read_packages
@@ -115,7 +116,7 @@ def list_updates(host: Host, *, refresh: bool, sleep: Sleep = time.sleep) -> lis
             "The package upgrade would change Kubernetes or the container runtime",
             where=package_manager(host),
             found=f"it would install {', '.join(pinned)}",
-            next_step="Hold the packages that depend on these, then run the same playbook again",
+            next_step=NextStep("Hold the packages that depend on these, ", THEN_RERUN),
         )
     return names
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, Wait, read_step
 from ..operation import checks as shared
 from ..operation.checks import AGAIN, is_essential
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
@@ -39,7 +39,9 @@ def _unreachable(machine: PoweredMachine, order: RebootOrder) -> Finding:
     found = f"cannot read its state: {machine.problem}"
     if machine.name not in order.selected and not is_essential(machine):
         return warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
-    step = f"If an interrupted run was rebooting it, wait until it is back. Otherwise repair or remove it, {AGAIN}"
+    step = NextStep(
+        "If an interrupted run was rebooting it, ", Wait("it is back"), OR, ". Otherwise repair or remove it, ", AGAIN
+    )
     return fatal(machine.name, "unreachable", found, step)
 
 
@@ -48,7 +50,7 @@ def _condition(
 ) -> Iterator[Finding]:
     name, problem = machine.name, ailment(machine, cluster)
     if machine.record.stage == SHUTDOWN:
-        step = playbook_command("startup", inventory=cluster.inventory)
+        step = NextStep(Playbook("startup"))
         yield fatal(name, "shutdown", "it has not returned to service since a shutdown", step)
     elif is_out_of_service(machine):
         yield warning(name, "resume", "an earlier run was interrupted here", "Nothing: this run continues with it")
@@ -56,13 +58,17 @@ def _condition(
         yield warning(name, "health", problem, "Nothing: you named it, so it is rebooted first")
     elif problem and order.rebooting:
         level = fatal if name in order.rebooting or is_essential(machine) else warning
-        yield level(name, "health", problem, f"Repair it first. To reboot it as it is, add -e nodes={name}")
+        yield level(
+            name, "health", problem, NextStep("Repair it first", OR, ". To reboot it as it is, add ", Rerun(nodes=name))
+        )
 
 
 def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
     name = machine.name
     if machine.is_controller:
-        step = f"Run the playbook from another machine, or leave this one out: -e 'nodes=!{name}'"
+        step = NextStep(
+            "Run the playbook from another machine", OR, ", or leave this one out: ", Rerun(nodes=f"!{name}")
+        )
         yield fatal(name, "controller", "Ansible runs on this machine, so its reboot would kill the run", step)
     yield from shared.check_joined(cluster, machine)
     if machine.is_cordoned_by_a_playbook and not is_out_of_service(machine) and machine.record.stage != SHUTDOWN:
@@ -74,12 +80,12 @@ def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Fi
 def _updates(machine: PoweredMachine, request: RebootRequest, order: RebootOrder) -> Iterator[Finding]:
     if machine.name in order.finishing and has_updates(machine, request):
         found = "it has updates, but an interrupted run has just rebooted it, so it only returns to service"
-        yield warning(machine.name, "packages", found, "Run the same playbook again afterwards to install them")
+        yield warning(machine.name, "packages", found, NextStep(Rerun(), " afterwards to install them"))
     if request.only_if_needed and machine.reboot_check_problem:
         found = f"only its kernel is checked for a pending reboot, because {machine.reboot_check_problem}"
         yield warning(machine.name, "needed", found, INSTALL_PLUGIN)
     if error := machine.updates_error:
-        yield fatal(machine.name, "packages", f"{error['what']}: {error['found']}", error["next"])
+        yield fatal(machine.name, "packages", f"{error['what']}: {error['found']}", read_step(error, "next"))
 
 
 def _only_monitor(cluster: PoweredCluster, order: RebootOrder) -> Iterator[Finding]:

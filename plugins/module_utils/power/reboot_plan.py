@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from ..common.next_steps import NextStep, Rerun
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..operation.checks import check_drains
@@ -56,7 +57,11 @@ def _lines(order: RebootOrder, request: RebootRequest, rows: Sequence[Sequence[s
         PlanTable(["HOST", "ROLES", "REASON", "STEPS"], rows),
     ]
     if order.done:
-        lines.append(f"Rebooted by an interrupted run: {host_list(order.done)}. To start over: -e reboot_resume=false")
+        lines.append(
+            NextStep(
+                f"Rebooted by an interrupted run: {host_list(order.done)}. To start over: ", Rerun(reboot_resume=False)
+            )
+        )
     lines += [f"No reboot is needed: {host_list(current)}"] if current else []
     return [*lines, *request.pools.describe(order.turns.workers, order.rebooting)]
 

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from ..common import x509
-from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..errors import KubeadmError, RefusedError
@@ -66,17 +66,17 @@ def _unreachable(cluster: PoweredCluster, *, accepted: bool) -> Iterator[Finding
             yield warning(machine.name, "unreachable", found, "Check that it is off. This run skips it")
         else:
             step = "Nothing, if it is off already" if accepted or not cluster.responding else "Make it reachable"
-            skip = ", or skip it: -e shutdown_skip_unreachable=true" if cluster.responding else ""
-            yield fatal(machine.name, "unreachable", found, step + skip)
+            skip = NextStep(step, OR, ", or skip it: ", Rerun(shutdown_skip_unreachable=True))
+            yield fatal(machine.name, "unreachable", found, skip if cluster.responding else step)
 
 
-def _machine(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
+def _machine(machine: PoweredMachine) -> Iterator[Finding]:
     if machine.is_controller:
         found = "Ansible runs on this machine, so powering it off would kill the run"
         yield fatal(machine.name, "controller", found, "Run the playbook from a machine outside the cluster")
     if is_out_of_service(machine):
-        command = playbook_command("reboot", inventory=cluster.inventory, nodes=machine.name)
-        yield fatal(machine.name, "interrupted", "an interrupted reboot left it out of service", command)
+        command = Playbook("reboot", nodes=machine.name)
+        yield fatal(machine.name, "interrupted", "an interrupted reboot left it out of service", NextStep(command))
     elif machine.is_cordoned_by_a_playbook and machine.record.stage != SHUTDOWN:
         yield foreign_cordon(machine)
     # The power may be about to go, so these do not stop the run.
@@ -100,7 +100,14 @@ def _backup(cluster: PoweredCluster, request: ShutdownRequest, *, resuming: bool
     if resuming:
         return False, []
     found = f"no backup can be taken: {cluster.etcd_problem or 'etcd has no quorum'}"
-    return False, [fatal("", "backup", found, f"Fix etcd, {AGAIN}. To shut down anyway: -e shutdown_backup=false")]
+    return False, [
+        fatal(
+            "",
+            "backup",
+            found,
+            NextStep("Fix etcd, ", AGAIN, OR, ". To shut down anyway: ", Rerun(shutdown_backup=False)),
+        )
+    ]
 
 
 def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> OperationPlan:
@@ -109,13 +116,13 @@ def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> Operatio
             "A shutdown must be confirmed with the cluster's name; nothing was changed",
             where="confirm",
             found=repr(request.confirm[:80]) if request.confirm else "nothing",
-            next_step=f"To power off every machine of this cluster, add -e confirm={request.cluster_name}",
+            next_step=NextStep("To power off every machine of this cluster, add ", Rerun(confirm=request.cluster_name)),
         )
     machines = cluster.responding
     resuming = any(machine.record.stage == SHUTDOWN and machine.record.boot == machine.boot for machine in machines)
     backup, findings = _backup(cluster, request, resuming=resuming)
     findings += [*_unreachable(cluster, accepted=resuming or request.skip_unreachable), *check_identities(cluster)]
-    findings += [finding for machine in machines for finding in _machine(machine, cluster)]
+    findings += [finding for machine in machines for finding in _machine(machine)]
     findings += _unmanaged_pods(cluster)
     if cluster.api.problem and machines and not resuming:
         findings.append(

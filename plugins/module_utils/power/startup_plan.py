@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..etcd.quorum import quorum
 from ..operation.checks import AGAIN, check_identities
@@ -24,7 +24,7 @@ CLOCK_SECONDS = 3600.0
 
 def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
     for machine in cluster.unreachable:
-        step = f"Power it on, {AGAIN}. This run continues without it"
+        step = NextStep("Power it on, ", AGAIN, ". This run continues without it")
         yield warning(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
     for role in (ETCD, CONTROL_PLANE, BALANCER):
         machines = cluster.having(role)
@@ -32,7 +32,7 @@ def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
         up = sum(not machine.problem for machine in machines)
         if machines and up < needed:
             found = f"{up} of {len(machines)} {ROLE_TITLES[role]} machines respond, and the API needs {needed}"
-            step = f"Power on the others, {AGAIN}. Use a recovery playbook only if their disks are lost"
+            step = NextStep("Power on the others, ", AGAIN, ". Use a recovery playbook only if their disks are lost")
             yield fatal("", "quorum", found, step)
 
 
@@ -40,15 +40,15 @@ def _clock(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding
     epoch = machine.facts.epoch
     if epoch is not None and abs(epoch - cluster.now.timestamp()) > CLOCK_SECONDS:
         found = f"its clock differs from the controller's by {abs(epoch - cluster.now.timestamp()) / 3600:.0f} hours"
-        yield fatal(machine.name, "clock", found, f"Set the clock, {AGAIN}")
+        yield fatal(machine.name, "clock", found, NextStep("Set the clock, ", AGAIN))
 
 
 def _certificates(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
     """One row per machine and remedy, because a control plane's certificates all expire together."""
     remedies: dict[str, list[Finding]] = {}
-    renew = f"Run {playbook_command('renew_certificates', inventory=cluster.inventory)}, then run startup again"
+    renew = NextStep("Run ", Playbook("renew_certificates"), ", then run ", Playbook("startup"), " again")
     for finding in invalid_certificates(machine, cluster.now):
-        remedies.setdefault(renew if RENEW in finding.next_step else finding.next_step, []).append(finding)
+        remedies.setdefault(renew if str(RENEW) in finding.next_step else finding.next_step, []).append(finding)
     for step, (first, *others) in remedies.items():
         yield fatal(machine.name, first.check, first.found + (f", and {len(others)} more" if others else ""), step)
 

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep, Shell
 from ..errors import CommandError
 from ..host.host import Host
 from ..host.systemd import read_units
@@ -41,7 +42,7 @@ def _run_later(host: Host, unit: str, seconds: int, command: list[str]) -> None:
             f"Cannot schedule {' '.join(command)}",
             where="systemd-run",
             found=answer.text,
-            next_step="Check `systemctl status` on the machine, then run the same playbook again",
+            next_step=NextStep("Check ", Shell("systemctl status"), " on the machine, ", THEN_RERUN),
         )
 
 
@@ -91,7 +92,7 @@ def check_accepted(host: Host) -> None:
             "The machine refused to shut down",
             where=f"{UNIT}.service",
             found=host.journal(UNIT, 8).strip(),
-            next_step="Find the cause with `systemd-inhibit --list`, then run the same playbook again",
+            next_step=NextStep("Find the cause with ", Shell("systemd-inhibit --list"), ", ", THEN_RERUN),
         )
 
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep, Shell
 from ..errors import RefusedError
 from ..host.host import Host
 from ..host.systemd import UnitPlan, apply_units, read_units
@@ -29,7 +30,7 @@ def check_peers(peers: Sequence[Mapping[str, Any]]) -> None:
             "It is not safe to take this load balancer down now",
             where="the other load balancers",
             found="none of them runs keepalived and has an API server in service",
-            next_step="Check `systemctl status keepalived haproxy` on them, then run the same playbook again",
+            next_step=NextStep("Check ", Shell("systemctl status keepalived haproxy"), " on them, ", THEN_RERUN),
         )
 
 
@@ -55,5 +56,5 @@ def release_vip(host: Host, is_served: Callable[[], bool], sleep: Callable[[floa
         "No other load balancer took over the VIP, so this one is back in service",
         where="keepalived",
         found="the VIP accepted no connection after keepalived had stopped here",
-        next_step="Check `journalctl -u keepalived` on the other load balancers, then run the same playbook again",
+        next_step=NextStep("Check ", Shell("journalctl -u keepalived"), " on the other load balancers, ", THEN_RERUN),
     )

@@ -14,8 +14,8 @@ from ..addons.compatibility import KubernetesRange
 from ..addons.ports import ANYWHERE
 from ..addons.release import VARIABLE
 from ..common.addresses import Network, overlap
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, read_step
 from ..firewall import ports as pt
 from ..site.facts import NodeInfo
 from ..site.inputs import SiteInputs
@@ -49,10 +49,13 @@ def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[
     problem, addons = raw.get("problem"), raw.get("addons") or ()
     if problem:
         found = ": ".join(str(problem[part]) for part in ("what", "where", "found") if problem[part])
-        yield fatal("", CHECK, found, str(problem["next"] or f"Correct {VARIABLE}"))
+        yield fatal("", CHECK, found, read_step(problem, "next") or f"Correct {VARIABLE}")
     homeless = [one["name"] for one in addons if one["needs_nodes"] and not raw.get("schedulable")]
     if homeless:
-        step = "Add workers to kube_node, or add the control planes if they should also run workloads"
+        step = NextStep(
+            AddHost("NAME", "kube_node").saying("Add workers to kube_node"),
+            ", or add the control planes if they should also run workloads",
+        )
         yield fatal("", CHECK, f"no node can run the pods of {', '.join(homeless)}", step)
     for one in addons:
         yield from _versions(one, raw.get("installed"), context)
@@ -61,7 +64,7 @@ def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[
     yield from _addresses(addons, context.inputs)
     verifying = [one for one in addons if one["unless"]]
     if verifying:
-        yield from _kubelets(verifying, context.inputs, context.nodes.values())
+        yield from _kubelets(verifying, context.nodes.values())
 
 
 def _versions(addon: Addon, installed: Mapping[str, str] | None, context: PreflightContext) -> Iterator[Finding]:
@@ -83,9 +86,13 @@ def _versions(addon: Addon, installed: Mapping[str, str] | None, context: Prefli
     elif supported.too_new(version):
         found = f"{title} supports Kubernetes only up to {supported.newest}, and kube_version is {version}"
         may_run = addon["name"] in running or context.inputs.rules.restores or (installed is None and not new)
-        older = f"Set kube_version to a {supported.newest} release" if new else f"Remove it from {VARIABLE}"
+        older = (
+            NextStep(SetVariable("kube_version"), f" to a {supported.newest} release")
+            if new
+            else f"Remove it from {VARIABLE}"
+        )
         newer = f"a release of {addon['name']} that supports {version.series}"
-        level, step = (warning, f"Update to {newer}") if may_run else (fatal, f"{older}, or use {newer}")
+        level, step = (warning, f"Update to {newer}") if may_run else (fatal, NextStep(older, OR, f", or use {newer}"))
         yield level("", CHECK, found, step)
     elif supported.untested(version):
         found = f"{title} is tested only up to Kubernetes {supported.tested}, and kube_version is {version}"
@@ -132,24 +139,24 @@ def _addresses(addons: Iterable[Addon], inputs: SiteInputs) -> Iterator[Finding]
         used += [(f"the range {text}", one) for one in own]
 
 
-def _kubelets(
-    verifying: Iterable[Mapping[str, Any]], inputs: SiteInputs, nodes: Iterable[NodeInfo]
-) -> Iterator[Finding]:
+def _kubelets(verifying: Iterable[Mapping[str, Any]], nodes: Iterable[NodeInfo]) -> Iterator[Finding]:
     """Check kubelet certificates. A run without control planes has no kubelet settings; an earlier run checked them."""
     known = [node.settings for node in nodes if node.settings]
     running = [one.running.kubelet for one in known if one.running.kubelet]
-    restart = playbook_command("rolling_restart", inventory=inputs.inventory)
+    restart = Playbook("rolling_restart")
     for one in verifying:
         if running and all(map(_has_certificate, running)):
             continue
         if known and not all(_has_certificate(settings.desired.kubelet) for settings in known):
-            later = f", then run {restart}" if running else ""
-            step = (
-                f"Set {CERTIFICATES}: true{later}. On a test cluster, you can instead give the add-on args: "
-                f"[{one['unless']}]"
+            later = NextStep(", then run ", restart) if running else ""
+            step = NextStep(
+                SetVariable(CERTIFICATES, True).saying(f"Set {CERTIFICATES}: true"),
+                later,
+                OR,
+                f". On a test cluster, you can instead give the add-on args: [{one['unless']}]",
             )
             found = f"{one['name']} verifies kubelet certificates, but the kubelets use self-signed ones"
             yield fatal("", CHECK, found, step)
         elif running:
             found = f"{one['name']} verifies kubelet certificates, but they are not signed by the cluster CA yet"
-            yield fatal("", CHECK, found, f"Run {restart}")
+            yield fatal("", CHECK, found, NextStep("Run ", restart))

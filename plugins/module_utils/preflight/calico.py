@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..common.findings import Finding, warning
+from ..common.next_steps import NextStep, SetVariable
 from ..firewall.rules import FIREWALLD
 from ..firewall.settings import IGNORE
 from ..pod_network.settings import CALICO, VXLAN, parse_pod_network
@@ -36,7 +37,12 @@ def check_calico(context: PreflightContext, raw: Mapping[str, Any]) -> Iterator[
         used = given or min(seen, default=ETHERNET_MTU) - overhead
         if own and own.mtu and used + overhead > own.mtu:
             found = f"Calico's MTU of {used} is too large for {own.interface}, whose MTU is {own.mtu}"
-            yield warning(host.name, CHECK, found, f"Set kube_cni_calico_mtu to {own.mtu - overhead} or less")
+            yield warning(
+                host.name,
+                CHECK,
+                found,
+                NextStep(SetVariable("kube_cni_calico_mtu"), f" to {own.mtu - overhead} or less"),
+            )
         is_new = context.plan.state == NEW or context.is_new(host.name)
         if is_new and host.firewall.mode != IGNORE and any(chain.program == FIREWALLD for chain in node.firewall):
             found = "firewalld is running, but Calico's system requirements ask to disable it"

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.version import Version, image_version, known_version
 from ..common.x509 import has_intermediate
 from ..releases import version_skew as skew
@@ -48,7 +49,12 @@ def duplicate_addresses(context: PreflightContext) -> Iterator[Finding]:
     for name in ("node_ip", "second_ip"):
         for hosts, value in _shared({host.name: getattr(host, name) for host in context.inputs.hosts.values()}):
             found = f"{_together(hosts)} have the same address {value}"
-            yield fatal(hosts[-1], "duplicate-address", found, "Correct kube_node_ip or ansible_host")
+            yield fatal(
+                hosts[-1],
+                "duplicate-address",
+                found,
+                SetVariable("kube_node_ip").saying("Correct kube_node_ip or ansible_host"),
+            )
 
 
 def duplicate_machine_ids(context: PreflightContext) -> Iterator[Finding]:
@@ -57,7 +63,7 @@ def duplicate_machine_ids(context: PreflightContext) -> Iterator[Finding]:
         found = f"{_together(hosts)} have the same machine-id {value}"
         # systemd-machine-id-setup would copy the old ID from D-Bus's file.
         command = "rm -f /etc/machine-id /var/lib/dbus/machine-id && systemd-machine-id-setup"
-        step = f"If they are different machines, regenerate the ID: {command}"
+        step = NextStep("If they are different machines, regenerate the ID: ", Shell(f"{command}"))
         yield fatal(hosts[-1], "duplicate-machine-id", found, step)
 
 
@@ -91,13 +97,19 @@ def control_plane_count(context: PreflightContext) -> Iterator[Finding]:
             f"{len(names)} control planes tolerate the loss of {(len(names) - 1) // 2}, the same as {len(names) - 1}"
         )
         level = FATAL if is_growing and not context.inputs.rules.allow_even else WARNING
-        yield Finding("", "control-planes", level, found, "Put 1, 3 or 5 hosts in kube_control_plane")
+        yield Finding(
+            "",
+            "control-planes",
+            level,
+            found,
+            AddHost("NAME", "kube_control_plane").saying("Put 1, 3 or 5 hosts in kube_control_plane"),
+        )
     elif len(names) == 1:
         yield warning(
             "",
             "control-planes",
             f"{names[0]} is the only control plane, so it is a single point of failure",
-            "Put three hosts in kube_control_plane",
+            AddHost("NAME", "kube_control_plane").saying("Put three hosts in kube_control_plane"),
         )
 
 
@@ -126,7 +138,7 @@ def new_cluster_version(context: PreflightContext) -> Iterator[Finding]:
     is_new = context.plan.state == NEW and not context.inputs.rules.restores
     if is_new and desired and desired.series in RELEASES and desired.series not in for_new_clusters():
         found = f"Kubernetes {desired.series} is supported only for existing clusters, and this run would create one"
-        step = f"Set kube_version to {OLDEST_NEW_CLUSTER} or newer, such as {DEFAULT_VERSION}"
+        step = NextStep(SetVariable("kube_version"), f" to {OLDEST_NEW_CLUSTER} or newer, such as {DEFAULT_VERSION}")
         yield fatal("", "version", found, step)
 
 
@@ -160,10 +172,10 @@ def site_version(context: PreflightContext) -> Iterator[Finding]:
     versions = sorted(set(running.values()))
     if len(versions) > 1:
         text = ", ".join(f"{name} {version}" for name, version in sorted(running.items()))
-        step = f"Finish it: {skew.upgrade_command(str(versions[-1]), context.inputs.inventory)}"
+        step = NextStep("Finish it: ", skew.upgrade_command(str(versions[-1])))
         yield fatal("", "version", f"an upgrade is unfinished: {text}", step)
         return
-    verdict = skew.site(versions[0], desired, context.inputs.inventory)
+    verdict = skew.site(versions[0], desired)
     if not verdict.allowed:
         yield fatal("", "version", verdict.reason, verdict.path[0])
 
@@ -177,7 +189,7 @@ def kubelet_versions(context: PreflightContext) -> Iterator[Finding]:
         if not context.is_joined(host.name) or not kubelet or not desired:
             continue
         verdict = skew.kubelet_with_api(kubelet, oldest) if oldest else skew.ALLOWED
-        step = skew.upgrade_command(str(desired), context.inputs.inventory)
+        step = NextStep(skew.upgrade_command(str(desired)))
         if not verdict.allowed:
             yield fatal(host.name, "version", verdict.reason, step)
         elif kubelet != desired and oldest in (None, desired):
@@ -220,7 +232,7 @@ def limited_control_planes(context: PreflightContext) -> Iterator[Finding]:
     joining = [name for name, action in context.plan.hosts.items() if action == JOIN_CONTROL_PLANE]
     if outside and joining:
         found = f"{', '.join(outside)} will not send requests to it, because --limit excludes them"
-        yield warning(joining[0], "limit", found, "Run site without --limit afterwards")
+        yield warning(joining[0], "limit", found, NextStep("Run ", Playbook("site"), " without --limit afterwards"))
 
 
 def placed_intermediate(context: PreflightContext) -> Iterator[Finding]:
@@ -233,7 +245,10 @@ def placed_intermediate(context: PreflightContext) -> Iterator[Finding]:
         )
         node = context.nodes.get(plan.seed)
         yield fatal(
-            plan.seed, "own-ca", found, f"{step}. {reset_step(plan.seed)}" if node and node.kubernetes.marker else step
+            plan.seed,
+            "own-ca",
+            found,
+            NextStep(step, OR, ". ", reset_step(plan.seed)) if node and node.kubernetes.marker else step,
         )
 
 

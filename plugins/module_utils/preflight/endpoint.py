@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import NextStep, Playbook, RemoveHost
 from ..common.unchecked import mapping
 from ..common.urls import host_port
 from ..host.operations import OLD_ENDPOINT
@@ -88,19 +88,24 @@ def resolution(context: PreflightContext) -> Iterator[Finding]:
 
 def previous_endpoint(context: PreflightContext) -> Iterator[Finding]:
     """A joining control plane gets its certificate's names from kubeadm-config, which a rolling playbook rewrites."""
-    change, inventory = endpoint_change(context.nodes.values()), context.inputs.inventory
+    change = endpoint_change(context.nodes.values())
     if not change or context.inputs.rules.changes_endpoint:
         return
-    retire = OLD_ENDPOINT.command(inventory=inventory)
+    retire = OLD_ENDPOINT.command()
     found = f"the previous API endpoint {change.previous.server} has not been retired"
-    yield warning("", "endpoint", found, f"When no client needs it: {retire}")
+    yield warning("", "endpoint", found, NextStep("When no client needs it: ", retire))
     second = context.plan.second_endpoint.get("vip")
     stored = [node.settings.running.cluster for _host, node in context.joined_control_planes() if node.settings]
     names = [mapping(cluster.get("apiServer")).get("certSANs") or () for cluster in stored if cluster]
     if second and names and second not in names[0] and JOIN_CONTROL_PLANE in context.plan.hosts.values():
         found = f"a new control plane would get no certificate for {second}, which the load balancers still serve"
-        change_again = playbook_command("change_endpoint", inventory=inventory)
-        yield fatal("", "endpoint", found, f"Take it out of the inventory, and first run {change_again}")
+        change_again = Playbook("change_endpoint")
+        yield fatal(
+            "",
+            "endpoint",
+            found,
+            NextStep(RemoveHost("NAME").saying("Take it out of the inventory"), ", and first run ", change_again),
+        )
 
 
 CHECKS: tuple[Check, ...] = (single_machine, named_vip, name_of_a_new_cluster, resolution, previous_endpoint)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import AddHost, RemoveHost
 from ..common.version import Version, known_version, parse_version
 from ..releases import version_skew as skew
 from ..releases.versions import RELEASES, release_for
@@ -55,10 +56,12 @@ def member_count(context: PreflightContext) -> Iterator[Finding]:
         found = f"{len(names)} etcd members{without} tolerate the loss of {max(0, (len(names) - 1) // 2)}"
         text = f"{found}, the same as {len(names) - 1}" if names else f"no etcd member is left{without}"
         level = FATAL if not names or (changes and not context.inputs.rules.allow_even) else WARNING
-        yield Finding("", "etcd-members", level, text, "Put 3, 5 or 7 hosts in the etcd group")
+        yield Finding(
+            "", "etcd-members", level, text, AddHost("NAME", "etcd").saying("Put 3, 5 or 7 hosts in the etcd group")
+        )
     elif len(names) == 1:
         found = f"{names[0]} is the only etcd member, so it is a single point of failure"
-        yield warning("", "etcd-members", found, "Put three hosts in the etcd group")
+        yield warning("", "etcd-members", found, AddHost("NAME", "etcd").saying("Put three hosts in the etcd group"))
 
 
 def removals(context: PreflightContext) -> Iterator[Finding]:
@@ -78,7 +81,10 @@ def removals(context: PreflightContext) -> Iterator[Finding]:
             )
         elif action == GONE:
             yield warning(
-                name, "etcd-remove", "its etcd member has already been removed", "Remove it from the inventory"
+                name,
+                "etcd-remove",
+                "its etcd member has already been removed",
+                RemoveHost(name).saying("Remove it from the inventory"),
             )
 
 

@@ -13,12 +13,17 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from ..common.findings import Finding, fatal
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.membership_plan import plan_steps, quorum_summary, removal_steps
 from ..etcd.quorum import Cluster, Member, check_add_learner
 
 CHECK = "quorum"
-NEXT_STEP = "Fix this problem, or remove members with remove_node, then run the same playbook again"
+NEXT_STEP = NextStep(
+    NextStep("Fix this problem", OR, ", or remove members with ", Playbook("remove_node", nodes="NAME")),
+    ", ",
+    THEN_RERUN,
+)
 
 
 def check_etcd_changes(

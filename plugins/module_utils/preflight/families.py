@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from ..common.addresses import Network, family_name, parse_address
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..pod_network.settings import CALICO
 from .context import Check, PreflightContext
 
@@ -72,7 +73,9 @@ def both_families(context: PreflightContext) -> Iterator[Finding]:
         if host.is_kubernetes and host.node_ip and not host.second_ip:
             found = f"the pod network is dual-stack, but kube_node_ip is only {host.node_ip}"
             second = _second_address(context, host.name, host.node_ip) or "ADDRESS"
-            yield fatal(host.name, "family", found, f"Set kube_node_ip to {host.node_ip},{second}")
+            yield fatal(
+                host.name, "family", found, NextStep(SetVariable("kube_node_ip", f"{host.node_ip},{second}", host.name))
+            )
 
 
 def _second_address(context: PreflightContext, name: str, address: str) -> str:
@@ -99,7 +102,12 @@ def calico(context: PreflightContext) -> Iterator[Finding]:
             "",
             "family",
             found,
-            "Set kube_cni to flannel or cilium, or supply a Calico manifest with kube_cni: manifest",
+            NextStep(
+                SetVariable("kube_cni"),
+                " to flannel or cilium",
+                OR,
+                ", or supply a Calico manifest with kube_cni: manifest",
+            ),
         )
 
 
@@ -166,7 +174,10 @@ def advertised_routes(context: PreflightContext) -> Iterator[Finding]:
             )
             sysctl = f"net.ipv6.conf.{node.advertised_route.replace('.', '/')}.accept_ra"
             yield warning(
-                host.name, "route", found, f"Set kube_host_sysctls: {{{sysctl}: 2}}, or configure a static route"
+                host.name,
+                "route",
+                found,
+                NextStep(SetVariable("kube_host_sysctls"), f": {{{sysctl}: 2}}", OR, ", or configure a static route"),
             )
 
 

@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import Any
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import OR, Manual, NextStep, Playbook, SetVariable, Shell, join_steps
 from ..firewall import ports as pt
 from ..firewall import rules as rl
 from ..firewall.commands import ahead_of, by_hand
@@ -236,20 +237,28 @@ def _traffic_text(needs: Sequence[pt.Need], pods: Sequence[rl.Traffic]) -> str:
 
 def _commands(verdict: Verdict) -> str:
     """How to allow the traffic manually."""
-    steps = [f"Run as root on the host: {by_hand(verdict.openings)}"] if verdict.openings else []
+    steps = [NextStep("Run as root on the host: ", Shell(by_hand(verdict.openings)))] if verdict.openings else []
     if {opening.program for opening in verdict.openings} & {rl.NFTABLES, rl.IPTABLES, rl.IP6TABLES}:
-        steps[0] += " (and add the rules to your boot-time ruleset)"
+        steps[0] = NextStep(steps[0], " (and add the rules to your boot-time ruleset)")
     if verdict.overruled:
         names = "; ".join(list(dict.fromkeys(rule.text for rule in verdict.blockers))[:BLOCKERS_SHOWN])
         command = ahead_of(verdict.blockers, verdict.overruled)
-        alternative = f", or run as root on the host: {command}" if command else ""
-        steps.insert(0, f"Change what takes precedence over the collection's rules ({names}){alternative}")
-    return " Then: ".join(steps)
+        change = Manual(f"Change what takes precedence over the collection's rules ({names})")
+        steps.insert(
+            0, NextStep(change, OR, ", or run as root on the host: ", Shell(command)) if command else NextStep(change)
+        )
+    return join_steps(" Then: ", steps)
 
 
 def _step(found: _Firewall, verdict: Verdict) -> str:
     if found.host.firewall.mode != MANAGE and all(chain.lasting for chain in found.chains) and not verdict.overruled:
-        return f"Set kube_host_firewall to manage to have this run open the ports. Or: {_commands(verdict)}"
+        return NextStep(
+            SetVariable("kube_host_firewall", "manage"),
+            " to have this run open the ports",
+            OR,
+            ". Or: ",
+            _commands(verdict),
+        )
     return _commands(verdict)
 
 
@@ -268,7 +277,9 @@ def _global_settings(context: PreflightContext, firewalls: Iterable[_Firewall]) 
                 effect = "rejects connections to Services"
             else:
                 continue
-            step = f"Set {name}=no in /etc/firewalld/firewalld.conf, and run firewall-cmd --reload"
+            step = NextStep(
+                Manual(f"Set {name}=no in /etc/firewalld/firewalld.conf"), ", and run ", Shell("firewall-cmd --reload")
+            )
             yield Finding(found.host.name, "firewall", level, f"firewalld has {setting}, which {effect}", step)
 
 
@@ -290,7 +301,7 @@ def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> It
             text = f"its firewall blocks this controller ({address}) from reaching the API on port {port}"
             step = _commands(verdict)
             if found.host.firewall.mode == MANAGE and not verdict.overruled:
-                step = f"Add {address} to kube_host_firewall_clients"
+                step = SetVariable("kube_host_firewall_clients").saying(f"Add {address} to kube_host_firewall_clients")
             yield warning(found.host.name, "firewall", text, step)
 
 
@@ -303,7 +314,9 @@ def outside_run(context: PreflightContext) -> Iterator[Finding]:
     for host in joining if outside else ():
         if not any(networks[other.node_ip] == networks[host.node_ip] for other in outside):
             found = f"the firewalls of {len(outside)} machines outside this run may block it"
-            yield warning(host.name, "firewall", found, "Run site on all machines afterwards")
+            yield warning(
+                host.name, "firewall", found, NextStep("Run ", Playbook("site"), " on all machines afterwards")
+            )
 
 
 def invalid_clients(context: PreflightContext) -> Iterator[Finding]:

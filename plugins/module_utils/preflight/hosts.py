@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from ..common.findings import WARNING, Finding, fatal, warning
 from ..common.kubelet_values import amount
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable, Shell, Wait
 from ..host.facts import FAMILIES
 from ..site.etcd_plan import EXTERNAL
 from ..site.facts import ListeningPort, NodeInfo
@@ -51,7 +52,9 @@ def system(context: PreflightContext) -> Iterator[Finding]:
             found = f"{node.os_id} {node.os_version} is not a Debian-based or Red Hat-based distribution"
             yield fatal(host.name, "os", found, f"Use {SUPPORTED_SYSTEMS_TEXT}")
         elif not context.inputs.rules.allow_unsupported_os and not _is_supported(node):
-            step = f"Use {SUPPORTED_SYSTEMS_TEXT}, or set kube_preflight_allow_unsupported_os"
+            step = NextStep(
+                f"Use {SUPPORTED_SYSTEMS_TEXT}", OR, ", or ", SetVariable("kube_preflight_allow_unsupported_os", True)
+            )
             yield fatal(host.name, "os", f"{node.os_id} {node.os_version} is not supported", step)
         if node.arch and node.arch not in ARCHITECTURES:
             yield fatal(
@@ -71,7 +74,7 @@ def no_running_operation(context: PreflightContext) -> Iterator[Finding]:
                 host.name,
                 "busy",
                 found,
-                "Wait until it finishes (ps -ef | grep kubeadm), then run the same playbook again",
+                NextStep(Wait("it finishes (ps -ef | grep kubeadm)"), ", ", THEN_RERUN),
             )
 
 
@@ -139,7 +142,12 @@ def disk_space(context: PreflightContext) -> Iterator[Finding]:
                     host.name,
                     "read-only",
                     found,
-                    f"Find the cause with journalctl -k, then remount {disk.mount} read-write",
+                    NextStep(
+                        "Find the cause with ",
+                        Shell("journalctl -k"),
+                        ", then ",
+                        Manual(f"remount {disk.mount} read-write"),
+                    ),
                 )
             least = context.inputs.rules.min_free.get(path, 0) * MIB
             if _needs(context, host, path) and disk.free_bytes < least:
@@ -185,7 +193,7 @@ def swap(context: PreflightContext) -> Iterator[Finding]:
             )
         elif node.swap and context.kubelet_config(host.name)["failSwapOn"]:
             found = f"swap is on ({devices}) and will stay on, but the kubelet does not start with swap enabled"
-            step = "Set kube_host_swap to off, or the kubelet's failSwapOn to false"
+            step = NextStep(SetVariable("kube_host_swap", "off"), OR, ", or the kubelet's failSwapOn to false")
             yield Finding(host.name, "swap", context.severity(host.name), found, step)
 
 
@@ -223,7 +231,10 @@ def ports(context: PreflightContext) -> Iterator[Finding]:
                 user = f"{listener.process or 'an unknown process'} on {listener.address}"
                 found = f"port {listener.port}, which {owner} needs, is used by {user}"
                 yield fatal(
-                    host.name, "port", found, f"Find the process and stop it: ss -ltnp 'sport = :{listener.port}'"
+                    host.name,
+                    "port",
+                    found,
+                    NextStep("Find the process and stop it: ", Shell(f"ss -ltnp 'sport = :{listener.port}'")),
                 )
 
 
@@ -255,7 +266,12 @@ def clock(context: PreflightContext) -> Iterator[Finding]:
         ahead = _least_difference(interval, clocks[reference])
         if abs(ahead) > context.inputs.rules.max_clock_skew:
             found = f"its clock is {abs(ahead):.1f} s {'ahead of' if ahead > 0 else 'behind'} {reference}'s"
-            yield fatal(name, "clock", found, "Run systemctl enable --now chrony (or systemd-timesyncd)")
+            yield fatal(
+                name,
+                "clock",
+                found,
+                NextStep("Run ", Shell("systemctl enable --now chrony"), " (or systemd-timesyncd)"),
+            )
     offset = _least_difference(clocks[reference], (0.0, 0.0))
     if abs(offset) > CONTROLLER_SKEW:
         found = f"the hosts' clocks are {abs(offset):.0f} s {'ahead of' if offset > 0 else 'behind'} this controller's"

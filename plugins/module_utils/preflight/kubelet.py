@@ -12,6 +12,7 @@ from ..addons.install_order import CLOUD_PROVIDER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.kubelet_checks import cluster_problems, node_problems
 from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, MachineSize, parse_settings
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.report_rows import names
 from ..common.unchecked import items, mapping, number
 from ..common.version import Version
@@ -63,7 +64,12 @@ def check_node(
     if settings.uses(SHUTDOWN, () if is_joined(node) else defaults) and _kubelet(node).get("logind") is False:
         found = f"{host} has no graceful node shutdown, because D-Bus is not running or systemd-logind is masked"
         yield warning(
-            host, CHECK, found, "Enable both and restart the kubelet, or set kubelet_graceful_shutdown: false"
+            host,
+            CHECK,
+            found,
+            NextStep(
+                "Enable both and restart the kubelet", OR, ", or ", SetVariable("kubelet_graceful_shutdown", False)
+            ),
         )
 
 

@@ -10,8 +10,8 @@ from itertools import combinations
 from typing import Any
 
 from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap, parse_address, parse_network
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.urls import host_port
 from ..load_balancer.vip import interface_for, vrid
 from ..site.facts import NodeInfo, endpoint_of
@@ -74,7 +74,7 @@ def other_networks(context: PreflightContext) -> Iterator[Finding]:
                     host.name,
                     "overlap",
                     found,
-                    f"If the interface is a leftover, remove it: ip link delete {entry.interface}",
+                    NextStep("If the interface is a leftover, remove it: ", Shell(f"ip link delete {entry.interface}")),
                 )
 
 
@@ -121,14 +121,20 @@ def load_balancers(context: PreflightContext) -> Iterator[Finding]:
         return
     names, served = context.inputs.names(LB), context.plan.vip_responds or context.inputs.rules.allow_no_lb
     if not names and not served:
-        step = "Put two hosts in kube_lb, or set kube_preflight_allow_no_lb if you use an external load balancer"
+        step: str = NextStep(
+            AddHost("NAME", "kube_lb").saying("Put two hosts in kube_lb"),
+            OR,
+            ", or ",
+            SetVariable("kube_preflight_allow_no_lb", True).saying("set kube_preflight_allow_no_lb"),
+            " if you use an external load balancer",
+        )
         yield fatal("", "lb", "kube_lb is empty, and nothing responds at the VIP", step)
     elif not names:
         step = "No action needed if you use an external load balancer. Otherwise put two hosts in kube_lb"
         yield warning("", "lb", "kube_lb is empty, so an external load balancer must serve the VIP", step)
     elif len(names) == 1:
         found = f"{names[0]} is the only load balancer: if it fails, the API is unreachable"
-        yield warning("", "lb", found, "Put two hosts in kube_lb")
+        yield warning("", "lb", found, AddHost("NAME", "kube_lb").saying("Put two hosts in kube_lb"))
     in_play = [name for name in names if context.inputs.hosts[name].in_play]
     if in_play and not any(name in context.nodes for name in in_play) and not context.plan.vip_responds:
         yield fatal("", "lb", f"no load balancer responds: {', '.join(in_play)}", "Make at least one of them reachable")
@@ -139,10 +145,17 @@ def balancer_ports(context: PreflightContext) -> Iterator[Finding]:
     for host in context.inputs.members(LB):
         if host.lb_health_port == context.inputs.api_port:
             found = f"haproxy would listen twice on {host.lb_health_port}"
-            yield fatal(host.name, "lb", found, "Set kube_lb_health_port to another port, for example 8405")
+            yield fatal(
+                host.name,
+                "lb",
+                found,
+                NextStep(SetVariable("kube_lb_health_port"), " to another port, for example 8405"),
+            )
         if CONTROL_PLANE in host.groups and context.inputs.api_port == context.inputs.bind_port:
             found = f"haproxy and kube-apiserver would both listen on {context.inputs.api_port}"
-            yield fatal(host.name, "lb", found, "Set kube_api_port to another port, for example 8443")
+            yield fatal(
+                host.name, "lb", found, NextStep(SetVariable("kube_api_port"), " to another port, for example 8443")
+            )
 
 
 def vip_interface(context: PreflightContext) -> Iterator[Finding]:
@@ -155,11 +168,19 @@ def vip_interface(context: PreflightContext) -> Iterator[Finding]:
         ]
         configured = context.inputs.vip_interface
         if configured and configured not in {entry.interface for entry in node.addresses}:
-            yield fatal(host.name, "vip", f"the host has no interface {configured}", "Correct kube_vip_interface")
+            yield fatal(
+                host.name,
+                "vip",
+                f"the host has no interface {configured}",
+                SetVariable("kube_vip_interface").saying("Correct kube_vip_interface"),
+            )
         elif not configured and not interface_for(str(context.inputs.vip), rows):
             found = f"the VIP {context.inputs.vip} is not in any of its subnets"
             yield fatal(
-                host.name, "vip", found, "Choose a VIP in the load balancers' subnet, or set kube_vip_interface"
+                host.name,
+                "vip",
+                found,
+                NextStep("Choose a VIP in the load balancers' subnet", OR, ", or ", SetVariable("kube_vip_interface")),
             )
 
 
@@ -211,7 +232,10 @@ def foreign_vrid(context: PreflightContext) -> Iterator[Finding]:
                 addresses = f" for {', '.join(peer.vips)}" if peer.vips else ""
                 found = f"{peer.source} uses the same VRRP router ID {peer.vrid}{addresses} in this network segment"
                 yield fatal(
-                    host.name, "vrid", found, "Choose a kube_vip with a different last octet, or set kube_lb_vrid"
+                    host.name,
+                    "vrid",
+                    found,
+                    NextStep("Choose a kube_vip with a different last octet", OR, ", or ", SetVariable("kube_lb_vrid")),
                 )
 
 
@@ -235,8 +259,13 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
             others = [(name, number) for name, number in sorted(allowed) if is_address(name) and name not in LOOPBACKS]
             configured = " or ".join(host_port(name, number) for name, number in others)
             found = f"its kubelet uses the API server at {host_port(address, port)}, but the inventory has {configured}"
-            change = playbook_command("change_endpoint", inventory=inputs.inventory)
-            step = f"Revert kube_vip, kube_api_port and kube_node_ip. Or move the cluster to the new endpoint: {change}"
+            change = Playbook("change_endpoint")
+            step = NextStep(
+                "Revert kube_vip, kube_api_port and kube_node_ip",
+                OR,
+                ". Or move the cluster to the new endpoint: ",
+                change,
+            )
             yield fatal(host.name, "address-changed", found, step)
 
 
@@ -250,7 +279,14 @@ def api_listen_address(context: PreflightContext) -> Iterator[Finding]:
                 continue
             if listener.address not in (*ANY_ADDRESS, host.node_ip) and not has_moved(node, [host.node_ip]):
                 found = f"its API server listens on {listener.address}, but kube_node_ip is {host.node_ip}"
-                yield fatal(host.name, "address-changed", found, f"Set kube_node_ip back to {listener.address}")
+                yield fatal(
+                    host.name,
+                    "address-changed",
+                    found,
+                    SetVariable("kube_node_ip", listener.address, host.name).saying(
+                        f"Set kube_node_ip back to {listener.address}"
+                    ),
+                )
 
 
 CHECKS: tuple[Check, ...] = (

@@ -10,6 +10,7 @@ from typing import Any
 
 from ..common.addresses import is_inside, parse_network, split
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable, read_step
 from ..kube.pod_templates import images
 from ..pod_network.cilium import added_values, missing_families
 from ..pod_network.objects import pod_networks
@@ -29,13 +30,20 @@ def check_pod_network(raw: Mapping[str, Any], *, new: bool) -> Iterator[Finding]
     network = parse_pod_network(raw.get("values") or {})
     if not network.kube_proxy and network.provider in (FLANNEL, CALICO):
         found = f"kube_proxy is false, but {network.provider} does not replace kube-proxy, so Services would not work"
-        yield fatal("", CHECK, found, "Remove kube_proxy, or set kube_cni to cilium")
+        yield fatal(
+            "",
+            CHECK,
+            found,
+            NextStep(
+                UnsetVariable("kube_proxy").saying("Remove kube_proxy"), OR, ", or ", SetVariable("kube_cni", "cilium")
+            ),
+        )
     if network.provider == CILIUM:
         yield from _cilium_families(network, FATAL if new else WARNING)
     problem = raw.get("problem")
     if problem:
         found = ": ".join(str(problem[part]) for part in ("what", "where", "found") if problem[part])
-        yield fatal("", CHECK, found, str(problem["next"] or "Correct it"))
+        yield fatal("", CHECK, found, read_step(problem, "next") or "Correct it")
     elif network.provider == MANIFEST and raw.get("objects"):
         yield from _custom_manifest(network, raw["objects"], FATAL if new else WARNING)
 
@@ -45,7 +53,10 @@ def _cilium_families(network: PodNetwork, level: str) -> Iterator[Finding]:
         found = f"kube_pod_cidr is {network.pod_cidr}, but Cilium would give pods no {family} address"
         step = f"Remove {family.lower()}.enabled from kube_cni_cilium_values"
         if network.pool and family == "IPv6":
-            step = "Remove kube_cni_cilium_pod_cidr, which is for IPv4-only clusters that migrate from flannel"
+            step = NextStep(
+                UnsetVariable("kube_cni_cilium_pod_cidr").saying("Remove kube_cni_cilium_pod_cidr"),
+                ", which is for IPv4-only clusters that migrate from flannel",
+            )
         yield Finding("", CHECK, level, found, step)
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import Finding, warning
+from ..common.next_steps import NextStep, Playbook
 from .context import Check, PreflightContext
 
 
@@ -21,8 +22,7 @@ def static_pods(context: PreflightContext) -> Iterator[Finding]:
                 "proxy",
                 f"an HTTP proxy is set in the environment of {', '.join(pods)}, so internal cluster traffic may go "
                 "through it",
-                "Regenerate these static pod manifests: `ansible-playbook quorum.kubeadm.rolling_restart -i "
-                f"INVENTORY -e nodes={host.name}`",
+                NextStep("Regenerate these static pod manifests: ", Playbook("rolling_restart", nodes=host.name)),
             )
 
 

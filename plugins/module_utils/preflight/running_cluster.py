@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.addresses import is_address
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import same_ca
@@ -33,13 +33,13 @@ def identities(context: PreflightContext) -> Iterator[Finding]:
         ca_pem = node.kubernetes.kubelet_ca_pem
         # A node of another cluster may have any name, and its CA is already reported.
         if not (context.plan.ca_pem and ca_pem) or same_ca(ca_pem, context.plan.ca_pem):
-            yield from check_identity(host.name, host.node_ip, node, context.inputs.inventory)
+            yield from check_identity(host.name, host.node_ip, node)
 
 
 def addresses(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.kubernetes_hosts():
         if context.is_joined(host.name):
-            yield from check_address(host.name, (host.node_ip, host.second_ip), node, context.inputs.inventory)
+            yield from check_address(host.name, (host.node_ip, host.second_ip), node)
 
 
 def manual_changes(context: PreflightContext) -> Iterator[Finding]:
@@ -90,7 +90,7 @@ def settings(context: PreflightContext) -> Iterator[Finding]:
     } or ({"": context.inputs.stored} if context.inputs.stored else {})
     playbook = live_inputs.ENDPOINT if context.inputs.rules.changes_endpoint else live_inputs.SITE
     for name, found in known.items():
-        yield from live_inputs.find_differences(name, found, playbook, context.inputs.inventory)
+        yield from live_inputs.find_differences(name, found, playbook)
 
 
 def _address(endpoint: str) -> str:
@@ -109,24 +109,28 @@ def join_endpoint(context: PreflightContext) -> Iterator[Finding]:
     """Control planes join through this endpoint, and verify its certificate."""
     if JOIN_CONTROL_PLANE not in context.plan.hosts.values():
         return
-    renew = playbook_command("renew_certificates", inventory=context.inputs.inventory)
+    renew = Playbook("renew_certificates")
     for host, node in context.hosts_with_facts():
         endpoint = node.settings.desired.join_endpoint if node.settings else ""
         address = _address(endpoint)
         if node.settings and address and address not in _endpoint_names(node.settings):
             found = f"kube_control_plane_endpoint is {endpoint}, but the API's certificate is not valid for {address}"
-            step = "Remove this variable, since kube_vip is sufficient. Or add the name to kube_control_plane_cert_sans"
-            later = f", then run {renew}" if node.settings.running.certificate_names else ""
-            yield fatal(host.name, "endpoint", found, step + later)
+            step = NextStep(
+                UnsetVariable("kube_control_plane_endpoint").saying("Remove this variable"),
+                ", since kube_vip is sufficient",
+                OR,
+                ". Or ",
+                SetVariable("kube_control_plane_cert_sans").saying("add the name to kube_control_plane_cert_sans"),
+            )
+            later = NextStep(", then run ", renew) if node.settings.running.certificate_names else ""
+            yield fatal(host.name, "endpoint", found, NextStep(step, later))
 
 
 def local_proxies(context: PreflightContext) -> Iterator[Finding]:
     """kubespray runs a proxy for the API on each worker. No playbook installs it or updates its backends."""
     if context.inputs.rules.changes_endpoint:
         return
-    step = (
-        f"Move the cluster to its endpoint: {playbook_command('change_endpoint', inventory=context.inputs.inventory)}"
-    )
+    step = NextStep("Move the cluster to its endpoint: ", Playbook("change_endpoint"))
     planes = [node.settings for _host, node in context.joined_control_planes() if node.settings]
     needs_proxy = any(is_local(one.running.kube_proxy_server) for one in planes)
     for host, node in (one for one in context.kubernetes_hosts() if CONTROL_PLANE not in one[0].groups):

@@ -9,6 +9,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, SetVariable, Shell
 from ..host.software_origin import RUNTIME_PACKAGES
 from ..releases.download_sources import PACKAGES, files_of
 from ..reset.owned import UNIT_FILES
@@ -43,7 +44,7 @@ def mirrors(context: PreflightContext) -> Iterator[Finding]:
     source = context.inputs.source
     for name, value in source.required.items():
         if not value:
-            yield fatal("", "source", f"kube_source is {source.kind}, but {name} is empty", f"Set {name}")
+            yield fatal("", "source", f"kube_source is {source.kind}, but {name} is empty", NextStep(SetVariable(name)))
 
 
 def mirrors_without_tls(context: PreflightContext) -> Iterator[Finding]:
@@ -58,7 +59,9 @@ def mirrors_without_tls(context: PreflightContext) -> Iterator[Finding]:
             found = (
                 f"{name} uses http://, so credentials are not encrypted and {exposed} can be tampered with in transit"
             )
-            yield warning("", "source", found, "Use an https:// URL. For a private CA, set kube_source_ca")
+            yield warning(
+                "", "source", found, NextStep("Use an https:// URL. For a private CA, ", SetVariable("kube_source_ca"))
+            )
 
 
 def checksums(context: PreflightContext) -> Iterator[Finding]:
@@ -77,7 +80,9 @@ def checksums(context: PreflightContext) -> Iterator[Finding]:
         unknown = list(dict.fromkeys(row["path"].rsplit("/", 1)[-1] for row in rows if not row["sha256"]))
         if unknown:
             found = f"no checksum is known for {', '.join(unknown)}, so the one from the download server is used"
-            yield warning("", "source", found, "Set kube_source_checksums to the upstream checksums")
+            yield warning(
+                "", "source", found, NextStep(SetVariable("kube_source_checksums"), " to the upstream checksums")
+            )
 
 
 def packages(context: PreflightContext) -> Iterator[Finding]:
@@ -130,7 +135,7 @@ def cni_files(context: PreflightContext) -> Iterator[Finding]:
             text = f"{CNI_DIR} contains configuration for another pod network: {', '.join(found)}. "
             text += "Pods on this host would never get an address" if wins else "The host's first pods would use it"
             paths = " ".join(shlex.quote(f"{CNI_DIR}/{name}") for name in found)
-            step = f"If no other software on the host needs it: rm {paths}"
+            step = NextStep("If no other software on the host needs it: ", Shell(f"rm {paths}"))
             yield Finding(host.name, "cni", FATAL if wins else WARNING, text, step)
 
 
@@ -143,8 +148,11 @@ def shared_balancers(context: PreflightContext) -> Iterator[Finding]:
             if names and service in node.origin.running:
                 path = UNIT_FILES[f"{service}.service"]
                 text = f"{service} is already in use on this host ({', '.join(names)}), and site would overwrite {path}"
-                step = (
-                    f"Use another machine in kube_lb. If that configuration is no longer needed: mv {path} {path}.old"
+                step = NextStep(
+                    "Use another machine in kube_lb",
+                    OR,
+                    ". If that configuration is no longer needed: ",
+                    Shell(f"mv {path} {path}.old"),
                 )
                 yield fatal(host.name, "load-balancer", text, step)
 

@@ -5,11 +5,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, warning
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable, join_steps
 from ..common.version import Version, parse_version
 from .versions import CONTAINERD_STEPS, RELEASES, release_for
 
@@ -137,8 +136,8 @@ def etcd_upgrade(running: Version, target: Version) -> VersionCheck:
     return ALLOWED
 
 
-def upgrade_command(target: str, inventory: Iterable[str]) -> str:
-    return playbook_command("upgrade", inventory=inventory, kube_version=target)
+def upgrade_command(target: str) -> Playbook:
+    return Playbook("upgrade", kube_version=target)
 
 
 def keep_or_upgrade(running: Version, commands: str) -> str:
@@ -146,20 +145,28 @@ def keep_or_upgrade(running: Version, commands: str) -> str:
 
     The difference may be unintended, because updating the collection can change the default of kube_version.
     """
-    return f"To stay on {running}, set kube_version: {running} in the inventory. To upgrade: {commands}"
+    return NextStep(
+        f"To stay on {running}, ",
+        SetVariable("kube_version", str(running)).saying(f"set kube_version: {running} in the inventory"),
+        OR,
+        ". To upgrade: ",
+        commands,
+    )
 
 
-def site(running: Version, target: Version, inventory: Sequence[str]) -> VersionCheck:
+def site(running: Version, target: Version) -> VersionCheck:
     """`site` never upgrades, so only the running version is allowed. Otherwise `path` holds the next step."""
     if running == target:
         return ALLOWED
     verdict = upgrade(running, target)
     if not verdict.allowed and not verdict.path:
-        return VersionCheck(False, verdict.reason, (f"set kube_version to {running}",))
+        return VersionCheck(
+            False, verdict.reason, (SetVariable("kube_version", str(running)).saying(f"set kube_version to {running}"),)
+        )
     reason = f"kube_version is {target}, but the cluster runs {running}, and site never upgrades"
     if verdict.path:
-        commands = ", then ".join(upgrade_command(step, inventory) for step in verdict.path)
+        commands = join_steps(", then ", (upgrade_command(step) for step in verdict.path))
         reason = f"{reason} ({verdict.reason}; the upgrade path is {' -> '.join(verdict.path)})"
     else:
-        commands = upgrade_command(str(target), inventory)
+        commands = NextStep(upgrade_command(str(target)))
     return VersionCheck(False, reason, (keep_or_upgrade(running, commands),))

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, Rerun, SetVariable
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
@@ -19,9 +19,9 @@ from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
 from .machines import ALIVE, DEAD, GONE, POWER_OFF, UNCLEAR, HostStatus, MachineToRemove
 from .request import RemovalRequest, etcd_reader, joins_first, plan_etcd_removal, reachable_hosts
 
-AGAIN = "then run the same playbook again"
-ADD = playbook_command("add_nodes", nodes="NAME")
-RECOVER = playbook_command("recover_quorum")
+AGAIN = THEN_RERUN
+ADD = Playbook("add_nodes", nodes="NAME")
+RECOVER = Playbook("recover_quorum")
 
 
 def _names(request: RemovalRequest) -> Iterator[Finding]:
@@ -36,7 +36,7 @@ def _names(request: RemovalRequest) -> Iterator[Finding]:
                 machine.name, "name", found, "No action needed: only the load balancer configuration is checked"
             )
         elif machine.state == UNCLEAR:
-            yield fatal(machine.name, "unclear", machine.reason, f"{_how_to_clarify(host)}; {AGAIN}")
+            yield fatal(machine.name, "unclear", machine.reason, NextStep(f"{_how_to_clarify(host)}; ", AGAIN))
 
 
 def _how_to_clarify(host: HostStatus) -> str:
@@ -83,7 +83,12 @@ def _identities(request: RemovalRequest) -> Iterator[Finding]:
 def _api_via(request: RemovalRequest) -> Iterator[Finding]:
     if request.api_via in request.names:
         found = f"kube_api_via is {request.api_via}, which is being removed, so the run would lose access to the API"
-        yield fatal(request.api_via, "input", found, "Set kube_api_via to localhost or to another control plane")
+        yield fatal(
+            request.api_via,
+            "input",
+            found,
+            NextStep(SetVariable("kube_api_via", "localhost"), " or to another control plane"),
+        )
 
 
 def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
@@ -99,7 +104,7 @@ def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
         yield fatal("", "control-planes", found, step)
     elif len(left) == 1 and not request.replacement:
         found = f"without {names}, {left[0]} is the only control plane: if it fails, the API is down"
-        yield warning("", "control-planes", found, f"Add control planes until there are three: {ADD}")
+        yield warning("", "control-planes", found, NextStep("Add control planes until there are three: ", ADD))
 
 
 def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
@@ -110,14 +115,14 @@ def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
     if leaving and len(silent) == len(staying) and not covered:
         names = ", ".join(machine.name for machine in leaving)
         found = f"HAProxy responds on no load balancer except {names} ({len(staying)} others are known)"
-        yield fatal("", "load-balancers", found, f"Add or repair another one first, {AGAIN}")
+        yield fatal("", "load-balancers", found, NextStep("Add or repair another one first, ", AGAIN))
     if leaving or request.leaving(CONTROL_PLANE):
         if staying and request.staying(CONTROL_PLANE) and not request.ca_pem and not request.replacement:
             found = "the load balancers need the cluster's CA, and no remaining control plane with it could be read"
-            yield fatal("", "load-balancers", found, f"Make a remaining control plane reachable, {AGAIN}")
+            yield fatal("", "load-balancers", found, NextStep("Make a remaining control plane reachable, ", AGAIN))
         for name in silent:
             found = "its HAProxy does not respond, so its configuration will not be updated"
-            step = f"Repair it, then write its configuration: {playbook_command('site')}"
+            step = NextStep("Repair it, then write its configuration: ", Playbook("site"))
             yield warning(name, "load-balancers", found, step)
 
 
@@ -131,12 +136,14 @@ def _etcd(request: RemovalRequest) -> Iterator[Finding]:
         return
     status, current = request.cluster.etcd_status, request.cluster.etcd
     if status is None or not etcd_reader(request):
-        step = f"Start etcd, {AGAIN}. If its quorum is lost: {RECOVER}"
+        step = NextStep("Start etcd, ", AGAIN, OR, ". If its quorum is lost: ", RECOVER)
         yield fatal("", "etcd", "etcd does not respond on any remaining machine", step)
         return
     if not status.linearizable:
         found = f"etcd has lost its quorum ({quorum_summary(current)}), so no member can be removed"
-        yield fatal("", "quorum", found, f"Start the other members again, or recover from the loss: {RECOVER}")
+        yield fatal(
+            "", "quorum", found, NextStep("Start the other members again", OR, ", or recover from the loss: ", RECOVER)
+        )
         return
     plan = plan_etcd_removal(request)
     if not plan.allowed:
@@ -149,17 +156,23 @@ def _etcd(request: RemovalRequest) -> Iterator[Finding]:
 
 def _how_to_allow(plan: MembershipPlan) -> str:
     if any("confirm_no_tolerance" in reason for reason in plan.reasons):
-        return (
-            "Use the replace_node playbook instead, add a member first, or accept it: "
-            "-e remove_confirm_no_tolerance=true"
+        return NextStep(
+            "Run ",
+            Playbook("replace_node", nodes="NAME"),
+            " instead",
+            OR,
+            ", add a member first",
+            OR,
+            ", or accept it: ",
+            Rerun(remove_confirm_no_tolerance=True),
         )
-    return f"Fix this problem, {AGAIN}"
+    return NextStep("Fix this problem, ", AGAIN)
 
 
 def _after_warning(request: RemovalRequest) -> str:
     if request.replacement:
         return f"No action needed: {request.replacement} replaces it in the same run"
-    return f"Add a member soon: {ADD}"
+    return NextStep("Add a member soon: ", ADD)
 
 
 def _even_number(request: RemovalRequest, plan: MembershipPlan) -> Iterator[Finding]:
@@ -176,7 +189,12 @@ def _even_number(request: RemovalRequest, plan: MembershipPlan) -> Iterator[Find
     if accepted:
         yield warning("", "even", found, "No action needed: you have accepted this")
     else:
-        step = f"Remove a second member too ({before} -> {after - 1}), or accept it: -e remove_confirm_even=true"
+        step = NextStep(
+            f"Remove a second member too ({before} -> {after - 1})",
+            OR,
+            ", or accept it: ",
+            Rerun(remove_confirm_even=True),
+        )
         yield fatal("", "even", found, step)
 
 
@@ -184,7 +202,7 @@ def _workers(request: RemovalRequest) -> Iterator[Finding]:
     leaving = request.leaving(WORKER)
     if leaving and not request.replacement and not [name for name in request.cluster.nodes if _can_run(request, name)]:
         found = "no other worker is ready to run the pods of the removed one"
-        yield warning("", "workers", found, f"Add a worker first: {ADD}")
+        yield warning("", "workers", found, NextStep("Add a worker first: ", ADD))
 
 
 def _can_run(request: RemovalRequest, name: str) -> bool:
@@ -194,7 +212,7 @@ def _can_run(request: RemovalRequest, name: str) -> bool:
 
 def _unreachable(request: RemovalRequest) -> Iterator[Finding]:
     if not reachable_hosts(request) and not joins_first(request):
-        step = f"Make a remaining control plane reachable, {AGAIN}"
+        step = NextStep("Make a remaining control plane reachable, ", AGAIN)
         yield fatal("", "unreachable", "Ansible cannot log in to any remaining machine", step)
     for name, host in sorted(request.cluster.hosts.items()):
         if name not in (*request.names, request.replacement) and host.facts is None:
@@ -214,14 +232,26 @@ def _replacement(request: RemovalRequest) -> Iterator[Finding]:
     host = request.host(name)
     if name not in request.cluster.hosts:
         yield fatal(
-            name, "input", "the replacement is not in the inventory", "Add it to the same groups as the old machine"
+            name,
+            "input",
+            "the replacement is not in the inventory",
+            AddHost(name).saying("Add it to the same groups as the old machine"),
         )
     elif host.facts is None and request.replaces_itself:
         if machine.state in (DEAD, GONE):
-            step = f"Start a fresh machine with this name and address, or name another: -e replacement=NAME; {AGAIN}"
+            step = NextStep(
+                NextStep(
+                    "Start a fresh machine with this name and address",
+                    OR,
+                    ", or name another: ",
+                    Rerun(replacement="NAME"),
+                ),
+                "; ",
+                AGAIN,
+            )
             yield fatal(name, "unreachable", f"no replacement machine responds at its address: {host.problem}", step)
     elif host.facts is None:
-        step = f"Make it reachable, {AGAIN}"
+        step = NextStep("Make it reachable, ", AGAIN)
         yield fatal(name, "unreachable", f"the replacement does not respond: {host.problem}", step)
     yield from _same_groups(request, machine, host)
 
@@ -233,7 +263,7 @@ def _same_groups(request: RemovalRequest, machine: MachineToRemove, host: HostSt
     if missing and not request.replaces_itself and host.name in request.cluster.hosts:
         groups = " and ".join(GROUP_NAMES[role] for role in missing)
         found = f"{machine.name} is in {groups}, but its replacement is not"
-        yield fatal(host.name, "input", found, f"Add {host.name} to {groups}")
+        yield fatal(host.name, "input", found, AddHost(host.name).saying(f"Add {host.name} to {groups}"))
 
 
 CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
+from ..common.next_steps import NextStep, Rerun
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.quorum import Cluster, Member
 from ..kube.node_heartbeat import is_served
@@ -186,7 +187,10 @@ def resume_replacement(cluster: ClusterFacts, machine: MachineToRemove, replace_
         # Its kubelet still reports Ready, but only a new join gives the node its new address.
         return machine
     elif is_working(cluster, machine) and not replace_working:
-        state, reason = SERVING, "it is in service and is left unchanged; to replace it anyway: -e replace_anew=true"
+        state, reason = (
+            SERVING,
+            NextStep("it is in service and is left unchanged; to replace it anyway: ", Rerun(replace_anew=True)),
+        )
     else:
         return machine
     return replace(machine, state=state, reason=reason, node=None, member=None)

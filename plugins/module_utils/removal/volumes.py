@@ -9,12 +9,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, Rerun
 from ..common.report_rows import counted
 from .machines import ALIVE, GONE, MachineToRemove
 from .request import RemovalRequest
 
 CHECK = "local-volumes"
-CONFIRM = "-e remove_confirm_local_volumes=true"
+CONFIRM = NextStep(Rerun(remove_confirm_local_volumes=True))
 
 
 def check_volumes(
@@ -32,7 +33,9 @@ def check_volumes(
             yield warning(machine.name, CHECK, found, step)
         else:
             rescue = "Move or back up the data first" if machine.state == ALIVE else "Recover the disk if you need it"
-            yield fatal(machine.name, CHECK, found, f"{rescue}. To continue without these volumes, add {CONFIRM}")
+            yield fatal(
+                machine.name, CHECK, found, NextStep(rescue, OR, ". To continue without these volumes, add ", CONFIRM)
+            )
 
 
 def check_osds(request: RemovalRequest, osds: Mapping[str, Sequence[str]]) -> Iterator[Finding]:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.input_types import as_names
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.text_tables import host_list, natural, table
 from ..errors import InputError, RefusedError
 
@@ -56,7 +57,7 @@ def parse_request(
             "A reset must be confirmed with the cluster's name; nothing was changed",
             where="confirm",
             found=repr(confirm[:80]) if confirm else "nothing",
-            next_step=f"If you want to reset hosts of this cluster, add -e confirm={cluster}",
+            next_step=NextStep("If you want to reset hosts of this cluster, add ", Rerun(confirm=cluster)),
         )
     chosen = known if names == [ALL] else sorted(set(names), key=natural)
     whole_cluster = set(chosen) == set(known)
@@ -65,7 +66,12 @@ def parse_request(
             "This would remove the last load balancer in front of the API servers; nothing was changed",
             where=host_list(balancers),
             found=f"{host_list(set(known) - set(chosen))} would stay",
-            next_step="Name all hosts, or replace the load balancers one at a time with replace_node",
+            next_step=NextStep(
+                "Name all hosts",
+                OR,
+                ", or replace the load balancers one at a time with ",
+                Playbook("replace_node", nodes="NAME"),
+            ),
         )
     return ResetRequest(tuple(chosen), whole_cluster)
 

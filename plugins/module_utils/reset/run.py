@@ -13,6 +13,7 @@ import signal
 from collections.abc import Callable, Sequence
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError
 from ..firewall import host as firewall
 from ..host.atomic_write import write_file
@@ -30,7 +31,7 @@ KILL_SECONDS = 5.0
 UNMOUNT_SECONDS = 15.0
 # How long iptables waits while another process changes rules.
 LOCK_SECONDS = "10"
-AGAIN = "Fix this, then run the same playbook again: it resumes where it stopped"
+AGAIN = NextStep("Fix this, ", THEN_RERUN, ": it resumes where it stopped")
 
 
 class ResetRunner:
@@ -211,7 +212,7 @@ class ResetRunner:
                 "Cannot remove a directory, because something is mounted in it",
                 where=path,
                 found=", ".join(below[:5]),
-                next_step=f"Unmount {below[0]}, then run the same playbook again: it resumes where it stopped",
+                next_step=NextStep(f"Unmount {below[0]}, ", THEN_RERUN, ": it resumes where it stopped"),
             )
         real = self._host.real(path)
         if not os.path.isdir(real) or os.path.islink(real):

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..common.commands import playbook_command
+from ..common.next_steps import THEN_RERUN, NextStep, Playbook, Rerun, fix_first
 from ..common.version import known_version
 from ..errors import RefusedError
 from .data_dir_plan import initial_cluster
@@ -95,9 +95,12 @@ def _version_warnings(backup: BackupFiles, request: ClusterRestoreRequest) -> li
     if not stored or stored == wanted:
         return []
     return [
-        f"kube_version is {wanted}, but the backup is from Kubernetes {stored}. A restore is not an upgrade or a "
-        "downgrade, and the workers keep their current version. To restore the version of the backup, add "
-        f"-e kube_version={stored}"
+        NextStep(
+            f"kube_version is {wanted}, but the backup is from Kubernetes {stored}. A restore is not an "
+            "upgrade or a downgrade, and the workers keep their current version. To restore the version of "
+            "the backup, add ",
+            Rerun(kube_version=stored),
+        )
     ]
 
 
@@ -112,7 +115,7 @@ def _require_confirmation(
             + (f" and the etcd members {', '.join(machines)}" if machines else "")
             + ", and everything written after the snapshot is lost. Nothing was changed",
             found=". WARNING: ".join(["the snapshot and the PKI archive passed their checks", *warnings]),
-            next_step=f"To continue, add -e confirm={confirmation}",
+            next_step=NextStep("To continue, add ", Rerun(confirm=confirmation)),
         )
 
 
@@ -120,13 +123,16 @@ def _require_wiped(machines: Sequence[RestoreHost], restored: Sequence[str]) -> 
     """Refuse etcd machines that have data, unless it comes from an interrupted run of this restore."""
     used = [host.name for host in machines if host.etcd.get("data") and host.name not in restored]
     if used:
-        reset = playbook_command("reset", nodes=used, confirm="KUBE_CLUSTER_NAME")
+        reset = Playbook("reset", nodes=used, confirm="KUBE_CLUSTER_NAME")
         raise RefusedError(
             NOT_RESTORED,
             where=", ".join(used),
             found="etcd data in /var/lib/etcd, which may be newer than the snapshot",
-            next_step="If this etcd still works, take a new snapshot and restore that one (docs/disaster-recovery.md). "
-            f"Then reset these machines: {reset}",
+            next_step=NextStep(
+                "If this etcd still works, take a new snapshot and restore that one (docs/disaster-recovery.md). "
+                "Then reset these machines: ",
+                reset,
+            ),
         )
 
 
@@ -147,7 +153,9 @@ def plan_cluster_restore(
             NOT_RESTORED,
             where="snapshot, pki_archive",
             found="; ".join(problems),
-            next_step="Fix these problems, then run the same playbook again. See docs/disaster-recovery.md",
+            next_step=fix_first(
+                problems, NextStep("Fix these problems, ", THEN_RERUN, ". See docs/disaster-recovery.md")
+            ),
         )
     version_warnings = _version_warnings(backup, request)
     _require_confirmation(hosts, request, version_warnings)

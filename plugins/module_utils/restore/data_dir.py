@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.times import format_stamp
 from ..errors import CommandError, RefusedError
 from ..host.atomic_write import move, new_file, sync_path
@@ -43,7 +44,7 @@ def _disk_errors(where: str) -> Iterator[None]:
             "A disk operation failed during the restore",
             where=where,
             found=str(exc),
-            next_step="Check the disk, its free space and its file system, then run the same playbook again",
+            next_step=NextStep("Check the disk, its free space and its file system, ", THEN_RERUN),
         ) from exc
 
 

@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, fields
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, Shell
 from ..common.urls import is_base_url
 from ..errors import InputError, RefusedError
 from .wal import WalSummary
@@ -147,8 +147,15 @@ def require_stopped(status: DataDirStatus, where: str) -> None:
             "etcd is running on this data directory",
             where=where,
             found="a process holds the lock on its database",
-            next_step="Stop etcd: move its static pod manifest away, or run `systemctl stop etcd`. This playbook does "
-            f"it for you: {playbook_command('recover_quorum')}",
+            next_step=NextStep(
+                "Stop etcd: move its static pod manifest away",
+                OR,
+                ", or run ",
+                Shell("systemctl stop etcd"),
+                OR,
+                ". This playbook does it for you: ",
+                Playbook("recover_quorum"),
+            ),
         )
 
 

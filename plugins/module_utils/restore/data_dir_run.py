@@ -12,6 +12,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.times import try_parse_stamp
 from ..errors import KubeadmError, RefusedError
 from ..snapshot.etcdutl import SnapshotStatus
@@ -151,7 +152,7 @@ def _restore_snapshot(io: RestoreIo, source: SnapshotStatus, path: str, member: 
             "The restored data does not match its source",
             where=path,
             found=f"revision {result.revision}, expected at least {source.revision} + {bump}",
-            next_step="Check this host's memory and disk, and the version of etcdutl, then run the same playbook again",
+            next_step=NextStep("Check this host's memory and disk, and the version of etcdutl, ", THEN_RERUN),
         )
 
 

@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..encryption.config import key_mark, parse
 from ..errors import KubeadmError
 
@@ -103,7 +103,7 @@ class KeyPlan:
 
     def next_steps(self) -> list[str]:
         """The commands that retire the added keys again."""
-        return [playbook_command("rotate_encryption_key")] if self.additions else []
+        return [NextStep(Playbook("rotate_encryption_key"))] if self.additions else []
 
     def as_dict(self) -> dict[str, list[dict[str, Any]]]:
         return {host: [asdict(one) for one in additions] for host, additions in self.additions.items()}
@@ -119,9 +119,12 @@ def _problem(
     """The reason why an API server cannot get this key. Empty if all of them can."""
     sources, needs = _sources(key, hosts), f"the snapshot has {count} object(s) encrypted with the key {key}"
     if lacking and not sources:
-        return (
-            f"{needs}, which is missing. {hint}. If the key is lost, -e restore_ignore_keys={key} restores anyway, but "
-            "the API servers are not ready until the unreadable Secrets are deleted from etcd"
+        return NextStep(
+            f"{needs}, which is missing. {hint}",
+            OR,
+            ". If the key is lost, ",
+            Rerun(restore_ignore_keys=key),
+            " restores anyway, but the API servers are not ready until the unreadable Secrets are deleted from etcd",
         )
     if lacking and len({file.marks[key] for _name, file in sources}) > 1:
         found = ", ".join(f"{file.path} on {name} ({file.marks[key][:6]})" for name, file in sources)

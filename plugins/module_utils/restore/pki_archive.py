@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Protocol
 
 from ..common import pem
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, OWN_NAME, Manual, NextStep, Playbook, Shell
 from ..encryption.config import parse
 from ..errors import InputError, RefusedError
 from ..kube.kubeconfig import load_yaml
@@ -79,7 +79,11 @@ def read_archive(path: str, *, etcd_ca: bool = True) -> dict[str, str]:
             "This is not an archive of a cluster's PKI",
             where=path,
             found=str(exc) or type(exc).__name__,
-            next_step=f"{USE_MATCHING_ARCHIVE}. Decrypt it first if needed: openssl cms -decrypt -binary -inform DER",
+            next_step=NextStep(
+                Manual(f"{USE_MATCHING_ARCHIVE}"),
+                ". Decrypt it first if needed: ",
+                Shell("openssl cms -decrypt -binary -inform DER"),
+            ),
         ) from exc
     return {name: text for name, text in files.items() if etcd_ca or name not in ETCD_CA}
 
@@ -166,8 +170,12 @@ def check_archive(files: Mapping[str, str], host: PkiHost, where: str, *, etcd_c
             "This host already has the PKI of another cluster",
             where=KUBERNETES_DIR,
             found=", ".join(sorted(different)),
-            next_step="Use the archive of this host's own cluster. If the host can be wiped, reset it: "
-            + playbook_command("reset", nodes="THIS_HOST", confirm="KUBE_CLUSTER_NAME"),
+            next_step=NextStep(
+                "Use the archive of this host's own cluster",
+                OR,
+                ". If the host can be wiped, reset it: ",
+                Playbook("reset", nodes=OWN_NAME, confirm="KUBE_CLUSTER_NAME"),
+            ),
         )
 
 

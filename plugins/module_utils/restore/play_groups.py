@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from .recover_plan import RecoverPlan
 from .restore_plan import RestorePlan
 
@@ -74,15 +74,15 @@ def group_members(groups: Mapping[str, Sequence[str]]) -> list[dict[str, str]]:
 def after_recovery(plan: RecoverPlan, inventory: InventoryHosts) -> list[str]:
     """The commands to run next, in this order."""
     if inventory.etcd_machines:
-        return [playbook_command("scale_etcd")]
-    return [playbook_command("replace_node", nodes=name) for name in inventory.control_planes if name in plan.others]
+        return [NextStep(Playbook("scale_etcd"))]
+    return [NextStep(Playbook("replace_node", nodes=name)) for name in inventory.control_planes if name in plan.others]
 
 
 def after_restore(plan: RestorePlan, inventory: InventoryHosts, lost: Sequence[str]) -> list[str]:
     """The commands to run next, in this order."""
-    commands = [f"to add {name}: {playbook_command('site')}" for name in plan.later]
+    commands: list[str] = [NextStep(f"to add {name}: ", Playbook("site")) for name in plan.later]
     commands += [
-        playbook_command("replace_node", nodes=name) for name in sorted(set(lost) & set(inventory.control_planes))
+        NextStep(Playbook("replace_node", nodes=name)) for name in sorted(set(lost) & set(inventory.control_planes))
     ]
-    commands += [playbook_command("scale_etcd")] if set(lost) & set(inventory.etcd_machines) else []
-    return commands or [playbook_command("verify")]
+    commands += [NextStep(Playbook("scale_etcd"))] if set(lost) & set(inventory.etcd_machines) else []
+    return commands or [NextStep(Playbook("verify"))]

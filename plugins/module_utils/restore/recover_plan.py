@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import NextStep, Rerun, Shell
 from ..etcd.quorum import quorum
 from .data_dir_plan import ACTIVATED, PREPARED
 from .recover_facts import EtcdHost, RecoverRequest, data_loss, describe_host, plan_steps, required_confirmation
@@ -65,9 +66,14 @@ def majority_problems(hosts: Sequence[EtcdHost], voters: Sequence[str]) -> list[
     # Prepared data is not activated yet, so every member still has its old data.
     if len(startable) >= need and not any(host.phase == ACTIVATED for host in hosts):
         return [
-            f"{len(startable)} of {size} voters still have their data ({', '.join(startable)}), and {need} are a "
-            "majority, so nothing is lost. Start etcd on these hosts: `systemctl start kubelet` on control planes, "
-            "`systemctl start etcd` on external etcd machines"
+            NextStep(
+                f"{len(startable)} of {size} voters still have their data ({', '.join(startable)}), and {need} "
+                "are a majority, so nothing is lost. Start etcd on these hosts: ",
+                Shell("systemctl start kubelet"),
+                " on control planes, ",
+                Shell("systemctl start etcd"),
+                " on external etcd machines",
+            )
         ]
     return []
 
@@ -97,9 +103,11 @@ def unfenced_problems(
     unconfirmed = [name for name in unreachable if name not in lost]
     if unconfirmed:
         problems.append(
-            f"{', '.join(unconfirmed)} cannot be reached and may still be running. Power these machines off or "
-            "disconnect them, so that they never come back with their data, then confirm it with "
-            f"-e {option}={','.join(unreachable)}"
+            NextStep(
+                f"{', '.join(unconfirmed)} cannot be reached and may still be running. Power these machines off "
+                "or disconnect them, so that they never come back with their data, then confirm it with ",
+                Rerun(**{option: unreachable}),
+            )
         )
     answering = sorted({url for host in hosts for url in host.answering})
     return problems + [f"a member that Ansible cannot reach still answers at {url}" for url in answering]
@@ -116,7 +124,9 @@ def choose_survivor(
         return _with_snapshot(hosts, request)
     usable = [host for host in hosts if host.usable and host.name in voters]
     if not usable:
-        return None, "no host has etcd data that can be used. Recover from a snapshot: -e snapshot=PATH"
+        return None, NextStep(
+            "no host has etcd data that can be used. Recover from a snapshot: ", Rerun(snapshot="PATH")
+        )
     if len({host.etcd.get("cluster_id") for host in usable}) > 1 and not activated:
         found = ", ".join(f"{host.name} {host.etcd.get('cluster_id')}" for host in usable)
         return (
@@ -139,12 +149,15 @@ def _newest(usable: Sequence[EtcdHost], request: RecoverRequest) -> tuple[EtcdHo
     if chosen is None:
         return (
             None,
-            f"{request.survivor} has no usable data, but {best.name} has: use -e survivor={best.name}",
+            NextStep(f"{request.survivor} has no usable data, but {best.name} has: use ", Rerun(survivor=best.name)),
         )
     if chosen.last_entry < best.last_entry:
         return None, (
-            f"{best.name} has newer data (entry {best.last_entry[1]} of term {best.last_entry[0]}) than {chosen.name} "
-            f"(entry {chosen.last_entry[1]} of term {chosen.last_entry[0]}): use -e survivor={best.name}"
+            NextStep(
+                f"{best.name} has newer data (entry {best.last_entry[1]} of term {best.last_entry[0]}) than "
+                f"{chosen.name} (entry {chosen.last_entry[1]} of term {chosen.last_entry[0]}): use ",
+                Rerun(survivor=best.name),
+            )
         )
     return chosen, ""
 
@@ -155,7 +168,7 @@ def _with_snapshot(hosts: Sequence[EtcdHost], request: RecoverRequest) -> tuple[
         return owners[0], ""
     if owners:
         names = ", ".join(host.name for host in owners)
-        return None, f"{names} all have {request.snapshot}: choose one with -e survivor={owners[0].name}"
+        return None, NextStep(f"{names} all have {request.snapshot}: choose one with ", Rerun(survivor=owners[0].name))
     errors = "; ".join(f"{host.name}: {host.error}" for host in hosts if host.reachable and host.error)
     return None, f"no host has a usable snapshot {request.snapshot} ({errors or 'no such file'})"
 

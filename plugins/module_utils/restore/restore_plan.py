@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook, Rerun
 from .data_dir_plan import initial_cluster
 from .recover_plan import unfenced_problems
 from .restore_facts import (
@@ -68,7 +68,10 @@ def choose_snapshot(hosts: Sequence[RestoreHost], request: RestoreRequest) -> tu
     if len({host.snapshot["sha256"] for host in owners}) > 1:
         names = ", ".join(host.name for host in owners)
         return None, (
-            f"{names} have different files {request.snapshot}: choose one with -e snapshot_host={owners[0].name}"
+            NextStep(
+                f"{names} have different files {request.snapshot}: choose one with ",
+                Rerun(snapshot_host=owners[0].name),
+            )
         )
     if owners:
         return owners[0], ""
@@ -97,8 +100,10 @@ def host_problems(hosts: Sequence[RestoreHost], members: Sequence[RestoreHost], 
     problems = unfenced_problems(hosts, voters, request.lost, "lost_nodes") + outsider_problems(hosts)
     if not members:
         problems.append(
-            "no host has an etcd that can be started. If all control planes are lost, restore the whole cluster: "
-            + playbook_command("restore_cluster", snapshot="PATH", pki_archive="PATH")
+            NextStep(
+                "no host has an etcd that can be started. If all control planes are lost, restore the whole cluster: ",
+                Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
+            )
         )
     return problems
 

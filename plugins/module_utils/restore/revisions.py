@@ -14,6 +14,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from ..common.next_steps import NextStep, Rerun
 from ..errors import InputError
 from .recover_facts import EtcdHost, describe_time, format_age
 
@@ -87,8 +88,11 @@ def low_revision_problems(hosts: Sequence[EtcdHost], source: int, token: str) ->
     else:
         return []
     return [
-        f"{found}, so clients could miss changes. Either the clocks are behind, or an earlier restore used a clock "
-        f"that was ahead. If the clocks are right, add -e restore_min_revision={max(source, newest.revision)}"
+        NextStep(
+            f"{found}, so clients could miss changes. Either the clocks are behind, or an earlier restore "
+            "used a clock that was ahead. If the clocks are right, add ",
+            Rerun(restore_min_revision=max(source, newest.revision)),
+        )
     ]
 
 

@@ -11,11 +11,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, NextStep, Shell
+
 NEXT = "Next, run these commands in order:"
-OLD_TOKENS = (
-    "This cluster's keys have been rotated. If the snapshot is from before a rotation of the service account key, its "
-    "token Secrets are no longer valid and have to be reissued: delete and recreate them. To list them: "
-    "kubectl get secrets -A --field-selector type=kubernetes.io/service-account-token"
+OLD_TOKENS = NextStep(
+    "This cluster's keys have been rotated. If the snapshot is from before a rotation of the service "
+    "account key, its token Secrets are no longer valid and have to be reissued: delete and recreate "
+    "them. To list them: ",
+    Shell("kubectl get secrets -A --field-selector type=kubernetes.io/service-account-token", CONTROLLER),
 )
 
 

@@ -18,7 +18,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import islice
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook
 from ..errors import RefusedError
 from .crc32c import update
 from .protobuf import Message, encode, parse
@@ -29,8 +29,8 @@ HEADER, SECTOR = 8, 512
 ZEROS = bytes(1 << 20)
 # How much to read to identify the log's member. A new log has one record for each member and four more.
 START_RECORDS, START_BYTES = 64, 1 << 20
-USE_OTHER_SOURCE = (
-    f"Recover from another survivor, or from a snapshot: {playbook_command('recover_quorum', snapshot='PATH')}"
+USE_OTHER_SOURCE = NextStep(
+    "Recover from another survivor", OR, ", or from a snapshot: ", Playbook("recover_quorum", snapshot="PATH")
 )
 
 

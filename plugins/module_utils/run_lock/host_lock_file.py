@@ -9,6 +9,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from ..common.next_steps import OR, NextStep, Wait
 from ..host.atomic_write import write_file
 from ..host.lock import operation
 from . import lock as run_lock
@@ -36,7 +37,7 @@ def _require_free(run: Mapping[str, Any], now: float, path: str) -> None:
     other = read_holder(run, now, path)
     if other:
         raise run_lock.refused_error(
-            other, path, "Wait until that run has ended. If it was killed, delete this file on the host"
+            other, path, NextStep(Wait("that run has ended"), OR, ". If it was killed, delete this file on the host")
         )
 
 

@@ -13,6 +13,7 @@ from typing import Any
 
 from ..common import polling
 from ..common.keep_alive import KeepAlive
+from ..common.next_steps import NextStep, Rerun
 from ..errors import KubeadmError, RefusedError
 from ..kube.client import KubeApi
 from . import lease as run_lease
@@ -67,7 +68,7 @@ class LeaseHolder:
                 "An earlier run was aborted and has not been completed, so nothing was changed",
                 where=run_lease.LEASE_TEXT,
                 found=str(abandoned),
-                next_step="Run the same playbook again",
+                next_step=NextStep(Rerun()),
             )
         requested_at = self._clock()
         decision = run_lease.acquire_or_renew(api, self._run)

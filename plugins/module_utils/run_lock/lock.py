@@ -188,5 +188,5 @@ def lost_error(cluster: str, found: str) -> RefusedError:
         "This run has lost the cluster lock and stops here",
         where=cluster,
         found=found,
-        next_step="Make sure that no other run is active, then run the same playbook again to continue",
+        next_step=NextStep("Make sure that no other run is active, ", THEN_RERUN, " to continue"),
     )

@@ -13,13 +13,20 @@ from typing import Any
 from ..common import validators as read
 from ..common.findings import Finding, fatal, warning
 from ..common.input_types import as_list
+from ..common.next_steps import OR, NextStep, SetVariable
 
 CONFIG_PATH = "/etc/quorum-kubeadm/etcd-backup.json"
 CHECK = "backups"
 ALLOW = "etcd_backup_allow_unencrypted_pki"
 VARIABLES = ("etcd_backup_destinations", "etcd_backup_recipient", "etcd_backup_pki_paths", ALLOW)
 EXPOSED = "the cluster's CA keys and the key that decrypts its Secrets, unencrypted"
-ENCRYPT_STEP = f"Set etcd_backup_recipient to encrypt them (docs/backups.md), or accept the risk with {ALLOW}: true"
+ENCRYPT_STEP = NextStep(
+    SetVariable("etcd_backup_recipient"),
+    " to encrypt them (docs/backups.md)",
+    OR,
+    ", or accept the risk with ",
+    SetVariable(ALLOW, True).saying(f"{ALLOW}: true"),
+)
 LOCATION = ("type", "host", "endpoint", "bucket", "path")
 
 

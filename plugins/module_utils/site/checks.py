@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from . import evidence as ev
 from .evidence import Evidence
 from .facts import KubernetesFacts, NodeInfo
 from .inputs import CONTROL_PLANE, ETCD, LB, SiteInputs
 from .node_actions import check_ca, reset_step
 
-RESTORE = playbook_command("restore_etcd", snapshot="PATH")
+RESTORE = Playbook("restore_etcd", snapshot="PATH")
 
 
 def check_facts(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> list[Finding]:
@@ -29,7 +29,9 @@ def check_facts(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> list[Findi
             step = "Check ansible_user and ansible_become. The host needs Python 3.9 or newer, and root access"
             findings.append(fatal(host.name, "facts", f"cannot read its facts: {problem}", step))
         elif host.is_kubernetes or LB in host.groups or ETCD in host.groups:
-            step = "Nothing: this run skips it. Run the playbook again when the host is back"
+            step = NextStep(
+                "Nothing: this run skips it. ", Rerun().saying("Run the playbook again"), " when the host is back"
+            )
             findings.append(warning(host.name, "unreachable", f"it does not respond: {problem}", step))
     return findings
 
@@ -44,7 +46,9 @@ def _check_api(evidence: Evidence) -> list[Finding]:
     if not responding:
         return []
     found = f"the cluster is not completely lost: an API server responds at {', '.join(responding)}"
-    return [fatal("", "restore", found, f"Run {playbook_command('site')}; to go back to a snapshot: {RESTORE}")]
+    return [
+        fatal("", "restore", found, NextStep("Run ", Playbook("site"), OR, "; to go back to a snapshot: ", RESTORE))
+    ]
 
 
 def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> list[Finding]:
@@ -57,12 +61,12 @@ def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
         facts = nodes[name].kubernetes if name in nodes else None
         if facts and facts.marker != ev.INIT and (_is_used(facts) or (name != first and ev.traces(facts))):
             found = f"it is not a fresh machine: {', '.join(ev.traces(facts))}"
-            step = f"If etcd's data is still there: {RESTORE}. {reset_step(name)}"
+            step = NextStep("If etcd's data is still there: ", RESTORE, OR, ". ", reset_step(name))
             findings.append(fatal(name, "restore", found, step))
     ca_pem = inputs.rules.restore_ca or nodes[first].kubernetes.ca_pem
     if not ca_pem:
         found = "it has no CA, but a restored cluster needs the CA that it had before"
-        findings.append(fatal(first, "restore", found, "Add the PKI archive: -e pki_archive=PATH"))
+        findings.append(fatal(first, "restore", found, NextStep("Add the PKI archive: ", Rerun(pki_archive="PATH"))))
     for host in inputs.hosts.values():
         if host.name in nodes and host.is_kubernetes:
             findings += check_ca(host, nodes[host.name].kubernetes, ca_pem)

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import WARNING, Finding, fatal
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable
 from ..common.unchecked import mapping
 from ..etcd.database_usage import DEFAULT_QUOTA, MAX_QUOTA_SHARE
 from .running_settings import ETCD, ControlPlaneSettings, SettingProblem, extra_args
@@ -32,7 +32,13 @@ def _quota(host: str, settings: ControlPlaneSettings) -> Iterator[Finding]:
     current = running.get(QUOTA_FLAG, "")
     if desired < (int(current) if current.isdigit() else DEFAULT_QUOTA) and size > desired * MAX_QUOTA_SHARE:
         found = f"etcd's quota would drop to {desired >> 20} MiB, but its database has {size >> 20} MiB"
-        step = f"Set etcd_quota_mib higher, or shrink the database first: {playbook_command('free_etcd_space')}"
+        step = NextStep(
+            SetVariable("etcd_quota_mib"),
+            " higher",
+            OR,
+            ", or shrink the database first: ",
+            Playbook("free_etcd_space"),
+        )
         yield fatal(host, CHECK, found, step)
 
 

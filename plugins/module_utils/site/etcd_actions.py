@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, Shell
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus
 from ..etcd.quorum import Member
@@ -28,7 +28,13 @@ def _without_cluster(host: HostInputs, node: NodeInfo, can_bootstrap: bool) -> t
         return BOOTSTRAP, []
     if facts.etcd_data == "present" or facts.etcd_initial == JOINING:
         found = f"{'an unfinished join' if facts.etcd_initial else f'etcd data in {DATA}'}, but no etcd responds"
-        step = f"Run systemctl start etcd on the etcd machines. {MOVE_DATA.format(path=DATA, host=host.name)}"
+        step = NextStep(
+            "Run ",
+            Shell("systemctl start etcd"),
+            " on the etcd machines",
+            OR,
+            f". {MOVE_DATA.format(path=DATA, host=host.name)}",
+        )
         return KEEP, [fatal(host.name, "etcd-data", found, step)]
     found = "it is a fresh etcd machine, but the running cluster's etcd does not respond"
     return KEEP, [fatal(host.name, "etcd", found, "Include the other etcd machines in the run, and start etcd there")]
@@ -40,7 +46,18 @@ def _new_member(host: HostInputs, node: NodeInfo, status: EtcdStatus) -> tuple[s
     if namesake:
         urls = ", ".join(namesake.peer_urls)
         found = f"the inventory has it at {host.node_ip}, but the etcd member {host.name} is at {urls}"
-        return KEEP, [fatal(host.name, "etcd", found, "Correct kube_node_ip, or give the new machine another name")]
+        return KEEP, [
+            fatal(
+                host.name,
+                "etcd",
+                found,
+                NextStep(
+                    SetVariable("kube_node_ip", host=host.name).saying("Correct kube_node_ip"),
+                    OR,
+                    ", or give the new machine another name",
+                ),
+            )
+        ]
     if facts.etcd_data == "present" and facts.etcd_initial != JOINING:
         found = f"{DATA} is not empty, but the machine is not a member of the running etcd"
         return KEEP, [fatal(host.name, "etcd-data", found, MOVE_DATA.format(path=DATA, host=host.name))]
@@ -56,13 +73,13 @@ def _member(host: HostInputs, node: NodeInfo, member: Member) -> tuple[str, list
     if node.etcd:
         return KEEP, []
     if facts.etcd_data == "present":
-        step = "Find the cause with journalctl -u etcd"
+        step = NextStep("Find the cause with ", Shell("journalctl -u etcd"))
         return KEEP, [warning(host.name, "etcd", "its own etcd does not respond", step)]
     # A member of a new cluster publishes its client URLs at its first start.
     if not member.client_urls:
         return BOOTSTRAP, []
     found = f"it is an etcd member, but its data is gone: {DATA} is empty"
-    step = f"Replace it: {playbook_command('replace_node', nodes=host.name)}"
+    step = NextStep("Replace it: ", Playbook("replace_node", nodes=host.name))
     return KEEP, [fatal(host.name, "etcd-data", found, step)]
 
 
@@ -82,9 +99,7 @@ def removal_action(
 ) -> tuple[str, list[Finding]]:
     """A machine that an earlier run has already removed is GONE."""
     if status is None:
-        return KEEP, [
-            fatal(host.name, "etcd-remove", "no etcd responds", "Start etcd, then run the same playbook again")
-        ]
+        return KEEP, [fatal(host.name, "etcd-remove", "no etcd responds", NextStep("Start etcd, ", THEN_RERUN))]
     if status.at(host.node_ip):
         return LEAVE, []
     facts = node.kubernetes if node else None

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 
 from ..common.findings import Finding, fatal
 from ..common.host_choice import best_host
+from ..common.next_steps import THEN_RERUN, NextStep, Playbook
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus, client_url, peer_url
 from ..etcd.split_brain import split_findings
@@ -223,7 +224,12 @@ def plan_stacked_etcd(
     """
     _name, status = best_status(inputs, nodes, CONTROL_PLANE)
     findings = [
-        fatal(name, "etcd-remove", "etcd runs on the control planes", "Remove the control plane with remove_node")
+        fatal(
+            name,
+            "etcd-remove",
+            "etcd runs on the control planes",
+            NextStep("Remove the control plane with ", Playbook("remove_node", nodes="NAME")),
+        )
         for name in inputs.etcd_remove
     ]
     findings += split_findings({name: nodes[name].etcd for name in inputs.names(CONTROL_PLANE) if name in nodes})
@@ -267,7 +273,7 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
     leaving = [name for name, action in actions.items() if action == LEAVE]
     reader, unfinished = _reader(inputs, nodes, reader), status.unfinished if status else ()
     if leaving and not reader:
-        step = "Start etcd on a machine that stays, then run the same playbook again"
+        step = NextStep("Start etcd on a machine that stays, ", THEN_RERUN)
         findings.append(fatal("", "etcd-remove", "etcd responds on no remaining machine", step))
     return SiteEtcdPlan(
         topology=EXTERNAL,

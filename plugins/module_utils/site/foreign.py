@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, RemoveHost, Rerun, Shell
 from ..host.operations import ADOPTION
 from ..host.software_origin import (
     ETCD_UNIT,
@@ -80,17 +80,28 @@ def _cluster_step(tool: OtherTool) -> str:
     stay = f"Keep managing this cluster with {tool.name}"
     if tool.has_kubeadm_layout:
         stay += ". verify, certificates, renew_certificates and backup_etcd also work on it"
-        return f"{stay}: see {PAGE}. To take it over, start with {playbook_command('adopt')} --check"
+        return NextStep(f"{stay}: see {PAGE}", OR, ". To take it over, start with ", Playbook("adopt", check=True))
     if tool.is_convertible:
-        return f"{stay}: see {PAGE}. If kubeadm runs its etcd, take it over: {playbook_command('adopt')} --check"
+        return NextStep(
+            f"{stay}: see {PAGE}", OR, ". If kubeadm runs its etcd, take it over: ", Playbook("adopt", check=True)
+        )
     return f"{stay}. To move to quorum.kubeadm, build a new cluster with a different kube_vip: see {PAGE}"
 
 
 def _host_step(host: ForeignHost) -> str:
     leave = f"kubectl drain {host.name} --ignore-daemonsets --delete-emptydir-data"
-    return (
-        f"If nothing on it is needed, remove it from its cluster: {leave}; on the machine: {host.tool.reset}; then "
-        f"kubectl delete node {host.name}, and run the same playbook again. Otherwise remove it from the inventory"
+    return NextStep(
+        "If nothing on it is needed, remove it from its cluster: ",
+        Shell(f"{leave}", CONTROLLER),
+        "; on the machine: ",
+        Shell(f"{host.tool.reset}", host.name),
+        "; then ",
+        Shell(f"kubectl delete node {host.name}", CONTROLLER),
+        ", and ",
+        Rerun(),
+        OR,
+        ". Otherwise ",
+        RemoveHost(host.name).saying("remove it from the inventory"),
     )
 
 

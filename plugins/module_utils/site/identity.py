@@ -9,26 +9,33 @@ inventory, one node would be drained and a different machine changed.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import OR, NextStep, Playbook
 from .facts import NodeInfo
 
 CHECK = "identity"
 
 
-def check_identity(name: str, address: str, node: NodeInfo, inventory: Iterable[str] = ()) -> Iterator[Finding]:
+def check_identity(name: str, address: str, node: NodeInfo) -> Iterator[Finding]:
     """name, address: the machine's name and address in the inventory."""
     known = node.kubernetes.node_name
     if known and known != name:
-        command = playbook_command("remove_node", inventory=inventory, nodes=known)
+        command = Playbook("remove_node", nodes=known)
         yield fatal(
             name,
             CHECK,
             f"this machine is the node {known}, according to its kubelet certificate",
-            f"Call it {known} in the inventory, or correct its address (ansible_host). To rename a node, "
-            f"remove it under the old name ({command}), then join it under the new one",
+            NextStep(
+                f"Call it {known} in the inventory",
+                OR,
+                ", or correct its address (ansible_host)",
+                OR,
+                ". To rename a node, remove it under the old name (",
+                command,
+                "), then join it under the new one",
+            ),
         )
         return
     member = node.etcd.at(address) if node.etcd and address else None

@@ -16,6 +16,7 @@ from ..common import validators as read
 from ..common.addresses import Address, Network, parse_address
 from ..common.findings import Finding, fatal
 from ..common.kubelet_values import node_config
+from ..common.next_steps import NextStep, SetVariable
 from ..common.version import Version
 from ..firewall.settings import FirewallSettings
 from ..firewall.settings import parse_settings as parse_firewall_settings
@@ -32,7 +33,7 @@ REQUIRED = ("kube_version", "kube_vip", "kube_pod_cidr", "kube_service_cidr")
 # The default of the kube_lb role.
 LB_HEALTH_PORT = 8405
 GROUP_NAMES = {CONTROL_PLANE: "kube_control_plane", WORKER: "kube_node", LB: "kube_lb", ETCD: "etcd"}
-RIGHT_ADDRESS = "Set kube_node_ip to the address that the other machines reach"
+RIGHT_ADDRESS = NextStep(SetVariable("kube_node_ip"), " to the address that the other machines reach")
 
 
 @dataclass(frozen=True)
@@ -106,7 +107,6 @@ class SiteInputs:
     api_via: str
     rules: PreflightRules
     ignored_checks: tuple[str, ...] = ()
-    inventory: tuple[str, ...] = ()
     limit: str = ""
     ca_pem: str = ""
     api_version: str = ""
@@ -161,7 +161,7 @@ HOST: dict[str, tuple[read.Reader, Any]] = {
 
 
 def _invalid(host: str, name: str, value: Any, allowed: object) -> Finding:
-    return fatal(host, "input", f"{name} is {read.show(value)}", f"Set {name} to {allowed}")
+    return fatal(host, "input", f"{name} is {read.show(value)}", NextStep(SetVariable(name), f" to {allowed}"))
 
 
 def _read_all(
@@ -186,7 +186,11 @@ def _rules(values: Mapping[str, Any], findings: list[Finding]) -> PreflightRules
 def _address_step(raw: Mapping[str, Any], otherwise: str) -> str:
     """Inventories written for other tools keep the node address in variables that this collection does not read."""
     others = raw.get("other_addresses") or []
-    step = f'Set kube_node_ip: "{{{{ {others[0]} }}}}". Nothing reads {" and ".join(others)}' if others else otherwise
+    step = (
+        NextStep(SetVariable("kube_node_ip"), f': "{{{{ {others[0]} }}}}". Nothing reads {" and ".join(others)}')
+        if others
+        else otherwise
+    )
     return str(step)
 
 
@@ -198,11 +202,13 @@ def _node_ips(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> lis
     try:
         found = read.node_addresses(value)
     except ValueError as exc:
-        step = _address_step(raw, f"Set kube_node_ip to {exc}")
+        step = _address_step(raw, NextStep(SetVariable("kube_node_ip"), f" to {exc}"))
         findings.append(fatal(name, "input", f"{source} is {read.show(value)}", step))
         return []
     if any(parse_address(address).is_loopback for address in found):
-        step = _address_step(raw, "Set kube_node_ip to the machine's address in the cluster's network")
+        step = _address_step(
+            raw, NextStep(SetVariable("kube_node_ip"), " to the machine's address in the cluster's network")
+        )
         findings.append(fatal(name, "input", f"{source} is {value}, which no other machine can reach", step))
         return []
     return found
@@ -245,7 +251,7 @@ def _different_values(hosts: Mapping[str, Any], cluster: Mapping[str, Any]) -> I
         for key, value in (raw.get("overrides") or {}).items():
             if key in CLUSTER and key in cluster and str(value) != str(cluster[key]):
                 found = f"{key} is {read.show(value)} for this host, but {read.show(cluster[key])} for the others"
-                yield fatal(name, "input", found, f"Set {key} once for all hosts")
+                yield fatal(name, "input", found, NextStep(SetVariable(key), " once for all hosts"))
 
 
 def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
@@ -260,7 +266,9 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
     given = {name: value for name, value in (raw.get("cluster") or {}).items() if name not in empty}
     for name in REQUIRED:
         if name in empty:
-            findings.append(fatal("", "input", f"{name} is not set", f"Set {name} in the inventory for all hosts"))
+            findings.append(
+                fatal("", "input", f"{name} is not set", NextStep(SetVariable(name), " in the inventory for all hosts"))
+            )
     findings += check_group_names(raw.get("groups") or {})
     cluster = _read_all("", given, CLUSTER, findings)
     findings += _different_values(hosts, given)
@@ -280,7 +288,6 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
         api_via=cluster["kube_api_via"],
         rules=_rules(raw.get("rules") or {}, findings),
         ignored_checks=tuple(cluster["kube_ignore_preflight_errors"]),
-        inventory=tuple(raw.get("inventory") or ()),
         limit=str(raw.get("limit") or ""),
         ca_pem=str(raw.get("ca_pem") or ""),
         api_version=str(raw.get("api_version") or ""),

@@ -9,12 +9,11 @@ written. A change that another playbook applies is reported with that playbook's
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from functools import partial
 
-from ..common.commands import playbook_command
 from ..common.findings import FATAL, WARNING, Finding, fatal
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from . import input_differences as differences
 from .component_findings import component_findings
 from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
@@ -136,25 +135,25 @@ INPUTS = (
 )
 
 
-def _next_step(entry: LiveInput, inventory: Iterable[str]) -> str:
+def _next_step(entry: LiveInput) -> str:
     if entry.fixed:
-        return f"Set it back: no playbook can change it. {entry.instead}. Or is this the inventory of another cluster?"
+        set_back = SetVariable(entry.variables[0]).saying("Set it back")
+        return NextStep(
+            set_back, f": no playbook can change it. {entry.instead}. Or is this the inventory of another cluster?"
+        )
     if entry.applied_by:
-        command = partial(playbook_command, entry.applied_by[0])
-        return f"This run does not change it. Apply it: {command(inventory=inventory)}"
+        return NextStep("This run does not change it. Apply it: ", Playbook(entry.applied_by[0]))
     return f"No playbook changes it. By hand: {entry.instead}"
 
 
-def _finding(host: str, entry: LiveInput, found: Sequence[str], inventory: Iterable[str]) -> Finding:
+def _finding(host: str, entry: LiveInput, found: Sequence[str]) -> Finding:
     more = [f"{len(found) - DIFFERENCES_SHOWN} more"] if len(found) > DIFFERENCES_SHOWN else []
     text = "; ".join([*found[:DIFFERENCES_SHOWN], *more])
     level = FATAL if entry.fixed or entry.stops_others else WARNING
-    return Finding(host, CHECK, level, text, _next_step(entry, inventory))
+    return Finding(host, CHECK, level, text, _next_step(entry))
 
 
-def find_differences(
-    host: str, settings: ControlPlaneSettings, playbook: str, inventory: Iterable[str] = ()
-) -> Iterator[Finding]:
+def find_differences(host: str, settings: ControlPlaneSettings, playbook: str) -> Iterator[Finding]:
     """The changes that `playbook` would not apply to this control plane, and those that it must not write."""
     if settings.desired.problem:
         found = f"its settings cannot be derived from the inventory: {settings.desired.problem}"
@@ -164,8 +163,7 @@ def find_differences(
     # An invalid variable leaves no configuration to compare.
     if settings.desired.problems and not settings.desired.cluster:
         return
-    sources = tuple(inventory)
     for entry in INPUTS:
         differing = () if playbook in entry.applied_by else tuple(entry.compare(settings))
         if differing:
-            yield _finding(host, entry, differing, sources)
+            yield _finding(host, entry, differing)

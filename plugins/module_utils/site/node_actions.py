@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, Shell
 from ..common.x509 import same_ca
 from ..host.operations import RESTARTS
 from . import evidence as ev
@@ -18,8 +18,8 @@ INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP = "init", "join_control_plane", "joi
 
 def reset_step(host: str) -> str:
     # The user has to type the cluster's name to confirm the reset, so it is not filled in.
-    command = playbook_command("reset", nodes=host, confirm="KUBE_CLUSTER_NAME")
-    return f"If nothing on the host is needed, reset it: {command}"
+    command = Playbook("reset", nodes=host, confirm="KUBE_CLUSTER_NAME")
+    return NextStep("If nothing on the host is needed, reset it: ", command)
 
 
 def check_ca(host: HostInputs, facts: KubernetesFacts, ca_pem: str) -> list[Finding]:
@@ -49,12 +49,12 @@ def control_plane_action(host: HostInputs, node: NodeInfo, live: frozenset[str])
     if facts.marker:
         return JOIN_CONTROL_PLANE, _unfinished(host, facts)
     if ev.is_control_plane(facts):
-        step = "Check its kubelet and kube-apiserver: journalctl -u kubelet"
+        step = NextStep("Check its kubelet and kube-apiserver: ", Shell("journalctl -u kubelet"))
         down = [warning(host.name, "api", "its own API server does not respond", step)]
         return KEEP, [] if host.name in live else down
     if facts.has_kubelet_conf:
         found = "it is already a node, but it has no static pod for the API server"
-        step = f"Replace it: {playbook_command('replace_node', nodes=host.name)}"
+        step = NextStep("Replace it: ", Playbook("replace_node", nodes=host.name))
         return KEEP, [fatal(host.name, "half-joined", found, step)]
     return JOIN_CONTROL_PLANE, _check_blank(host, facts)
 
@@ -62,7 +62,7 @@ def control_plane_action(host: HostInputs, node: NodeInfo, live: frozenset[str])
 def _check_blank(host: HostInputs, facts: KubernetesFacts) -> list[Finding]:
     findings = []
     if facts.etcd_data == "present":
-        step = f"Find out which cluster the data belongs to. {reset_step(host.name)}"
+        step = NextStep(Manual("Find out which cluster the data belongs to"), ". ", reset_step(host.name))
         findings.append(fatal(host.name, "etcd-data", "/var/lib/etcd is not empty, but the host is not a node", step))
     if facts.manifests:
         found = f"it has static pods, but it is not a node: {', '.join(sorted(facts.manifests))}"
@@ -76,7 +76,12 @@ def worker_action(host: HostInputs, node: NodeInfo) -> tuple[str, list[Finding]]
         return JOIN_WORKER, _unfinished(host, facts)
     if facts.runs_api or "etcd" in facts.manifests:
         found = f"it is in kube_node but runs static pods of a control plane: {', '.join(sorted(facts.manifests))}"
-        step = f"Put it into kube_control_plane, or remove it: {playbook_command('remove_node', nodes=host.name)}"
+        step = NextStep(
+            AddHost(host.name, "kube_control_plane").saying("Put it into kube_control_plane"),
+            OR,
+            ", or remove it: ",
+            Playbook("remove_node", nodes=host.name),
+        )
         return KEEP, [fatal(host.name, "wrong-group", found, step)]
     if facts.has_kubelet_conf:
         return KEEP, []

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from ..common.addresses import is_address, parse_address, split
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable
 from .facts import NodeInfo
 from .running_settings import ControlPlaneSettings
 
@@ -53,7 +53,7 @@ def settings_before_move(settings: ControlPlaneSettings, node: NodeInfo) -> Cont
     return replace(settings, desired=replace(settings.desired, endpoint=before))
 
 
-def check_address(name: str, wanted: Iterable[str], node: NodeInfo, inventory: Iterable[str] = ()) -> Iterator[Finding]:
+def check_address(name: str, wanted: Iterable[str], node: NodeInfo) -> Iterator[Finding]:
     """name, wanted: the node's name and addresses in the inventory. wanted is empty if they are not known."""
     desired = _addresses(wanted)
     # A machine with another node's name is reported by check_identity. Moving it would change the wrong node.
@@ -61,14 +61,26 @@ def check_address(name: str, wanted: Iterable[str], node: NodeInfo, inventory: I
         return
     joined, lost = joined_addresses(node), ", ".join(lost_addresses(node))
     old, new = ", ".join(joined), ", ".join(desired)
-    command = playbook_command("move_node", inventory=inventory, nodes=name)
-    move = f"move the node: {command}"
+    command = Playbook("move_node", nodes=name)
+    move = NextStep("move the node: ", command)
     if not lost:
         found = f"it joined with the address {old}, but the inventory has {new}"
-        yield fatal(name, CHECK, found, f"Set kube_node_ip: {','.join(joined)}. To use {new} instead, {move}")
+        yield fatal(
+            name,
+            CHECK,
+            found,
+            NextStep(
+                SetVariable("kube_node_ip", ",".join(joined), name).saying(f"Set kube_node_ip: {','.join(joined)}"),
+                OR,
+                f". To use {new} instead, ",
+                move,
+            ),
+        )
         return
     broken = "its API server, a stacked etcd member, " if node.kubernetes.runs_api else ""
     found = f"it joined with the address {lost}, which the machine no longer has, so {broken}logs and exec do not work"
     is_updated = desired and all(node.interface_with(one) for one in desired)
-    update = f"Or, to keep {new}, " if is_updated else "Or, to keep its new address, set kube_node_ip to it, then "
-    yield fatal(name, CHECK, found, f"Give the machine {lost} again, and use that in the inventory. {update}{move}")
+    set_address = SetVariable("kube_node_ip", host=name).saying("set kube_node_ip to it")
+    update = f"to keep {new}, " if is_updated else NextStep("to keep its new address, ", set_address, ", then ")
+    step = NextStep(f"Give the machine {lost} again, and use that in the inventory", OR, ". Or, ", update, move)
+    yield fatal(name, CHECK, found, step)

@@ -9,9 +9,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..common.commands import playbook_command
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
+from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.urls import host_port
 from ..common.x509 import same_ca
 from ..load_balancer.endpoint_change import second_endpoint
@@ -133,7 +133,11 @@ def _check_unknown_hosts(inputs: SiteInputs, evidence: Evidence) -> list[Finding
         host = inputs.hosts[name]
         limit = f"the limit ({inputs.limit or '--limit'}) excludes it"
         why = "it does not respond" if host.in_play else limit
-        step = "Make it reachable, or remove it from the inventory" if host.in_play else "Run site without --limit"
+        step = (
+            "Make it reachable, or remove it from the inventory"
+            if host.in_play
+            else NextStep("Run ", Playbook("site"), " without --limit")
+        )
         if host.in_play and not host.unreachable:
             why, step = "its facts cannot be read", "Fix that problem first"
         found = f"cannot check this host ({why}), so a cluster may already exist on it"
@@ -151,7 +155,14 @@ def _new_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Ev
     first = restores or (_host_to_continue(evidence, nodes) if unfinished else next(iter(control_planes), ""))
     if unfinished and not first:
         found = f"several hosts have an unfinished init: {_evidence_text(evidence, nodes)}"
-        findings.append(fatal("", "evidence", found, f"Keep the right one, and reset the others. {reset_step('NAME')}"))
+        findings.append(
+            fatal(
+                "",
+                "evidence",
+                found,
+                NextStep(Manual("Keep the right one, and reset the others"), ". ", reset_step("NAME")),
+            )
+        )
     if findings:
         return _refused(inputs, nodes, findings)
     hosts = {host.name: _new_cluster_action(host, first, nodes) for host in inputs.hosts.values() if host.in_play}
@@ -223,18 +234,32 @@ def _unknown_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence
         "but on no host of kube_control_plane"
     )
     text = "; ".join(filter(None, [found, _evidence_text(evidence, nodes)]))
-    step = "Put a control plane of that cluster into kube_control_plane, or choose another kube_vip"
+    step = NextStep(
+        AddHost("NAME", "kube_control_plane").saying("Put a control plane of that cluster into kube_control_plane"),
+        OR,
+        ", or ",
+        SetVariable("kube_vip").saying("choose another kube_vip"),
+    )
     return _refused(inputs, nodes, [fatal("", "evidence", text, step)])
 
 
 def _dead_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> SitePlan:
     """Never start a second cluster in place of one that does not respond."""
     found = f"a cluster exists, but no API server responds. {_evidence_text(evidence, nodes)}"
-    step = (
-        "Start it (systemctl start containerd kubelet on its control planes), then run the same playbook again. If "
-        f"etcd has lost its quorum: {playbook_command('recover_quorum')}. If all control planes are lost: "
-        f"{playbook_command('restore_cluster', snapshot='PATH', pki_archive='PATH')}. If it is not needed: "
-        f"{playbook_command('reset', nodes='NAME,NAME', confirm='KUBE_CLUSTER_NAME')}"
+    step = NextStep(
+        "Start it (",
+        Shell("systemctl start containerd kubelet"),
+        " on its control planes), ",
+        THEN_RERUN,
+        OR,
+        ". If etcd has lost its quorum: ",
+        Playbook("recover_quorum"),
+        OR,
+        ". If all control planes are lost: ",
+        Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
+        OR,
+        ". If it is not needed: ",
+        Playbook("reset", nodes="NAME,NAME", confirm="KUBE_CLUSTER_NAME"),
     )
     return _refused(inputs, nodes, [fatal("", "evidence", found, step), *_check_unknown_hosts(inputs, evidence)])
 

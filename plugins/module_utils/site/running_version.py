@@ -8,10 +8,10 @@ The default of kube_version changes with the collection, so it applies only to n
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..common.version import Version, image_version, known_version
 from ..errors import InputError
 from ..releases.version_skew import upgrade_command
@@ -57,23 +57,21 @@ def from_etcd_machines(hosts: Mapping[str, KubernetesFacts]) -> ClusterVersion |
     return _newest(members, "kubeadm")
 
 
-def missing_target(
-    playbook: str, running: ClusterVersion | None, hosts: Collection[KubernetesFacts], inventory: Sequence[str]
-) -> InputError:
+def missing_target(playbook: str, running: ClusterVersion | None, hosts: Collection[KubernetesFacts]) -> InputError:
     """The error for an upgrade without kube_version. hosts: the control planes."""
     installed = {image_version(facts.api_image) for facts in hosts}
     installed |= {known_version(facts.kubelet_version) for facts in hosts if facts.has_kubelet_conf}
     versions = sorted(version for version in installed if version)
     if running and len(versions) > 1:
         found = f"an incomplete upgrade from {versions[0]} to {running.version}"
-        step = f"To complete it: {upgrade_command(str(running.version), inventory)}"
+        step = NextStep("To complete it: ", upgrade_command(str(running.version)))
     else:
         found = f"the cluster runs {running.version}" if running else "the cluster's version could not be read"
         command = (
-            playbook_command("upgrade_etcd", inventory=inventory, kube_version="VERSION")
+            Playbook("upgrade_etcd", kube_version="VERSION")
             if playbook == "upgrade_etcd"
-            else upgrade_command("VERSION", inventory)
+            else upgrade_command("VERSION")
         )
-        step = f"Choose a version (the newest supported one is {newest_version()}), then run {command}"
+        step = NextStep(f"Choose a version (the newest supported one is {newest_version()}), then run ", command)
     what = f"{playbook} needs a target version, and kube_version is not set. Nothing was changed"
     return InputError(what, where="kube_version", found=found, next_step=step)

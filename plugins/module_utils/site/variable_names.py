@@ -9,13 +9,19 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import SetVariable
 
 
 def find_unreadable(hosts: Mapping[str, Any]) -> Iterable[Finding]:
     """Variables whose template has failed. The message shows the reason instead of the value."""
     for name, raw in hosts.items():
         for key, reason in (raw.get("unreadable") or {}).items():
-            yield fatal(name, "input", f"{key} cannot be used: {reason}", f"Correct {key} in the inventory")
+            yield fatal(
+                name,
+                "input",
+                f"{key} cannot be used: {reason}",
+                SetVariable(key).saying(f"Correct {key} in the inventory"),
+            )
 
 
 def find_unknown(hosts: Mapping[str, Any]) -> Iterable[Finding]:

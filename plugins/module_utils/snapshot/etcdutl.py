@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import OR, NextStep, Playbook
 from ..errors import CommandError, InputError
 from ..host.file_cache import json_object
 from ..host.host import Host, Result
@@ -51,8 +52,13 @@ class SnapshotTools:
                 f"`verify: {verify}` needs etcdutl",
                 where=self.etcdutl,
                 found="no such binary",
-                next_step="site installs it on control plane and etcd hosts. If another tool built the cluster, "
-                "install etcdutl from the etcd release. Otherwise set `etcdutl` to its path, or set `verify: none`",
+                next_step=NextStep(
+                    "site installs it on control plane and etcd hosts: ",
+                    Playbook("site"),
+                    OR,
+                    ". If another tool built the cluster, install etcdutl from the etcd release. Otherwise set "
+                    "`etcdutl` to its path, or set `verify: none`",
+                ),
             )
 
     def save(self, url: str, files: Mapping[str, str], path: str) -> None:

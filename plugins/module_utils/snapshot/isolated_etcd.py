@@ -20,6 +20,7 @@ from typing import Any
 
 from ..common import polling
 from ..common.http_client import Connection, answered
+from ..common.next_steps import OR, NextStep, Rerun
 from ..common.paths import STATIC_PODS as MANIFESTS
 from ..common.paths import STATIC_PODS_KEPT as KEPT
 from ..errors import CommandError, InputError, KubeadmError
@@ -111,7 +112,12 @@ def _tail(log: str) -> str:
 
 @contextlib.contextmanager
 def running_etcd(
-    host: Host, program: str, data_dir: str, seconds: float, *more: str, next_step: str = "Run this again"
+    host: Host,
+    program: str,
+    data_dir: str,
+    seconds: float,
+    *more: str,
+    next_step: str = Rerun().saying("Run this again"),
 ) -> Iterator[EtcdApi]:
     """Run etcd on this data directory, which it may modify. On exit, etcd has closed its database."""
     directory = _process_path("etcd")
@@ -150,7 +156,7 @@ def running_etcd(
 
 def apply_log(host: Host, program: str, data_dir: str, seconds: float) -> None:
     """Let etcd apply its whole log to the database, clear its alarms, and close the database."""
-    next_step = "Recover from another surviving member, or from a snapshot: -e snapshot=PATH"
+    next_step = NextStep("Recover from another surviving member", OR, ", or from a snapshot: ", Rerun(snapshot="PATH"))
     with running_etcd(host, program, data_dir, seconds, "--force-new-cluster", next_step=next_step) as api:
         clear_alarms(api, seconds)
 

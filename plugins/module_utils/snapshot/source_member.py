@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook
 from ..errors import KubeadmError, RefusedError
 from ..etcd.client import EtcdApi, member_id, to_int
 
@@ -41,8 +41,13 @@ def find_source(endpoints: Sequence[str], connect: Callable[[str], EtcdApi]) -> 
                 "No snapshot was taken, because the members have different data",
                 where=url,
                 found="the CORRUPT alarm is active",
-                next_step="Use the etcd_info module to find the member that differs, and replace it. If all have the "
-                f"same data, the alarm is stale: {playbook_command('free_etcd_space')} clears it",
+                next_step=NextStep(
+                    "Use the etcd_info module to find the member that differs, and replace it",
+                    OR,
+                    ". If all have the same data, the alarm is stale: ",
+                    Playbook("free_etcd_space"),
+                    " clears it",
+                ),
             )
         return SourceMember(url, member_id(header.get("cluster_id")), to_int(header.get("revision")), size)
     raise RefusedError(

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any, Protocol
 
+from ..common.next_steps import RUN_THIS_AGAIN, NextStep, Shell
 from ..errors import ApiError, UnreachableError
 from ..etcd.client import open_post, tls_context, to_int
 
@@ -59,7 +60,7 @@ def pieces(body: Iterator[bytes], where: str) -> Iterator[bytes]:
             "The snapshot is incomplete",
             where=where,
             found=found,
-            next_step="Check etcd on that host, then run this again",
+            next_step=NextStep("Check etcd on that host, then ", RUN_THIS_AGAIN),
         )
 
 
@@ -85,5 +86,7 @@ def snapshot(url: str, files: tuple[str, str, str], stall: float, seconds: float
             "etcd stopped sending the snapshot",
             where=url,
             found=str(exc) or type(exc).__name__,
-            next_step="Check etcd on that host: journalctl -u etcd or, for a static pod, /var/log/pods",
+            next_step=NextStep(
+                "Check etcd on that host: ", Shell("journalctl -u etcd"), " or, for a static pod, /var/log/pods"
+            ),
         ) from exc

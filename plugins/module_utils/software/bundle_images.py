@@ -9,6 +9,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import THEN_RERUN, NextStep, Shell
 from ..errors import CommandError, InputError
 from ..host.file_cache import FileCache, json_object, write_json
 from ..host.file_specs import check_path
@@ -72,9 +73,7 @@ class Containerd:
         answer = self._call(["images", "ls"])
         if answer.code and self.absent_is_empty:
             return {}
-        self._check(
-            answer, "containerd could not list its images", "Start containerd, then run the same playbook again"
-        )
+        self._check(answer, "containerd could not list its images", NextStep("Start containerd, ", THEN_RERUN))
         return parse_images(answer.out)
 
     def config_digest(self, digest: str) -> str | None:
@@ -98,19 +97,17 @@ class Containerd:
 
     def pin(self, ref: str) -> None:
         answer = self._call(["images", "label", ref, f"{PIN_LABEL}=pinned"])
-        self._check(answer, f"containerd could not pin {ref}", "Check `journalctl -u containerd`")
+        self._check(answer, f"containerd could not pin {ref}", NextStep("Check ", Shell("journalctl -u containerd")))
 
     def unpin(self, ref: str) -> None:
         """Allow garbage collection again. `ctr` removes a label without a value."""
         answer = self._call(["images", "label", ref, f"{PIN_LABEL}="])
-        self._check(answer, f"containerd could not unpin {ref}", "Check `journalctl -u containerd`")
+        self._check(answer, f"containerd could not unpin {ref}", NextStep("Check ", Shell("journalctl -u containerd")))
 
     def used(self) -> list[str]:
         """The images of all containers, including stopped ones: init containers run again with their pod."""
         answer = self._call(["containers", "ls"])
-        self._check(
-            answer, "containerd could not list its containers", "Start containerd, then run the same playbook again"
-        )
+        self._check(answer, "containerd could not list its containers", NextStep("Start containerd, ", THEN_RERUN))
         rows = [line.split() for line in answer.out.splitlines()[1:]]
         return sorted({row[1] for row in rows if len(row) > 2 and row[1] != "-"})
 

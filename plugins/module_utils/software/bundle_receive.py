@@ -10,6 +10,7 @@ import shutil
 from collections.abc import Sequence
 from typing import Any
 
+from ..common.next_steps import NextStep, Rerun
 from ..common.proxies import Proxy
 from ..errors import InputError, RefusedError
 from ..host.atomic_write import write_file
@@ -77,7 +78,7 @@ class BundleReceiver:
                     "A part of the bundle was corrupted in transit. No service was changed",
                     where=path,
                     found=f"expected SHA-256 {sums[path]}, found {actual}",
-                    next_step="Run the same playbook again",
+                    next_step=NextStep(Rerun()),
                 )
             os.chmod(temporary, 0o644)
             os.chown(temporary, os.geteuid(), os.getegid())

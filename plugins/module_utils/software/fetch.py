@@ -16,6 +16,7 @@ from typing import Optional
 from urllib.error import HTTPError, URLError
 
 from ..common import polling
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import RefusedError, UnreachableError
 from ..host.file_cache import file_sha256
 from .downloads import Download, UnusableAnswerError, check_answer, check_content, checksum_in, partial_path
@@ -71,7 +72,7 @@ class Fetcher:
                 f"{len(wrong)} of {len(downloads)} files could not be downloaded. No service was changed",
                 where=self.directory,
                 found="; ".join(wrong),
-                next_step="Fix these problems, then run the same playbook again. Finished downloads are kept",
+                next_step=NextStep("Fix these problems, ", THEN_RERUN, ". Finished downloads are kept"),
             )
         fetched = {item.path: found for item, found in zip(missing, outcomes) if isinstance(found, FetchedFile)}
         return [fetched.get(item.path) or FetchedFile(item.path) for item in downloads]

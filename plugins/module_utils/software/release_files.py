@@ -16,6 +16,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import NextStep, Rerun
 from ..errors import InputError
 from ..host.atomic_write import new_file, write_file
 from ..host.file_cache import FileCache, json_object
@@ -155,7 +156,7 @@ def unpack(archive: str, directory: str, members: Mapping[str, str]) -> None:
                     del left[entry.name.removeprefix("./")]
     except (tarfile.TarError, EOFError, OSError, ValueError) as exc:
         raise InputError(
-            "An archive cannot be read", where=archive, found=str(exc), next_step="Run the same playbook again"
+            "An archive cannot be read", where=archive, found=str(exc), next_step=NextStep(Rerun())
         ) from exc
     if left:
         raise InputError(

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common import polling
+from ..common.next_steps import NextStep, Rerun
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..host.file_specs import check_path
 from ..host.host import Host
@@ -60,8 +61,11 @@ def pull_images(
                 f"{len(wrong)} of {len(params['refs'])} images could not be pulled",
                 where=params["hosts_dir"],
                 found="; ".join(wrong)[-3000:],
-                next_step="Correct containerd_registry_mirrors or the registry. If the host needs an HTTP proxy, set "
-                "kube_source_proxy, which a running node uses after rolling_restart. Then run the same playbook again",
+                next_step=NextStep(
+                    "Correct containerd_registry_mirrors or the registry. If the host needs an HTTP proxy, set "
+                    "kube_source_proxy, which a running node uses after rolling_restart. Then ",
+                    Rerun(),
+                ),
             )
         for ref in (*plan.pulls, *plan.pins):
             containerd.pin(ref)

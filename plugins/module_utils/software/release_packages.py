@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.proxies import Proxy
 from ..errors import CommandError
 from ..host.facts import read_packages
@@ -112,7 +113,7 @@ class PackageStore:
 
 def _require(answer: Result, command: list[str], repository: Repository, what: str) -> None:
     if answer.code:
-        correct = "Correct the repository or its key (kube_source_*), then run the same playbook again"
+        correct = NextStep("Correct the repository or its key (kube_source_*), ", THEN_RERUN)
         raise CommandError(
             what,
             where=repository.url,

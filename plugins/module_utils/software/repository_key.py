@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.times import in_utc
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..releases.download_sources import REPOSITORY, repository_of
@@ -126,14 +127,16 @@ def _checked(text: str, key: OpenPgpKey, source: KeySource, found: KeyDownloads,
 def _renewal_step(source: KeySource) -> str:
     renewed = f"Once upstream has renewed its key, it is at {RENEWED_KEY} or in the repository of a newer release"
     if source.given:
-        return f"Set {GIVEN} to the renewed key. {renewed}"
+        return NextStep(SetVariable(GIVEN), f" to the renewed key. {renewed}")
     if source.urls and urlsplit(source.urls[0]).netloc == urlsplit(REPOSITORY).netloc:
         return (
             "No renewed key was found upstream. Run the site playbook again after the Kubernetes project has "
             "published one. To install without the key, create a bundle with the bundle playbook and set "
             "kube_source: bundle"
         )
-    return f"Append the renewed key to the key file on your mirror, or set {GIVEN} to it. {renewed}"
+    return NextStep(
+        "Append the renewed key to the key file on your mirror", OR, ", or ", SetVariable(GIVEN), f" to it. {renewed}"
+    )
 
 
 def _trusted(source: KeySource, downloaded: Sequence[KeyCopy]) -> list[OpenPgpKey]:
@@ -192,5 +195,5 @@ def _unreachable(source: KeySource, found: KeyDownloads) -> UnreachableError:
         "The package repository's key cannot be downloaded. No service was changed",
         where=os.path.dirname(source.urls[0]) if source.urls else "",
         found=" | ".join(found.problems),
-        next_step=f"Correct kube_source_repository, or set {GIVEN} to the key's text",
+        next_step=NextStep("Correct kube_source_repository", OR, ", or ", SetVariable(GIVEN), " to the key's text"),
     )

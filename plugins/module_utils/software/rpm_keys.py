@@ -8,6 +8,7 @@ dnf imports a key only once, so it never picks up a renewal. rpm builds that che
 
 from __future__ import annotations
 
+from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError, KubeadmError
 from ..host.host import Host
 from ..host.package_manager import last_lines
@@ -41,5 +42,5 @@ def replace_keys(host: Host, names: tuple[str, ...], key_path: str) -> None:
                 "The package repository's key cannot be renewed in the RPM database",
                 where=key_path,
                 found=f"`{' '.join(command)}` failed with exit status {answer.code}: {last_lines(answer)}",
-                next_step="Fix the problem that rpm reports, then run the same playbook again",
+                next_step=NextStep("Fix the problem that rpm reports, ", THEN_RERUN),
             )

@@ -10,6 +10,7 @@ from typing import Any
 
 from ..addons.compatibility import KubernetesRange
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import OR, Manual, NextStep, Playbook, Rerun
 from ..common.version import Version, known_version
 
 CHECK = "add-on"
@@ -28,11 +29,22 @@ def addon_findings(
         supported, name = KubernetesRange(**addon["kubernetes"]), f"{addon['name']} {addon['version']}"
         if supported.too_new(target):
             found = f"{name} supports Kubernetes up to {supported.newest}, and the target is {target}"
-            step = f"Install a release of {addon['name']} that supports {target.major}.{target.minor} with site"
+            step = NextStep(
+                Manual(f"Install a release of {addon['name']} that supports {target.major}.{target.minor}"),
+                " with ",
+                Playbook("site"),
+            )
             if allowed or reached:
                 yield warning("", CHECK, found, step)
             else:
-                yield fatal("", CHECK, found, f"{step}, then upgrade. To upgrade anyway: -e {OPTION}=true")
+                yield fatal(
+                    "",
+                    CHECK,
+                    found,
+                    NextStep(
+                        step, ", then ", Rerun().saying("upgrade"), OR, ". To upgrade anyway: ", Rerun(**{OPTION: True})
+                    ),
+                )
         elif supported.untested(target):
             found = f"{name} is tested up to Kubernetes {supported.tested}, and the target is {target}"
             yield warning("", CHECK, found, "Check the add-on's release notes, or try the upgrade on a test cluster")

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..common.findings import Finding, fatal
+from ..common.next_steps import Manual, NextStep, SetVariable, Shell, join_steps
 from ..common.version import Version, known_version, parse_version
 from ..operation import checks as shared
 from ..operation.checks import AGAIN, Snapshot
@@ -91,13 +92,15 @@ def _kubelet(name: str, kubelet: Version, wanted: Version, api_server: Version |
     behind = skew.kubelet_with_api(kubelet, wanted)
     if kubelet > wanted:
         found = f"its kubelet runs {kubelet}, which is newer than {wanted}, and Kubernetes cannot be downgraded"
-        yield fatal(name, "skew", found, f"Set kube_version to {kubelet} or newer, {AGAIN}")
+        yield fatal(name, "skew", found, NextStep(SetVariable("kube_version", kubelet), " or newer, ", AGAIN))
     elif not newer.allowed:
-        step = f"Reinstall kubelet {api_server}, run systemctl restart kubelet, {AGAIN}"
+        step = NextStep(
+            Manual(f"Reinstall kubelet {api_server}"), ", run ", Shell("systemctl restart kubelet"), ", ", AGAIN
+        )
         yield fatal(name, "skew", newer.reason, step)
     elif not behind.allowed:
         path = skew.upgrade_path(kubelet, wanted)
-        step = f"Upgrade this node first, one minor version at a time: {' -> '.join(path[:-1])}; {AGAIN}"
+        step = NextStep(f"Upgrade this node first, one minor version at a time: {' -> '.join(path[:-1])}; ", AGAIN)
         yield fatal(name, "skew", behind.reason, step)
 
 
@@ -111,11 +114,11 @@ def _upgrade_path(cluster: UpgradeScope, wanted: Version) -> Iterable[Finding]:
     for running, names in sorted(by_version.items()):
         verdict = skew.upgrade(running, wanted)
         if not verdict.allowed:
-            commands = [skew.upgrade_command(version, cluster.snapshot.inventory) for version in verdict.path]
+            commands = [skew.upgrade_command(version) for version in verdict.path]
             step = (
-                f"Upgrade {' -> '.join(verdict.path)}: {', then '.join(commands)}"
+                NextStep(f"Upgrade {' -> '.join(verdict.path)}: ", join_steps(", then ", commands))
                 if verdict.path
-                else f"Set kube_version to {running} or newer, {AGAIN}"
+                else NextStep(SetVariable("kube_version", str(running)), " or newer, ", AGAIN)
             )
             yield fatal(", ".join(names), "version", f"the API server: {verdict.reason}", step)
 
@@ -128,7 +131,7 @@ def _etcd_versions(cluster: UpgradeScope, wanted: Version) -> list[Finding]:
             continue
         if not cluster.target.etcd:
             verdict = skew.etcd_with_kubernetes(running, wanted)
-            step = f"Upgrade etcd first, {AGAIN}"
+            step: str = NextStep("Upgrade etcd first, ", AGAIN)
         else:
             verdict = skew.etcd_upgrade(running, parse_version(cluster.target.etcd))
             step = _etcd_step(cluster, running, verdict.path)
@@ -140,13 +143,11 @@ def _etcd_versions(cluster: UpgradeScope, wanted: Version) -> list[Finding]:
 def _etcd_step(cluster: UpgradeScope, running: Version, path: tuple[str, ...]) -> str:
     """An upgrade to the running Kubernetes version installs its etcd, which is often the missing step."""
     if not path:
-        return f"Set kube_control_plane_etcd_image_tag to {running}-0 or newer"
+        return NextStep(SetVariable("kube_control_plane_etcd_image_tag", f"{running}-0"), " or newer")
     kube = max(cluster.api_versions, default=None)
     if kube and skew.is_supported(kube):
         pinned = parse_version(release_for(kube).etcd)
         steps = ((running, pinned), (pinned, parse_version(cluster.target.etcd)))
         if all(skew.etcd_upgrade(*step).allowed for step in steps):
-            return (
-                f"Install etcd {pinned} first: {skew.upgrade_command(str(kube), cluster.snapshot.inventory)}, {AGAIN}"
-            )
-    return f"Set kube_control_plane_etcd_image_tag: {' -> '.join(path)}, one upgrade each"
+            return NextStep(f"Install etcd {pinned} first: ", skew.upgrade_command(str(kube)), ", ", AGAIN)
+    return NextStep(SetVariable("kube_control_plane_etcd_image_tag"), f": {' -> '.join(path)}, one upgrade each")

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from ..common.findings import FATAL, WARNING, Finding
+from ..common.next_steps import OR, NextStep, Rerun
 from ..common.version import Version
 from ..errors import KubeadmError
 from ..kube.client import KubeApi
@@ -118,10 +119,12 @@ def deprecated_findings(
         if _is_removed(release, target):
             api = "/".join(part for part in (row.get("group"), row.get("version")) if part)
             text = f"clients still use {row.get('resource')} of {api}, which {release} has removed"
-            step = (
+            step = NextStep(
                 "Migrate these clients to the newer API. The API server's audit log names them (annotation "
-                "k8s.io/deprecated), and a restart of the API server clears this list. To upgrade anyway: "
-                "-e upgrade_allow_deprecated_apis=true"
+                "k8s.io/deprecated), and a restart of the API server clears this list",
+                OR,
+                ". To upgrade anyway: ",
+                Rerun(upgrade_allow_deprecated_apis=True),
             )
             found.add(Finding("", "deprecated-api", WARNING if allow_deprecated else FATAL, text, step))
     return sorted(found)

@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import Manual, NextAction, NextStep, Playbook, Rerun, SetVariable, join_steps
 from ..common.version import Version, parse_version
 from ..releases import version_skew as skew
 from ..releases.versions import CONTAINERD_OPTION, release_for
@@ -43,17 +43,19 @@ def needs_upgrade(installed: Version | None, target: Version, runtime: str = "")
     return reported is not None and parse_version(reported[1]) < target
 
 
-def _commands(path: Sequence[str], pinned: str, inventory: Sequence[str]) -> str:
+def _commands(path: Sequence[str], pinned: str) -> str:
     """The runs that take containerd along this path. The collection installs no 1.x release."""
-    steps = []
+    steps: list[NextAction] = []
     for version in path:
         options = {} if version == pinned else {CONTAINERD_OPTION: version}
-        command = playbook_command("upgrade_containerd", inventory=inventory, **options)
-        steps.append(f"install containerd {version} with the package manager" if version.endswith(".x") else command)
-    return ", then ".join(steps)
+        command = Playbook("upgrade_containerd", **options)
+        steps.append(
+            Manual(f"install containerd {version} with the package manager") if version.endswith(".x") else command
+        )
+    return join_steps(", then ", steps)
 
 
-def check_minimum(node: NodeRuntime, target: Version, inventory: Sequence[str]) -> Iterator[Finding]:
+def check_minimum(node: NodeRuntime, target: Version) -> Iterator[Finding]:
     """A patch release needs no newer containerd than the kubelet that already runs."""
     if node.kubelet is None or node.containerd is None or target.minors_after(node.kubelet) <= 0:
         return
@@ -61,10 +63,10 @@ def check_minimum(node: NodeRuntime, target: Version, inventory: Sequence[str]) 
     if not verdict.allowed:
         pinned = release_for(node.kubelet if skew.is_supported(node.kubelet) else target).containerd
         path = skew.containerd_upgrade(node.containerd, parse_version(pinned)).path or (pinned,)
-        yield fatal(node.name, CHECK, verdict.reason, f"Upgrade containerd first: {_commands(path, pinned, inventory)}")
+        yield fatal(node.name, CHECK, verdict.reason, NextStep("Upgrade containerd first: ", _commands(path, pinned)))
 
 
-def check_step(node: NodeRuntime, target: Version, pinned: str, inventory: Sequence[str]) -> Iterator[Finding]:
+def check_step(node: NodeRuntime, target: Version, pinned: str) -> Iterator[Finding]:
     """Check one run of upgrade_containerd. pinned: the version that it installs without an option."""
     if node.containerd is None:
         found = f"its containerd version is unknown, so the step to {target} cannot be checked"
@@ -72,7 +74,7 @@ def check_step(node: NodeRuntime, target: Version, pinned: str, inventory: Seque
         return
     verdict = skew.containerd_upgrade(node.containerd, target)
     if not verdict.allowed:
-        step = f"Upgrade {' -> '.join(verdict.path)}: {_commands(verdict.path, pinned, inventory)}"
+        step = NextStep(f"Upgrade {' -> '.join(verdict.path)}: ", _commands(verdict.path, pinned))
         yield fatal(node.name, CHECK, verdict.reason, step)
 
 
@@ -81,7 +83,13 @@ def check_settings(node: NodeRuntime) -> Iterator[Finding]:
     types = [name for name in node.lost_settings if name.endswith(".runtime_type")]
     others = [name for name in node.lost_settings if name not in (*registry, *types)]
     for names, advice in (
-        (registry, "Set containerd_registry_mirrors and kube_source_logins instead, and delete them from the file"),
+        (
+            registry,
+            NextStep(
+                SetVariable("containerd_registry_mirrors"),
+                " and kube_source_logins instead, and delete them from the file",
+            ),
+        ),
         (types, "Change the type to io.containerd.runc.v2, or delete the runtime"),
         (
             others,
@@ -91,4 +99,6 @@ def check_settings(node: NodeRuntime) -> Iterator[Finding]:
     ):
         if names:
             found = f"the new {CONFIG} would lose {', '.join(names)}"
-            yield fatal(node.name, CHECK, found, f"{advice}. Do not restart containerd; run the same playbook again")
+            yield fatal(
+                node.name, CHECK, found, NextStep(Manual(f"{advice}"), ". Do not restart containerd; ", Rerun())
+            )

@@ -12,9 +12,9 @@ from typing import Any
 
 from ..certificates.unfinished_rotation import EXTEND
 from ..common import x509 as pki
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal, warning
 from ..common.kubelet_values import amount
+from ..common.next_steps import OR, NextStep, Playbook, Shell
 from ..common.times import format_minute
 from ..common.validators import NotAllowedError
 from ..errors import KubeadmError
@@ -39,7 +39,7 @@ IMAGE_GC_PERCENT = 85
 # The kubelet ignores this threshold.
 NO_THRESHOLD = "100%"
 PATHS = {"nodefs": NODE, "imagefs": IMAGES}
-RENEW = playbook_command("renew_certificates")
+RENEW = Playbook("renew_certificates")
 
 
 @dataclass(frozen=True)
@@ -148,11 +148,17 @@ def disks(node: HostUpgradeFacts, needed_bytes: int | None = None) -> list[Findi
 
 def _renewal(path: str, authority: bool) -> str:
     if authority:
-        return f"Extend the CA first, because the certificates that it signed depend on it: {EXTEND}"
+        return NextStep("Extend the CA first, because the certificates that it signed depend on it: ", EXTEND)
     if path == KUBELET_CLIENT:
-        return f"Restart the kubelet, which renews a certificate that is still valid. If it has expired: {RENEW}"
+        return NextStep(
+            Shell("systemctl restart kubelet").saying("Restart the kubelet"),
+            ", which renews a certificate that is still valid",
+            OR,
+            ". If it has expired: ",
+            RENEW,
+        )
     if path.startswith("/etc/kubernetes/pki/") or path.endswith(".conf"):
-        return RENEW
+        return NextStep(RENEW)
     return "Renew it"
 
 

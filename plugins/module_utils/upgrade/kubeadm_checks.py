@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.unchecked import mapping
 from ..common.version import Version, image_version, known_version, parse_version
 from ..operation.snapshot import CONTROL_PLANE
@@ -67,10 +68,16 @@ def check_coredns(cluster: Mapping[str, Any], version: str) -> Iterator[Finding]
     if running is None or running > desired:
         problem = "is newer" if running else "has no version tag"
         found = f"kubeadm {version} cannot migrate CoreDNS to {desired}: its image {image} {problem}"
-        step = (
-            f"Run kubectl -n {NAMESPACE} set image deployment/coredns coredns={_with_tag(image, str(desired))}. To "
-            "manage CoreDNS yourself, set kube_control_plane_coredns: false, and dns.disabled in the ConfigMap "
-            "kubeadm-config"
+        step = NextStep(
+            "Run ",
+            Shell(
+                f"kubectl -n {NAMESPACE} set image deployment/coredns coredns={_with_tag(image, str(desired))}",
+                CONTROLLER,
+            ),
+            OR,
+            ". To manage CoreDNS yourself, ",
+            SetVariable("kube_control_plane_coredns", False).saying("set kube_control_plane_coredns: false"),
+            ", and dns.disabled in the ConfigMap kubeadm-config",
         )
         yield fatal("", COREDNS, found, step)
 
@@ -101,7 +108,12 @@ def check_coredns_changes(cluster: Mapping[str, Any], version: str) -> Iterator[
     discarded = _managed_coredns(cluster).get("discarded")
     if discarded and outdated_addons(cluster, version):
         found = f"the upgrade discards these manual changes to its Deployment: {', '.join(discarded)}"
-        step = "Apply them again afterwards. To manage CoreDNS yourself, set kube_control_plane_coredns: false"
+        step = NextStep(
+            "Apply them again afterwards",
+            OR,
+            ". To manage CoreDNS yourself, ",
+            SetVariable("kube_control_plane_coredns", False).saying("set kube_control_plane_coredns: false"),
+        )
         yield warning("", COREDNS, found, step)
 
 
@@ -113,7 +125,12 @@ def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], ve
             continue
         problem = _left_behind(node, kubelet, parse_version(version))
         if problem:
-            step = f"Add it to the inventory. If the machine is gone, run remove_node with -e nodes={node['name']}"
+            step = NextStep(
+                AddHost(node["name"]).saying("Add it to the inventory"),
+                OR,
+                ". If the machine is gone, run ",
+                Playbook("remove_node", nodes=node["name"]),
+            )
             yield fatal(str(node["name"]), "node", f"this node is not in the inventory, and {problem}", step)
 
 

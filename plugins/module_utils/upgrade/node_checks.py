@@ -42,7 +42,7 @@ def check_inventory(snapshot: Snapshot, operation: NodeOperation) -> Iterator[Fi
     yield from check_identities(snapshot)
     for machine in snapshot.responding:
         facts = machine.facts
-        yield from check_address(machine.name, (), facts, snapshot.inventory)
+        yield from check_address(machine.name, (), facts)
         if facts.settings and CONTROL_PLANE in machine.roles:
             settings = settings_before_move(facts.settings, facts) if lost_addresses(facts) else facts.settings
-            yield from live_inputs.find_differences(machine.name, settings, playbook, snapshot.inventory)
+            yield from live_inputs.find_differences(machine.name, settings, playbook)

@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from ..common.commands import playbook_command
 from ..common.findings import Finding, fatal
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
 from ..common.version import known_version, parse_version
@@ -71,7 +71,7 @@ class KubernetesUpgrade(NodeOperation):
     def check(self, snapshot: Snapshot, order: UpgradeOrder) -> Iterator[Finding]:
         target = parse_version(self.version)
         for name in order.todo:
-            yield from containerd.check_minimum(_runtime(snapshot.by_name[name]), target, snapshot.inventory)
+            yield from containerd.check_minimum(_runtime(snapshot.by_name[name]), target)
         waiting = [name for name in snapshot.names(CONTROL_PLANE) if name in order.later]
         if waiting and order.workers:
             found = "roll_only leaves it out, but a kubelet must not be newer than any API server"
@@ -137,7 +137,7 @@ class ContainerdUpgrade(NodeOperation):
         for name in order.todo:
             kept = (containerd.OOM_SETTING,) if name in self.restricts_oom_score else ()
             runtime = _runtime(snapshot.by_name[name], kept)
-            yield from containerd.check_step(runtime, target, pinned, snapshot.inventory)
+            yield from containerd.check_step(runtime, target, pinned)
             yield from containerd.check_settings(runtime)
 
 
@@ -162,7 +162,10 @@ def _check_version_stays(snapshot: Snapshot, version: str) -> Iterator[Finding]:
         running = {snapshot.api.versions.get(machine.name, ""), machine.node.kubelet_version} if machine.node else set()
         if other := running - {"", version}:
             found = f"it runs {', '.join(sorted(other))}, but kube_version is {version}"
-            upgrade = playbook_command("upgrade", inventory=snapshot.inventory, kube_version=version)
+            upgrade = Playbook("upgrade", kube_version=version)
             yield fatal(
-                machine.name, "restart", found, f"Set kube_version to the running version, or upgrade: {upgrade}"
+                machine.name,
+                "restart",
+                found,
+                NextStep(SetVariable("kube_version"), " to the running version", OR, ", or upgrade: ", upgrade),
             )

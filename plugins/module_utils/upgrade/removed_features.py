@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Playbook, Shell
 from ..common.version import Version, parse_version
 from ..releases.versions import RELEASES
 from . import removed_features_table as table
@@ -190,15 +191,24 @@ def kubelet_uses(kubelet: KubeletFacts) -> list[ComponentFlags]:
         uses.append(ComponentFlags(KUBELET, path, parse_flags(words), fix))
     known = {flag for use in uses for flag in use.flags}
     others = tuple(flag for flag in parse_flags(kubelet.args) if flag not in known)
-    fix = "Remove it from kubelet.service or its drop-in (systemctl cat kubelet), then restart the kubelet"
+    fix = NextStep(
+        Manual("Remove it from kubelet.service or its drop-in"),
+        " (",
+        Shell("systemctl cat kubelet"),
+        "), then ",
+        Shell("systemctl restart kubelet").saying("restart the kubelet"),
+    )
     return [*uses, ComponentFlags(KUBELET, RUNNING, others, fix)]
 
 
 def _config(node: HostUpgradeFacts, target: Version) -> Iterator[Finding]:
     config = node.kubelet.config or {}
-    fix = (
-        f"Remove it from kube_control_plane_kubelet_config, from ConfigMap kube-system/kubelet-config and from "
-        f"{KUBELET_CONFIG}, then restart the kubelet. If it is in kubelet_config, remove it and run rolling_restart"
+    fix = NextStep(
+        "Remove it from kube_control_plane_kubelet_config, from ConfigMap kube-system/kubelet-config and "
+        f"from {KUBELET_CONFIG}, then restart the kubelet",
+        OR,
+        ". If it is in kubelet_config, remove it, then run ",
+        Playbook("rolling_restart"),
     )
     gates = config.get("featureGates")
     wanted = {str(gate): _parse_bool(value) for gate, value in gates.items()} if isinstance(gates, Mapping) else {}
@@ -253,7 +263,9 @@ def find_in_configuration(configuration: Mapping[str, Any] | None, target: Versi
             "", ComponentFlags(component, where, _extra_args(values.get("extraArgs")), _fix(component)), target
         )
     gates = {str(gate): _parse_bool(value) for gate, value in _mapping(known.get("featureGates")).items()}
-    step = "Remove it with kubectl -n kube-system edit configmap kubeadm-config, then run the same playbook again"
+    step = NextStep(
+        "Remove it with ", Shell("kubectl -n kube-system edit configmap kubeadm-config", CONTROLLER), ", ", THEN_RERUN
+    )
     found += _gates("", f"featureGates in {CLUSTER}", gates, target, step, kubeadm=True)
     removed = _removed(table.KUBEADM_APIS, target)
     version = str(known.get("apiVersion"))

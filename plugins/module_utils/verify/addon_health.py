@@ -13,7 +13,7 @@ from typing import Any
 from ..addons.conditions import unmet
 from ..addons.record import APPLYING, LABEL, REMOVING, AddonRecord, read_records
 from ..addons.rendered import RenderedAddon
-from ..common.commands import playbook_command
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted, names
 from ..errors import ApiError, InputError, UnreachableError
 from ..kube.client import KubeApi
@@ -70,7 +70,7 @@ class AddonChecks:
         """Earlier releases wrote no record. Their add-ons are found by the label on the workloads."""
         name = addon.name
         if record is None and not workloads:
-            return [Row(CHECK, name, "warn", NOT_INSTALLED, f"Run {SITE}")]
+            return [Row(CHECK, name, "warn", NOT_INSTALLED, NextStep("Run ", SITE))]
         if record is not None and record.state == REMOVING:
             return [_partly_removed(name)]
         rows = _record_rows(addon, record, workloads) if record else []
@@ -112,33 +112,35 @@ def _record_rows(addon: RenderedAddon, record: AddonRecord, workloads: Sequence[
     name = addon.name
     if record.state == APPLYING:
         found = "partly applied: a run of site was interrupted, has failed or is still running"
-        return [Row(CHECK, name, "fail", found, f"Run {SITE}")]
+        return [Row(CHECK, name, "fail", found, NextStep("Run ", SITE))]
     rows = []
     if record.version != addon.rules.version:
         found = f"{record.version} is installed, but the inventory has {addon.rules.version}"
-        rows.append(Row(CHECK, name, "warn", found, f"Run {SITE}"))
+        rows.append(Row(CHECK, name, "warn", found, NextStep("Run ", SITE)))
     present = {("apps", one["kind"], one["metadata"]["namespace"], one["metadata"]["name"]) for one in workloads}
     # The record also lists objects of kept kinds that have left the add-on. The user may have deleted those.
     kinds = set(WORKLOADS) - set(record.keep)
     wanted = [ref for ref in record.objects if ref.identity[0] == "apps" and ref.kind in kinds]
     missing = [str(ref) for ref in wanted if ref.identity not in present]
-    return rows + ([Row(CHECK, name, "fail", f"missing: {names(missing)}", f"Run {SITE}")] if missing else [])
+    return rows + ([Row(CHECK, name, "fail", f"missing: {names(missing)}", NextStep("Run ", SITE))] if missing else [])
 
 
 def _logs(workloads: Sequence[Object]) -> str:
     if not workloads:
-        return f"Run {SITE}"
+        return NextStep("Run ", SITE)
     kind, metadata = workloads[0]["kind"], workloads[0]["metadata"]
-    return f"kubectl -n {metadata['namespace']} logs {kind.lower()}/{metadata['name']}"
+    return NextStep(Shell(f"kubectl -n {metadata['namespace']} logs {kind.lower()}/{metadata['name']}", CONTROLLER))
 
 
 def _partly_removed(name: str) -> Row:
     found = "partly removed: a run of remove_addon was interrupted, has failed or is still running"
-    return Row(CHECK, name, "fail", found, f"Run {playbook_command('remove_addon', addon=name)}")
+    return Row(CHECK, name, "fail", found, NextStep("Run ", Playbook("remove_addon", addon=name)))
 
 
 def _unlisted(name: str, record: AddonRecord | None) -> Row:
     """Only warn. `site` never removes an add-on, because workloads may depend on it."""
     if record is not None and record.state == REMOVING:
         return _partly_removed(name)
-    return Row(CHECK, name, "warn", NOT_LISTED, f"Add it back, or run {playbook_command('remove_addon', addon=name)}")
+    return Row(
+        CHECK, name, "warn", NOT_LISTED, NextStep("Add it back", OR, ", or run ", Playbook("remove_addon", addon=name))
+    )

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 
 from ..addons.proof_spec import HttpProof, LoadBalancerProof, Proof, VolumeProof
 from ..addons.rendered import RenderedAddon
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row, names
 from ..errors import ApiError, UnreachableError
 from ..kube.client import KubeApi
@@ -79,7 +80,10 @@ class AddonVerification:
         if not has_failed(rows):
             self.seconds[CHECK] = round(self.clock() - start, 1)
         found = "the temporary namespace could not be deleted"
-        return rows + [Row(CHECK, name, "warn", found, f"kubectl delete namespace {name}") for name in left]
+        return rows + [
+            Row(CHECK, name, "warn", found, NextStep(Shell(f"kubectl delete namespace {name}", CONTROLLER)))
+            for name in left
+        ]
 
     def _trials(self, addon: str, proof: Proof, name: str, box: Sandbox) -> list[Trial]:
         if isinstance(proof, LoadBalancerProof):

@@ -12,6 +12,7 @@ from urllib.parse import quote
 from ..addons.objects import KINDS
 from ..addons.record import LABEL, RECORD_LABEL, RECORDS
 from ..addons.release import VARIABLE
+from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.report_rows import Row
 from ..kube.pod_templates import label_selector
 from .checks import PATIENCE_SECONDS, SITE
@@ -38,21 +39,21 @@ def check_addons(expected: Mapping[str, Sequence[str]], deployments: Sequence[Ob
 
 def _rows(name: str, apis: Sequence[str], deployments: Sequence[Object], ask: Ask) -> list[Row]:
     if not deployments:
-        return [Row(CHECK, name, "warn", NOT_INSTALLED, f"Run {SITE}")]
+        return [Row(CHECK, name, "warn", NOT_INSTALLED, NextStep("Run ", SITE))]
     counts = {count_ready(one): workload_row(name, one) for one in deployments}
     rows = [row for row in counts.values() if row]
     for path in apis:
         problem = ask(path)
         if problem:
             found = f"{path} does not respond: {problem}"
-            rows.append(Row(CHECK, name, "fail", found, f"kubectl {_logs(deployments[0])}", PATIENCE_SECONDS))
+            rows.append(Row(CHECK, name, "fail", found, _logs(deployments[0]), PATIENCE_SECONDS))
     answers = f"; {', '.join(apis)} responds" if apis else ""
     return rows or [Row(CHECK, name, "ok", ", ".join(counts) + answers)]
 
 
 def _logs(deployment: Object) -> str:
     metadata = deployment["metadata"]
-    return f"-n {metadata['namespace']} logs deployment/{metadata['name']}"
+    return NextStep(Shell(f"kubectl -n {metadata['namespace']} logs deployment/{metadata['name']}", CONTROLLER))
 
 
 def _numbers(workload: Object) -> tuple[int, int]:
@@ -73,7 +74,8 @@ def workload_row(name: str, workload: Object, nodes_down: Callable[[], int] = la
     ready, wanted = _numbers(workload)
     kind, metadata, status = workload.get("kind", "Deployment"), workload["metadata"], workload.get("status") or {}
     labels = label_selector(workload["spec"]["selector"].get("matchLabels") or {})
-    step = f"kubectl -n {metadata['namespace']} describe pods" + (f" -l {labels}" if labels else "")
+    pods = f"pods -l {labels}" if labels else "pods"
+    step = NextStep(Shell(f"kubectl -n {metadata['namespace']} describe {pods}", CONTROLLER))
     if kind == "DaemonSet" and not status.get("observedGeneration"):
         found = f"{metadata['name']}: the DaemonSet controller has not seen it yet"
         return Row(CHECK, name, "fail", found, "Check kube-controller-manager", PATIENCE_SECONDS)
@@ -98,5 +100,10 @@ def _is_starting(status: Object) -> bool:
 def _unwanted(name: str, deployments: Sequence[Object]) -> Row:
     """Only warn. `site` never removes an add-on, because workloads may depend on it."""
     kinds = (deployments[0]["metadata"].get("annotations") or {}).get(KINDS) or "deployment"
-    step = f"Add it back, or remove it: kubectl delete {kinds} --all-namespaces -l {LABEL}={name}"
+    step = NextStep(
+        "Add it back",
+        OR,
+        ", or remove it: ",
+        Shell(f"kubectl delete {kinds} --all-namespaces -l {LABEL}={name}", CONTROLLER),
+    )
     return Row(CHECK, name, "warn", NOT_LISTED, step)

@@ -13,6 +13,7 @@ import ipaddress
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook
 from ..common.report_rows import Row, counted, names
 from ..errors import ApiError, UnreachableError
 from ..kube.pod_templates import field_at
@@ -63,7 +64,9 @@ def check_calico_addresses(samples: Sequence[Object], get: Callable[[str], Objec
     except (ApiError, UnreachableError) as exc:
         if isinstance(exc, ApiError) and exc.status == 404:
             return []
-        return [Row(CHECK, "Calico", "warn", f"{exc.what}: {exc.found}", "Run verify again")]
+        return [
+            Row(CHECK, "Calico", "warn", f"{exc.what}: {exc.found}", NextStep("Run ", Playbook("verify"), " again"))
+        ]
     # Without blocks, Calico uses another IPAM plugin.
     wrong = unrecorded(pods, blocks) if blocks else []
     if wrong:

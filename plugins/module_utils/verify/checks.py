@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, Shell, Wait, read_step
 from ..common.report_rows import Row, names
 from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS
@@ -27,7 +27,7 @@ RUNNING = ("active", "reloading", "refreshing")
 # How long to wait for a failed check. Components that start after a join get longer than those that should be running.
 PATIENCE_SECONDS = 3600.0
 SHORT_PATIENCE_SECONDS = 20.0
-SITE = playbook_command("site")
+SITE = Playbook("site")
 
 
 @dataclass(frozen=True)
@@ -101,7 +101,7 @@ def check_tokens(tokens: Sequence[BootstrapTokenStatus], now: float) -> list[Row
         left = "never expires" if token.expires is None else f"expires in {max(token.expires - now, 0) / 60:.0f} min"
         origin = "left over from a run of this collection" if own else f"not from this collection ({token.description})"
         found = f"bootstrap token {origin}, {left}" if own or token.description else f"bootstrap token, {left}"
-        step = f"kubectl -n kube-system delete secret bootstrap-token-{token.id}"
+        step = NextStep(Shell(f"kubectl -n kube-system delete secret bootstrap-token-{token.id}", CONTROLLER))
         rows.append(Row("tokens", token.id, "fail" if own else "warn", found, step))
     return rows or [Row("tokens", "bootstrap tokens", "ok", "none left")]
 
@@ -110,7 +110,7 @@ def check_certs_secret(exists: bool) -> list[Row]:
     """The private keys of the CAs must not stay in the API after the last join, not even encrypted."""
     if not exists:
         return [Row("kubeadm-certs", "Secret", "ok", "none left")]
-    step = "kubectl -n kube-system delete secret kubeadm-certs"
+    step = NextStep(Shell("kubectl -n kube-system delete secret kubeadm-certs", CONTROLLER))
     return [Row("kubeadm-certs", "Secret", "fail", "kube-system/kubeadm-certs still exists", step)]
 
 
@@ -118,7 +118,11 @@ def check_api_servers(servers: Sequence[ReadyzResponse], vip: ReadyzResponse | N
     """Every API server must respond at its own address, and one of them through the VIP."""
     rows = []
     for server in servers:
-        step = f"Check kube-apiserver on {server.subject}: journalctl -u kubelet, /var/log/pods"
+        step: str = NextStep(
+            f"Check kube-apiserver on {server.subject}: ",
+            Shell("journalctl -u kubelet", server.subject),
+            ", /var/log/pods",
+        )
         rows.append(_api_row(server, server.found, step))
     if vip is not None:
         fine = any(server.status == 200 for server in servers)
@@ -156,7 +160,12 @@ def check_services(hosts: HostResults) -> list[Row]:
             checked += 1
             state = str((units.get(unit) or {}).get("active") or "unknown").replace("unknown", "not installed")
             if state not in RUNNING:
-                step = f"On {name}: journalctl -u {unit}, then systemctl start {unit}"
+                step = NextStep(
+                    f"On {name}: ",
+                    Shell(f"journalctl -u {unit}", name),
+                    ", then ",
+                    Shell(f"systemctl start {unit}", name),
+                )
                 rows.append(Row("services", name, "fail", f"{unit} is {state}", step))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
 
@@ -167,7 +176,7 @@ def check_eviction_guard(hosts: HostResults) -> list[Row]:
     planes = [name for name in facts if "kube-apiserver" in (facts[name].get("kubernetes") or {}).get("manifests", ())]
     unguarded = [name for name in planes if eviction_guard.is_missing(facts[name])]
     found = f"{EVICTION_GUARD} is not running, so an outage of the API endpoint can evict pods"
-    return [Row("eviction guard", names(unguarded), "warn", found, SITE)] if unguarded else []
+    return [Row("eviction guard", names(unguarded), "warn", found, NextStep(SITE))] if unguarded else []
 
 
 def check_vip(hosts: HostResults, vip: str) -> list[Row]:
@@ -202,7 +211,7 @@ def check_etcd(etcd: Mapping[str, Any], expected: Sequence[str]) -> list[Row]:
             name,
             "fail",
             "not a member",
-            f"Run {playbook_command('replace_node', nodes=name)}. If it has never joined, run {SITE}",
+            NextStep("Run ", Playbook("replace_node", nodes=name), OR, ". If it has never joined, run ", SITE),
         )
         for name in expected
         if name not in present
@@ -212,7 +221,7 @@ def check_etcd(etcd: Mapping[str, Any], expected: Sequence[str]) -> list[Row]:
     findings = [item for item in etcd.get("findings") or [] if not item.get("member")]
     for item in findings:
         status = "fail" if item.get("level") == "fatal" else "warn"
-        rows.append(Row("etcd", "cluster", status, str(item.get("found")), str(item.get("next_step", ""))))
+        rows.append(Row("etcd", "cluster", status, str(item.get("found")), read_step(item)))
     if has_failed(rows):
         return rows
     text = f"{etcd.get('healthy_voters')} of {etcd.get('voters')} voters healthy, {etcd.get('tolerance')} can fail"
@@ -225,15 +234,27 @@ def _member_rows(member: Mapping[str, Any], expected: Sequence[str]) -> list[Row
     rows = []
     if not name:
         urls = names(member.get("peer_urls") or [])
-        rows.append(Row("etcd", subject, "fail", f"never started (peer {urls})", f"Start etcd there, or run {SITE}"))
+        rows.append(
+            Row(
+                "etcd",
+                subject,
+                "fail",
+                f"never started (peer {urls})",
+                NextStep("Start etcd there", OR, ", or run ", SITE),
+            )
+        )
     elif not member.get("healthy"):
         alarms = names(member.get("alarms") or [])
         found = f"raises the alarm {alarms}" if alarms else f"unhealthy: {member.get('error') or 'too far behind'}"
         steps = [ALARM_STEPS[alarm] for alarm in member.get("alarms") or [] if alarm in ALARM_STEPS]
         rows.append(Row("etcd", subject, "fail", found, "; ".join(steps) or f"Check etcd on {name}"))
     elif member.get("learner"):
-        rows.append(Row("etcd", subject, "fail", "is a learner and does not vote", f"Wait, or run {SITE}"))
+        rows.append(
+            Row("etcd", subject, "fail", "is a learner and does not vote", NextStep(Wait(), OR, ", or run ", SITE))
+        )
     if name and name not in expected:
-        step = f"Add it to the inventory, or run {playbook_command('remove_node', nodes=name)}"
+        step = NextStep(
+            AddHost(name).saying("Add it to the inventory"), OR, ", or run ", Playbook("remove_node", nodes=name)
+        )
         rows.append(Row("etcd", subject, "warn", "extra: a member, not in the inventory", step))
     return rows

@@ -8,12 +8,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row
 from ..kube.node import Node
 from ..kube.spread import has_other, replicas, single_node
 
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
-RESTART = "kubectl -n kube-system rollout restart deployment coredns"
+RESTART = NextStep(Shell("kubectl -n kube-system rollout restart deployment coredns", CONTROLLER))
 
 
 def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[Row]:
@@ -22,4 +23,4 @@ def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[
     if not node or not has_other(nodes, node):
         return []
     found = f"all {len(replicas(pods))} pods run on {node}: if this node fails, DNS is down for minutes"
-    return [Row("dns", "CoreDNS", "warn", found, f"Spread them: {RESTART}")]
+    return [Row("dns", "CoreDNS", "warn", found, NextStep("Spread them: ", RESTART))]

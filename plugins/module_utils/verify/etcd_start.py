@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import OR, NextStep, Playbook
 from ..common.report_rows import Row, names
 from ..host.etcd_manifest import BOOTSTRAPS, REJOINS
 from ..host.etcd_start import DATA_DIR, MANIFEST
@@ -41,7 +41,7 @@ def check_etcd_start(
 def _warnings(name: str, start: Mapping[str, Any]) -> list[Row]:
     rows = []
     if start["without_data"] in RISKS:
-        step = f"Run {playbook_command('site')}: it fixes this without restarting etcd"
+        step: str = NextStep("Run ", Playbook("site"), ": it fixes this without restarting etcd")
         rows.append(Row(CHECK, name, "warn", RISKS[start["without_data"]], step))
     if start["pending_flags"]:
         found = f"etcd has not applied the edits of its manifest: {', '.join(start['pending_flags'])}"
@@ -52,11 +52,13 @@ def _warnings(name: str, start: Mapping[str, Any]) -> list[Row]:
 
 def _lost_data(name: str, *, others_serve: bool) -> Row:
     repair = (
-        f"run {playbook_command('replace_node', nodes=name)}"
+        NextStep("run ", Playbook("replace_node", nodes=name))
         if others_serve
         else "start the other members first. If there are none, restore a backup"
     )
-    step = f"Mount its disk. If the data is lost, {repair}. See {DOCS}#an-etcd-member-has-lost-its-data"
+    step = NextStep(
+        "Mount its disk", OR, ". If the data is lost, ", repair, f". See {DOCS}#an-etcd-member-has-lost-its-data"
+    )
     return Row(CHECK, name, "fail", f"has no data in {DATA_DIR}, so etcd cannot start", step)
 
 

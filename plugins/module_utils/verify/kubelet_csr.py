@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..common.report_rows import Row, names
 from ..kube.kubelet_csr import PATH, SIGNER, USER, is_pending
 from .checks import SHORT_PATIENCE_SECONDS
 
 CSRS = f"{PATH}?fieldSelector=spec.signerName%3D{SIGNER.replace('/', '%2F')}"
-APPROVE = f"Run {playbook_command('approve_serving_certificates')}"
+APPROVE = NextStep("Run ", Playbook("approve_serving_certificates"))
 SIGN = "Check the log of kube-controller-manager, which signs it, and the CA key on that control plane"
 
 

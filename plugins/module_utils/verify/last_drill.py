@@ -9,7 +9,7 @@ import json
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.commands import playbook_command
+from ..common.next_steps import NextStep, Playbook
 from ..common.report_rows import Row
 
 NAMESPACE, NAME, KEY = "kube-system", "quorum-kubeadm-drills", "drills"
@@ -59,5 +59,5 @@ def check_last_drill(history: Sequence[Mapping[str, Any]], now: float) -> list[R
     found = f"{last['drill']} on {last['host']} {when}: {last['verdict']}, clients waited {last['gap']:.1f} s"
     if last["verdict"] == AS_EXPECTED:
         return [Row("drills", "last one", "ok", found)]
-    step = f"Read its report, then repeat it: {playbook_command('drill', drill=last['drill'])}"
+    step = NextStep("Read its report, then repeat it: ", Playbook("drill", drill=last["drill"]))
     return [Row("drills", "last one", "warn", found, step)]

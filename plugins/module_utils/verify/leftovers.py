@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row, names
 from .checks import SHORT_PATIENCE_SECONDS, SITE
 
@@ -34,7 +35,10 @@ def check_leases(leases: Sequence[str], nodes: Collection[str]) -> list[Row]:
             name,
             "warn",
             f"{EXTRA_PREFIX} a Lease in kube-node-lease without its node",
-            f"Stop the kubelet that renews it, then kubectl -n kube-node-lease delete lease {name}",
+            NextStep(
+                "Stop the kubelet that renews it, then ",
+                Shell(f"kubectl -n kube-node-lease delete lease {name}", CONTROLLER),
+            ),
         )
         for name in orphaned
     ]
@@ -51,8 +55,8 @@ def check_backends(results: Mapping[str, Mapping[str, Any]], control_planes: Seq
         rows += [
             Row("backends", balancer, status, found, step)
             for found_names, status, found, step in (
-                (extra, "fail", f"HAProxy still sends to {names(extra)}", f"Run {SITE}"),
-                (missing, "fail", f"HAProxy has no backend for {names(missing)}", f"Run {SITE}"),
+                (extra, "fail", f"HAProxy still sends to {names(extra)}", NextStep("Run ", SITE)),
+                (missing, "fail", f"HAProxy has no backend for {names(missing)}", NextStep("Run ", SITE)),
                 (down, "warn", f"HAProxy has {names(down)} out of service", "Check the result of its health check"),
             )
             if found_names

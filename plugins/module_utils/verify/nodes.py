@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ..common.commands import playbook_command
+from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.report_rows import Row, names
 from ..kube.node import Node
 from ..kube.workloads import LABEL
@@ -31,7 +31,9 @@ def check_nodes(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> lis
             name,
             "warn",
             "extra: in the cluster, not in the inventory",
-            f"Add it to the inventory, or run {playbook_command('remove_node', nodes=name)}",
+            NextStep(
+                AddHost(name).saying("Add it to the inventory"), OR, ", or run ", Playbook("remove_node", nodes=name)
+            ),
         )
         for name in extra
     ]
@@ -46,28 +48,42 @@ def lacks_network(reason: str) -> bool:
 def _without_network(row: Row) -> Row:
     if not lacks_network(row.found):
         return row
-    step = "kube_cni is none, so install a CNI, or wait for yours to start on this node"
+    step = NextStep(
+        "kube_cni is none, so install a CNI", OR, ", or ", Wait().saying("wait for yours to start on this node")
+    )
     return Row(row.check, row.subject, "warn", "not Ready: it has no pod network yet", step)
 
 
 def _check_node(name: str, node: Node | None, expected: str) -> list[Row]:
     if node is None:
-        step = f"Run {SITE}"
+        step = NextStep("Run ", SITE)
         return [Row("nodes", name, "fail", "not in the cluster", step, SHORT_PATIENCE_SECONDS)]
     rows = []
     if not node.ready:
-        step = f"Check the kubelet on {name}: journalctl -u kubelet"
+        step = NextStep(f"Check the kubelet on {name}: ", Shell("journalctl -u kubelet", name))
         rows.append(Row("nodes", name, "fail", f"not Ready: {node.reason}", step, PATIENCE_SECONDS))
     if node.version != expected:
         found = f"runs {node.version or 'an unknown version'}, expected {expected}"
-        step = f"Run {playbook_command('upgrade')}, or set kube_version to the running version"
+        step = NextStep(
+            "Run ", Playbook("upgrade"), OR, ", or ", SetVariable("kube_version"), " to the running version"
+        )
         rows.append(Row("nodes", name, "fail", found, step))
     if node.excluded:
         found = "excluded from load balancers by a drain"
-        step = f"Finish the interrupted playbook, or run kubectl label node {name} {LABEL}-"
+        step = NextStep(
+            "Finish the interrupted playbook", OR, ", or run ", Shell(f"kubectl label node {name} {LABEL}-", CONTROLLER)
+        )
         rows.append(Row("nodes", name, "warn", found, step))
     if node.cordoned:
-        rows.append(Row("nodes", name, "warn", "cordoned", f"When its maintenance is over: kubectl uncordon {name}"))
+        rows.append(
+            Row(
+                "nodes",
+                name,
+                "warn",
+                "cordoned",
+                NextStep("When its maintenance is over: ", Shell(f"kubectl uncordon {name}", CONTROLLER)),
+            )
+        )
     return rows
 
 
@@ -82,7 +98,7 @@ def _check_other_workers(by_name: Mapping[str, Node], expected_cluster: Expected
             [name for name, node in known if node and node.version != f"v{expected_cluster.version}"],
         ),
     )
-    step = f"This run has not changed it. Run {playbook_command('verify')}"
+    step = NextStep("This run has not changed it. Run ", Playbook("verify"))
     return [Row("nodes", names(found), "warn", f"{len(found)} {kind}", step) for kind, found in kinds if found]
 
 

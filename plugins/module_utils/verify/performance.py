@@ -9,6 +9,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted, names
 from ..common.times import parse_time
 from ..errors import ApiError, UnreachableError
@@ -24,7 +25,7 @@ BUDGET_SECONDS = 10.0
 PATH = f"{NAMESPACES}/kube-system"
 PULLS = "events?fieldSelector=reason%3DPulling"
 API_STEP = "Check the CPU of the control planes, etcd's disk latency, and the network path to this endpoint"
-PODS_STEP = "Check the CPU and disk load of this node, and its pod network: journalctl -u kubelet"
+PODS_STEP = NextStep("Check the CPU and disk load of this node, and its pod network: ", Shell("journalctl -u kubelet"))
 
 
 def percentile(values: Sequence[float], percent: int) -> float:
@@ -78,7 +79,15 @@ def check_pod_startup(api: ProbeApi, namespace: str) -> list[Row]:
         pods = api.get(f"{NAMESPACES}/{namespace}/pods").get("items") or []
         pulls = api.get(f"{NAMESPACES}/{namespace}/{PULLS}").get("items") or []
     except (ApiError, UnreachableError) as exc:
-        return [Row(PODS_CHECK, "probe pods", "warn", f"not measured: {exc.what}", "Run verify again")]
+        return [
+            Row(
+                PODS_CHECK,
+                "probe pods",
+                "warn",
+                f"not measured: {exc.what}",
+                NextStep("Run ", Playbook("verify"), " again"),
+            )
+        ]
     pulling = {event["involvedObject"].get("name") for event in pulls}
     seconds = startup_seconds(pod for pod in pods if pod["metadata"]["name"] not in pulling)
     if not seconds:

@@ -17,6 +17,7 @@ from typing import Any, Protocol
 from urllib.parse import urlencode
 
 from ..common import polling
+from ..common.next_steps import OR, NextStep, Rerun, Shell
 from ..common.report_rows import Row, names
 from ..errors import ApiError, KubeadmError, UnreachableError
 from ..kube.agnhost import network_policy
@@ -34,9 +35,13 @@ DELETE_SECONDS, POLL_SECONDS = 10.0, 0.2
 NAMESPACES = "/api/v1/namespaces"
 CREATING = "ContainerCreating"
 # The pod is deleted with its events. The kubelet's log has the reason as well.
-NO_NETWORK = (
-    "The pod network may not have given it an address: see journalctl -u kubelet on this node. "
-    "If the machines are only slow, wait longer: -e verify_timeout=1200"
+NO_NETWORK = NextStep(
+    "The pod network may not have given it an address: see ",
+    Shell("journalctl -u kubelet"),
+    " on this node",
+    OR,
+    ". If the machines are only slow, wait longer: ",
+    Rerun(verify_timeout="1200"),
 )
 
 
@@ -186,7 +191,9 @@ class ProbePods:
         """One round. Keeps the nodes of the first round. `late`: ignore nodes that are not Ready."""
         self.nodes = self.nodes or tuple(chosen)
         if not self.nodes:
-            return [Row("probe pods", "nodes", "fail", "there is no node", f"Run {SITE}", SHORT_PATIENCE_SECONDS)]
+            return [
+                Row("probe pods", "nodes", "fail", "there is no node", NextStep("Run ", SITE), SHORT_PATIENCE_SECONDS)
+            ]
         api = self.connect()
         try:
             self._create(api, late)

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from ..addons.proof_spec import HttpProof, LoadBalancerProof
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, SetVariable, Shell
 from ..common.report_rows import counted, names
 from ..common.urls import host_port
 from ..kube.node import read_node
@@ -27,9 +28,12 @@ REDIRECTS = (301, 302, 307, 308)
 CONTROLLER_SECONDS = 60.0
 # From MetalLB's event when no pool can supply an address.
 NO_FREE_ADDRESS = "no available IPs"
-NO_ROUTE = (
-    "Check that the address is in the nodes' network, and that a node announces it. If a firewall keeps this "
-    "machine from it, set kube_api_via to a control plane, which then sends the request"
+NO_ROUTE = NextStep(
+    "Check that the address is in the nodes' network, and that a node announces it",
+    OR,
+    ". If a firewall keeps this machine from it, ",
+    SetVariable("kube_api_via"),
+    " to a control plane, which then sends the request",
 )
 
 Fetch = Callable[[WebRequest], WebResponse]
@@ -65,7 +69,9 @@ class WebClient:
             found = (
                 f"it responds on {self.node}, but was not checked from outside: the controller cannot reach {target}"
             )
-            return Obstacle(found, "To check it, run verify on a machine that can", 0, "warn")
+            return Obstacle(
+                found, NextStep("To check it, run ", Playbook("verify"), " on a machine that can"), 0, "warn"
+            )
         return None
 
 
@@ -125,7 +131,9 @@ class _Route:
         try:
             self._certificate = self._certificate or self.client.make_certificate(self.host)
         except ImportError:
-            step = "Install it next to ansible-core: python3 -m pip install cryptography"
+            step = NextStep(
+                "Install it next to ansible-core: ", Shell("python3 -m pip install cryptography", CONTROLLER)
+            )
             return Obstacle("the controller lacks the Python package cryptography", step, 0, "warn")
         certificate, key = (base64.b64encode(pem.encode()).decode() for pem in self._certificate)
         data = {"tls.crt": certificate, "tls.key": key}
@@ -161,7 +169,7 @@ class _Route:
             return entry
         request = WebRequest(*entry, self.host, self._certificate[0] if self._certificate else "")
         namespace, _separator, name = self.proof.service.partition("/")
-        step = f"kubectl -n {namespace} logs service/{name}"
+        step = NextStep(Shell(f"kubectl -n {namespace} logs service/{name}", CONTROLLER))
         # A redirect to HTTPS is a common setting. The route with TLS then proves the way to the pod.
         return self.client.expect(request, self.box.namespace, step, redirect=self.proof.tls and not self.tls)
 
@@ -186,7 +194,7 @@ def _entry_point(box: Sandbox, reference: str, port: int) -> tuple[str, int] | O
     """The address and port at which clients reach this port of the ingress controller's Service."""
     namespace, _separator, name = reference.partition("/")
     service = box.api.get(f"/api/v1/namespaces/{namespace}/services/{name}")
-    spec, step = service["spec"], f"kubectl -n {namespace} describe service {name}"
+    spec, step = service["spec"], NextStep(Shell(f"kubectl -n {namespace} describe service {name}", CONTROLLER))
     entry = next((one for one in spec.get("ports") or () if (one["port"], one["protocol"]) == (port, "TCP")), None)
     if entry is None:
         return Obstacle(f"Service {reference} has no port {port}", step, 0, "warn")

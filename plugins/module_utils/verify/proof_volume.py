@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..addons.proof_spec import VolumeProof
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..kube.pod_templates import field_at
 from .checks import SHORT_PATIENCE_SECONDS, SITE
 from .probe_manifests import Object
@@ -35,7 +36,7 @@ class _Claim:
     def create(self) -> Obstacle | None:
         name = self.proof.storage_class
         if self.box.api.find(f"/apis/storage.k8s.io/v1/storageclasses/{name}") is None:
-            return Obstacle(f"StorageClass {name} does not exist", f"Run {SITE}", 0)
+            return Obstacle(f"StorageClass {name} does not exist", NextStep("Run ", SITE), 0)
         volumes = self.box.api.list("/api/v1/persistentvolumes")
         free = [
             one for one in volumes if one["spec"].get("storageClassName") == name and not one["spec"].get("claimRef")
@@ -61,7 +62,10 @@ class _Claim:
         found = self.box.api.get(self._volume)
         # A class that retains its volumes would collect one with each run. An older volume is not ours to delete.
         if claim["metadata"]["uid"] not in volume and _created(found) < _created(claim):
-            step = f"Make it available again: kubectl patch pv {volume} -p '{{spec: {{claimRef: null}}}}'"
+            step = NextStep(
+                "Make it available again: ",
+                Shell(f"kubectl patch pv {volume} -p '{{spec: {{claimRef: null}}}}'", CONTROLLER),
+            )
             return Obstacle(f"the claim was bound to the existing volume {volume}", step, 0, "warn")
         if found["spec"].get("persistentVolumeReclaimPolicy") != "Delete":
             self.box.api.patch(self._volume, {"spec": {"persistentVolumeReclaimPolicy": "Delete"}})
@@ -96,7 +100,10 @@ class _Claim:
         name = self._volume.rpartition("/")[2]
         if self.box.api.find(self._volume) is None:
             return None
-        return Obstacle(f"the volume {name} was not deleted with its claim", f"kubectl describe pv {name}")
+        return Obstacle(
+            f"the volume {name} was not deleted with its claim",
+            NextStep(Shell(f"kubectl describe pv {name}", CONTROLLER)),
+        )
 
     def _pod(self, role: str, argument: str) -> Object:
         pod = self.box.pod(f"{self.name}-{role}", ["mounttest", argument], restartPolicy="Never")

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from ..common.next_steps import read_step
 from ..common.report_rows import Row
 from ..errors import ApiError, UnreachableError
 from ..kube.webhooks import CHECK, Get, read_blocking_webhooks
@@ -13,6 +14,8 @@ from ..kube.webhooks import CHECK, Get, read_blocking_webhooks
 def check_webhooks(get: Get) -> list[Row]:
     """Only warn, because the cluster currently works and the webhooks belong to the user."""
     try:
-        return [Row(CHECK, row["name"], "warn", row["found"], row["next"]) for row in read_blocking_webhooks(get)]
+        return [
+            Row(CHECK, row["name"], "warn", row["found"], read_step(row, "next")) for row in read_blocking_webhooks(get)
+        ]
     except (ApiError, UnreachableError) as exc:
         return [Row(CHECK, "cluster", "warn", f"not checked: {exc.what}: {exc.found}", exc.next_step)]

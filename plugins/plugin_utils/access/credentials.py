@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, Object
@@ -67,7 +68,9 @@ def role_kind(api: KubeApi, request: AccessRequest) -> str:
         raise InputError(
             "The namespace does not exist. Nothing was changed",
             found=f"kubeconfig_namespace is {request.namespace}",
-            next_step=f"Correct the name, or run: kubectl create namespace {request.namespace}",
+            next_step=NextStep(
+                "Correct the name", OR, ", or run: ", Shell(f"kubectl create namespace {request.namespace}", CONTROLLER)
+            ),
         )
     if api.find(f"{RBAC}/clusterroles/{request.role}"):
         return "ClusterRole"

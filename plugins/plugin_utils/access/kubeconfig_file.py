@@ -12,6 +12,7 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import IssuedCredential
 
@@ -44,7 +45,13 @@ def with_credential(text: str, target: KubeconfigTarget, credential: IssuedCrede
             "The kubeconfig will not be overwritten. Nothing was changed",
             where=target.path,
             found="it has entries for other users or clusters",
-            next_step="Add -e kubeconfig_merge=true to add a context to it, or set kubeconfig_file to another path",
+            next_step=NextStep(
+                "Add ",
+                Rerun(kubeconfig_merge=True),
+                " to add a context to it",
+                OR,
+                ", or set kubeconfig_file to another path",
+            ),
         )
     if not target.merge:
         # The file is about to be sent to its user, and an earlier token may have broader permissions.

@@ -15,6 +15,7 @@ from typing import Any, ClassVar
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.utils.display import Display
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.relay import NO_ENDPOINT, RelayTransport
@@ -60,7 +61,9 @@ class ControllerApiAction(FencedAction):
         """Stop if this action makes changes and the run has lost its lock. Long actions call it between steps."""
         if refusal := self.refused():
             error = refusal["error"]
-            raise RefusedError(error["what"], where=error["where"], found=error["found"], next_step=error["next"])
+            raise RefusedError(
+                error["what"], where=error["where"], found=error["found"], next_step=read_step(error, "next")
+            )
 
     def _options(self) -> dict[str, Any]:
         arguments = self.with_timeouts(self._task.action, plain(self._task.args))

@@ -12,8 +12,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
+
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import PasteableAction
 
 # Module, old option, new option.
 OPTIONS = {
@@ -115,7 +116,7 @@ def add_old_results(module: str, result: dict[str, Any]) -> dict[str, Any]:
     return result
 
 
-class OldNamesAction(ActionBase):
+class OldNamesAction(PasteableAction):
     """Replaces old names in the task's arguments before the action reads them."""
 
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

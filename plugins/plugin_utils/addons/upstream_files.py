@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.request import AddonRequest, local_copies
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import SHORTEST_GUESS, strings_in
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.steps import AddonFile, Step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import load_manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive, open_archive
@@ -66,12 +67,16 @@ class UpstreamFiles:
                 return BundleCache(self.archive).part(part.path)
         # Older bundles have only the images of add-ons in the original format.
         if self.bundled and not release.original_format:
-            rebuild = f"Rebuild the bundle with this {VARIABLE}" if self.archive else "Set kube_bundle_file"
+            rebuild = (
+                f"Rebuild the bundle with this {VARIABLE}"
+                if self.archive
+                else NextStep(SetVariable("kube_bundle_file"))
+            )
             raise InputError(
                 f"The controller has no bundle with the files of {release.title}",
                 where=self.archive.path if self.archive else "kube_bundle_file",
                 found=f"kube_source is bundle, so {file.url} is not downloaded",
-                next_step=f"{rebuild}, or copy the file to the controller and set {published.variable}",
+                next_step=NextStep(rebuild, OR, f", or copy the file to the controller and set {published.variable}"),
             )
         return local_path(published, "", self._variables, self._opener)
 
@@ -86,7 +91,10 @@ class UpstreamFiles:
     def chart(self, addon: ConfiguredAddon, step: Step, values: Mapping[str, Any], apis: Sequence[str]) -> list[Any]:
         release, version = addon.release, str(self._variables.get("kube_version") or "")
         if not version:
-            raise InputError(f"Rendering the chart of {release.title} needs kube_version", next_step="Set kube_version")
+            raise InputError(
+                f"Rendering the chart of {release.title} needs kube_version",
+                next_step=NextStep(SetVariable("kube_version")),
+            )
         chart = helm.Chart(
             self.path(release, addon.request, step.files[0]),
             release.title,

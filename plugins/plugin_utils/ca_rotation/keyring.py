@@ -15,6 +15,7 @@ from ...module_utils.ca_rotation.record import CAS, CLUSTER_CA, EXTEND, LEAK, NE
 from ...module_utils.certificates.own_ca_variables import VARIABLES
 from ...module_utils.common import pem, x509
 from ...module_utils.common.findings import Finding, fatal, warning
+from ...module_utils.common.next_steps import OR, NextStep, Playbook, SetVariable
 from ...module_utils.common.x509 import expiry_of
 from ...module_utils.errors import RefusedError
 from ..certificates import issue
@@ -29,7 +30,12 @@ def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa
         names, target = VARIABLES[subject], own[subject].pair.cert
         is_same = x509.same_ca(target, current[subject])
         if mode != EXTEND and is_same:
-            step = f"Set {names.cert} and {names.key} to a new CA, remove them, or leave {subject} out of rotate"
+            step: str = NextStep(
+                SetVariable(names.cert),
+                f" and {names.key} to a new CA, remove them",
+                OR,
+                f", or leave {subject} out of rotate",
+            )
             yield fatal("", CHECK, f"{names.cert} is the CA that is already in use", step)
         elif mode == EXTEND and not (is_same and expiry_of(target) > expiry_of(current[subject])):
             step = f"Have its issuer renew it with the same key, or leave {subject} out of rotate"
@@ -40,7 +46,12 @@ def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa
             yield fatal("", CHECK, found, step)
     if mode != EXTEND and current.get(CLUSTER_CA) and not issue.can_cross_sign(current[CLUSTER_CA]):
         found = "the cluster CA has a path length of 0, so pods that do not reload ca.crt will fail until they restart"
-        yield warning("", CHECK, found, "Run rotate_ca with -e rotate_mode=extend first, and restart such pods")
+        yield warning(
+            "",
+            CHECK,
+            found,
+            NextStep("Run ", Playbook("rotate_ca", rotate_mode="extend"), " first, and restart such pods"),
+        )
 
 
 def _successor(subject: str, mode: str, old: KeyPair, own: OwnCa | None, now: datetime) -> KeyPair:

@@ -21,7 +21,7 @@ with suppress(ImportError):
 
     PrivateKey = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
     PEM = serialization.Encoding.PEM
-    # These describe the subject. All other extensions, such as revocation URLs, belong to the issuer and are not copied.
+    # These describe the subject. Other extensions, such as revocation URLs, belong to the issuer and are not copied.
     COPIED = (
         x509.BasicConstraints,
         x509.KeyUsage,

@@ -20,6 +20,7 @@ from typing import Any, TypeVar
 from ...module_utils.certificates.own_ca_variables import VARIABLES, CaVariables
 from ...module_utils.common import addresses
 from ...module_utils.common.input_types import as_names
+from ...module_utils.common.next_steps import NextStep, SetVariable, Shell
 from ...module_utils.common.times import format_minute
 from ...module_utils.common.user_text import pem
 from ...module_utils.common.x509 import public_key_info, same_ca
@@ -105,7 +106,7 @@ def read_ca(purpose: str, variables: Mapping[str, Any]) -> SuppliedCa | None:
             f"The private key does not belong to the {names.title}",
             where=names.key,
             found=f"{names.cert} has {_subjects(listed)}, with another public key",
-            next_step=f"Set {names.cert} and {names.key} to the certificate and key of the same CA",
+            next_step=NextStep(SetVariable(names.cert), f" and {names.key} to the certificate and key of the same CA"),
         )
     own = max(matching, key=lambda one: one.not_valid_after_utc)
     others = [*listed, *(_certificates(chain, names.chain) if chain else ())]
@@ -210,7 +211,9 @@ def _private_key(text: str, name: str) -> issue.PrivateKey:
             "The CA's private key has a passphrase",
             where=name,
             found="an encrypted PEM key",
-            next_step="Use Ansible Vault instead: openssl pkey -in ca.key | ansible-vault encrypt_string",
+            next_step=NextStep(
+                "Use Ansible Vault instead: ", Shell("openssl pkey -in ca.key | ansible-vault encrypt_string")
+            ),
         ) from None
     except (ValueError, UnsupportedAlgorithm):
         raise _not_pem("private key", name, text) from None

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_flags import shown_value
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift import cluster, dry_runs, kubelet
@@ -55,7 +56,6 @@ class DriftCollector:
     version: str
     hostvars: Mapping[str, Any]
     hosts: list[str]
-    inventory: list[str]
     found: list[Difference] = field(default_factory=list)
     unchecked: list[Unchecked] = field(default_factory=list)
 
@@ -92,23 +92,23 @@ class DriftCollector:
         """Other reasons for which site would stop, such as a renamed node or a host in the wrong group."""
         for one in self.planned["findings"]:
             if one["level"] == "fatal" and one["check"] not in COMPARED_CHECKS:
-                yield Difference(one["host"], "preflight", one["check"], one["found"], "", one["next_step"])
+                yield Difference(one["host"], "preflight", one["check"], one["found"], "", read_step(one))
 
     def _membership(self, nodes: Mapping[str, NodeInfo], api: Result) -> None:
         plan, layout = self.planned["plan"], self.layout
         listed = mapping(self._usable("", cluster.NODES, api).get("cluster")).get("nodes")
         if listed is not None:
-            self.found += cluster.compare_nodes(layout["nodes"], listed, plan["joined"], self.inventory)
+            self.found += cluster.compare_nodes(layout["nodes"], listed, plan["joined"])
         by_name = {node["name"]: node for node in listed or ()}
         for name in layout["nodes"]:
             node, seen = nodes.get(name), by_name.get(name, {})
             self.found += cluster.compare_versions(name, self.version, node, seen)
             if name in self.hosts:
-                self.found += cluster.compare_address(name, plan["node_ips"].get(name, ""), node, seen, self.inventory)
+                self.found += cluster.compare_address(name, plan["node_ips"].get(name, ""), node, seen)
         status = merge_etcd_status(node.etcd for node in nodes.values() if node.etcd)
         if status and status.members:
             joining = [*plan["joined"], *layout["etcd_machines"]]
-            self.found += cluster.compare_members(layout["etcd_hosts"], status, joining, self.inventory)
+            self.found += cluster.compare_members(layout["etcd_hosts"], status, joining)
         elif set(layout["etcd_hosts"]).intersection(self.hosts):
             self.unchecked.append(Unchecked("", cluster.MEMBERS, "no etcd member responds"))
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import EncryptionKey
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -35,7 +35,8 @@ def key_results(given: Mapping[str, Any], hostvars: Mapping[str, Any], register:
             "The encryption keys of all control planes must be known",
             where=", ".join(problems) or "the group kube_control_plane",
             found="; ".join(f"{name}: {problem}" for name, problem in problems.items()) or "no control plane",
-            next_step="Fix these hosts. Remove a permanently lost host with "
-            + playbook_command("remove_node", nodes="NAME"),
+            next_step=NextStep(
+                "Fix these hosts", OR, ". Remove a permanently lost host with ", Playbook("remove_node", nodes="NAME")
+            ),
         )
     return results

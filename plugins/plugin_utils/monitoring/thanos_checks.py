@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import thanos_settings as settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos import RELEASE
@@ -34,7 +35,10 @@ def check_thanos(host: str, monitors: Sequence[str], value: Value, machine: str)
 
 def _check_host(host: str, value: Value, machine: str) -> None:
     if not value(host, "kube_monitor_server"):
-        step = f"Set {ENABLED}: false for this host, and add a sidecar to your own Prometheus"
+        step: str = NextStep(
+            SetVariable(ENABLED, False).saying(f"Set {ENABLED}: false"),
+            " for this host, and add a sidecar to your own Prometheus",
+        )
         raise InputError(
             f"{ENABLED} needs the collection's Prometheus, but kube_monitor_server is false", next_step=step
         )
@@ -51,7 +55,10 @@ def _check_host(host: str, value: Value, machine: str) -> None:
 
 
 def _check_binary(given: str, machine: str) -> None:
-    path, step = os.path.expanduser(given), f"Set {FILE} to the absolute path of the unpacked thanos binary"
+    path, step = (
+        os.path.expanduser(given),
+        NextStep(SetVariable(FILE), " to the absolute path of the unpacked thanos binary"),
+    )
     if not os.path.isabs(path):
         raise InputError(f"{FILE} is a relative path", where=given, next_step=step)
     try:

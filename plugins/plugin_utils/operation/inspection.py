@@ -54,7 +54,6 @@ class Inspection:
     blocked_pods: Sequence[Mapping[str, str]] = ()
     addons: Result = field(default_factory=dict)
     vip: str = ""
-    inventory: tuple[str, ...] = ()
 
     def snapshot(self) -> ClusterSnapshot[Machine]:
         cluster = self.api.get("cluster") or {}
@@ -76,7 +75,6 @@ class Inspection:
                 webhooks=webhook_findings(cluster.get("blocking_webhooks") or ()),
             ),
             vip=first(self.vip) if self.vip else "",
-            inventory=self.inventory,
         )
 
     def _machine(self, name: str, node: ApiNode | None) -> Machine:
@@ -121,11 +119,6 @@ def _balancer(name: str, result: Result) -> LoadBalancer:
     return LoadBalancer(name, backends, problem)
 
 
-def inventory_of(task_vars: Mapping[str, Any]) -> tuple[str, ...]:
-    """The -i arguments of the run."""
-    return tuple(str(source) for source in task_vars.get("ansible_inventory_sources") or [])
-
-
 def host_results(task_vars: Mapping[str, Any], names: Sequence[str], register: str) -> dict[str, Result]:
     """What each of these hosts has registered under this name."""
     return {name: plain(result_of(untemplated(task_vars["hostvars"], name), [register])) for name in names}
@@ -153,7 +146,6 @@ def read_inspection(task_vars: Mapping[str, Any]) -> Inspection:
         blocked_pods=_registered(task_vars, registers.INSPECTED_DRAINS).get("blocked") or (),
         addons=_registered(task_vars, registers.ADDON_GATES),
         vip=endpoint_of(layout["vip_url"])[0],
-        inventory=inventory_of(task_vars),
     )
 
 

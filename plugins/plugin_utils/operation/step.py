@@ -87,7 +87,7 @@ class OperationStep(PlaybookStep):
 
     def present(self, plan: OperationPlan, task_vars: Mapping[str, Any]) -> dict[str, Any]:
         hosts = len(task_vars.get("ansible_play_hosts_all") or ())
-        show_plan(self._display, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)
+        show_plan(self.messages, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)
         members = plan.members(check_mode=self._task.check_mode)
         result = {**plan.verdict(), "plan": plain(plan.values), "members": plain(members)}
         return add_old_results(self._task.action.rpartition(".")[2], result)

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PLAYBOOK_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
@@ -52,7 +53,10 @@ def drain_warnings(nodes: Iterable[str], hostvars: Mapping[str, Any]) -> list[Fi
                 affected.setdefault((sources[option], value, effect), []).append(node)
     return [
         warning(
-            host_list(names), "drain", f"{name} is {value}: {effect}", f"If this is not intended, add -e {name}=fail"
+            host_list(names),
+            "drain",
+            f"{name} is {value}: {effect}",
+            NextStep("If this is not intended, add ", Rerun(**{name: "fail"})),
         )
         for (name, value, effect), names in affected.items()
     ]

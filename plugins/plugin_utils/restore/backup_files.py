@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import has_memory_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_archive
@@ -28,7 +29,9 @@ def require_file(option: str, path: str) -> str:
             f"{option} is not a readable file on the controller",
             where=option,
             found=path or "no value",
-            next_step=f"Copy the file to the controller, and give its absolute path: -e {option}=PATH",
+            next_step=NextStep(
+                Manual("Copy the file to the controller"), ", and give its absolute path: ", Rerun(**{option: "PATH"})
+            ),
         )
     return path
 

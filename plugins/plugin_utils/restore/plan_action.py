@@ -13,6 +13,12 @@ from typing import Any, ClassVar, TypeVar
 from ansible import constants
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    THEN_RERUN,
+    NextStep,
+    Playbook,
+    fix_first,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import KeyPlan, plan_keys
@@ -77,7 +83,7 @@ def with_keys(
     return extended, keys
 
 
-def format_plan(plan: RecoverPlan | RestorePlan, command: str, *, effects: bool) -> str:
+def format_plan(plan: RecoverPlan | RestorePlan, command: Playbook, *, effects: bool) -> str:
     """Format the plan for the terminal. `command` carries it out."""
     lines = ["", "CURRENT STATE OF ETCD", *(f"  {line}" for line in plan.report)]
     if plan.refusals:
@@ -111,7 +117,7 @@ class InPlacePlanAction(StepAction):
         except KubeadmError as exc:
             return {**result, "changed": False, "failed": True, **exc.result()}
         color = constants.COLOR_ERROR if plan["refusals"] else constants.COLOR_OK
-        self._display.display(text, color=color)
+        self.messages.display(text, color=color)
         # Without groups, the plays that change something have no hosts in check mode.
         groups = plan["groups"] if effects else {}
         result.update(changed=False, plan=plain({**plan, "groups": groups, "group_members": group_members(groups)}))
@@ -121,7 +127,9 @@ class InPlacePlanAction(StepAction):
                 self.REFUSED,
                 where="etcd",
                 found="; ".join(plan["refusals"]),
-                next_step="Fix these problems, then run the same playbook again. See docs/disaster-recovery.md",
+                next_step=fix_first(
+                    plan["refusals"], NextStep("Fix these problems, ", THEN_RERUN, ". See docs/disaster-recovery.md")
+                ),
             )
             result.update(failed=True, **refusal.result())
         return add_old_results(self._task.action.rpartition(".")[2], result)

@@ -23,6 +23,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Wait
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import (
     ApiError,
     CommandError,
@@ -67,7 +68,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import loc
 lock_process.main()
 """
 ENDED = "the run has ended"
-WAIT_FOR_RUN = "Wait until that run has ended. If it was killed, its lock expires at the time shown above"
+WAIT_FOR_RUN = NextStep(Wait("that run has ended"), ". If it was killed, its lock expires at the time shown above")
 
 
 @dataclass(frozen=True)
@@ -126,7 +127,7 @@ class LockProcess:
             if not (isinstance(other, LockHolder) and run_state.has_ended(other.run)):
                 break
         if isinstance(other, LockHolder):
-            raise run_lock.refused_error(other, f"this controller, {job.cluster}", "Wait until that run has ended")
+            raise run_lock.refused_error(other, f"this controller, {job.cluster}", NextStep(Wait("that run has ended")))
         self._place = controller_lock.directory_id(job.locks)
         warning = ""
         try:

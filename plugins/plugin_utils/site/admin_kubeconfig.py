@@ -18,6 +18,7 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, load_yaml, parse
@@ -84,7 +85,9 @@ def _refusal(path: str, found: str) -> RefusedError:
         "The kubeconfig on the controller will not be overwritten",
         where=path,
         found=found,
-        next_step="Set kube_kubeconfig to a dedicated file for this cluster, or move this file away",
+        next_step=NextStep(
+            SetVariable("kube_kubeconfig"), " to a dedicated file for this cluster", OR, ", or move this file away"
+        ),
     )
 
 
@@ -159,4 +162,4 @@ def check_destination(path: str, ca_pem: str, endpoints: Collection[str], *, rew
     if (stored and stored.holds(ca_pem) and not rewrites) or not obstacle:
         return []
     found = f"{path} cannot be written, because {obstacle}"
-    return [fatal("", "kubeconfig", found, "Set kube_kubeconfig to a path that you can write")]
+    return [fatal("", "kubeconfig", found, NextStep(SetVariable("kube_kubeconfig"), " to a path that you can write"))]

@@ -10,6 +10,7 @@ import re
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import MANIFEST, parse_manifest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import ClusterVersion
@@ -59,6 +60,8 @@ def backup_version(snapshot: Path, *, external_etcd: bool) -> ClusterVersion:
             "The backup's Kubernetes version is unknown, and kube_version is not set. Nothing was changed",
             where=str(snapshot),
             found=f"no version in the snapshot or in {snapshot.with_suffix(MANIFEST).name}",
-            next_step="Copy the backup's manifest next to the snapshot, or add -e kube_version=VERSION",
+            next_step=NextStep(
+                "Copy the backup's manifest next to the snapshot", OR, ", or add ", Rerun(kube_version="VERSION")
+            ),
         )
     return found

@@ -181,4 +181,4 @@ def check_cluster_wide(playbook: str, variables: Mapping[str, Any]) -> list[str]
             found="; ".join(map(str, refused)),
             next_step=step + "".join(f". For a pool or a host, use {name}" for name in others),
         )
-    return [f"{one}. A cluster has only one value, so site will refuse this. Next: {step}" for one in found]
+    return [(f"{one}. A cluster has only one value, so site will refuse this. Next: {step}") for one in found]

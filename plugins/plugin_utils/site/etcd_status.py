@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import version_skew as skew
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
@@ -38,7 +39,7 @@ def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
     target = parse_version(component(kube_version, "etcd"))
     for member in etcd["members"]:
         if not member["healthy"]:
-            return f"{member['name'] or member['id']} is not healthy: repair it, then run the same playbook again"
+            return NextStep(f"{member['name'] or member['id']} is not healthy: repair it, ", THEN_RERUN)
         verdict = skew.etcd_upgrade(parse_version(str(member["version"])), target)
         if not verdict.allowed:
             path = f"upgrade step by step: {' -> '.join(verdict.path)}" if verdict.path else "keep the current version"

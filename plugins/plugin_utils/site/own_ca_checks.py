@@ -13,8 +13,8 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ...module_utils.certificates.own_ca_variables import VARIABLES
-from ...module_utils.common.commands import playbook_command
 from ...module_utils.common.findings import Finding, fatal, warning
+from ...module_utils.common.next_steps import OR, NextStep, Playbook
 from ...module_utils.errors import InputError
 from ...module_utils.site.etcd_plan import EXTERNAL
 from ...module_utils.site.facts import NodeInfo
@@ -105,15 +105,25 @@ class OwnCaCheck:
         return host, facts.etcd_ca_pem if purpose == "etcd" else facts.front_proxy_ca_pem
 
     def _different(self, purpose: str, host: str) -> Finding:
-        names, rotate = VARIABLES[purpose], playbook_command("rotate_ca", inventory=self.inputs.inventory)
+        names, rotate = VARIABLES[purpose], Playbook("rotate_ca")
         if self.inputs.rules.restores and not self._is_external(purpose):
             found = f"{names.cert} is not the {names.title} of the backup. The restored cluster gets the backup's CA"
-            return warning("", CHECK, found, f"After the restore, switch to your CA: {rotate}")
+            return warning("", CHECK, found, NextStep("After the restore, switch to your CA: ", rotate))
         if self.plan.state == NEW:
             found = f"{names.path}.crt, from an earlier run or placed by hand, has another key than {names.cert}"
-            return fatal(host, CHECK, found, f"Correct or remove the variables to keep this CA. {reset_step(host)}")
+            return fatal(
+                host,
+                CHECK,
+                found,
+                NextStep("Correct or remove the variables to keep this CA", OR, ". ", reset_step(host)),
+            )
         found = f"{names.cert} has another public key than the {names.title} of the running cluster"
-        return fatal("", CHECK, found, f"Correct or remove the variables. Or switch the cluster to this CA: {rotate}")
+        return fatal(
+            "",
+            CHECK,
+            found,
+            NextStep("Correct or remove the variables", OR, ". Or switch the cluster to this CA: ", rotate),
+        )
 
     def _subjects(self, purpose: str) -> list[str]:
         """The hosts in the play whose names appear in certificates of this CA."""

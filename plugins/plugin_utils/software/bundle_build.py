@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import file_sha256
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -117,7 +118,7 @@ class BundleBuilder:
                 "A file's checksum cannot be downloaded",
                 where=item.path,
                 found=str(exc),
-                next_step="Correct kube_source_files, or set kube_source_checksums",
+                next_step=NextStep("Correct kube_source_files", OR, ", or ", SetVariable("kube_source_checksums")),
             ) from exc
 
     def make(self, target: str, signing_key: bytes | None, key_path: str) -> dict[str, Any]:

@@ -11,6 +11,7 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive, extract_part
@@ -61,7 +62,7 @@ def _key_error(where: str, found: str) -> InputError:
         "The key is not valid",
         where=where,
         found=found,
-        next_step="Create an Ed25519 key: openssl genpkey -algorithm ed25519",
+        next_step=NextStep("Create an Ed25519 key: ", Shell("openssl genpkey -algorithm ed25519")),
     )
 
 

@@ -37,9 +37,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.plan impor
     run_groups,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.survey import parse_survey
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -106,9 +106,9 @@ class Step(PlanAction):
         addresses = {name: one["ansible_host"] for name, one in known.items() if one.get("ansible_host")}
         text, path = inventory_file.render(inventory_of(request, addresses)), inventory_file.location(sources)
         if not options["reloaded"]:
-            self._display.display("\n".join(report_lines(request, plan, text, sources)), color=constants.COLOR_OK)
+            self.messages.display("\n".join(report_lines(request, plan, text, sources)), color=constants.COLOR_OK)
         if plan.refusals:
-            return {"failed": True, "msg": failure_text(plan.refusals)}
+            return OperationPlan(plan.refusals).verdict()
         result = {"action": plan.action, "members": run_groups(request, plan, check_mode=self._task.check_mode)}
         if not plan.missing or self._task.check_mode:
             return result
@@ -118,5 +118,5 @@ class Step(PlanAction):
             "The cluster's inventory is written, but this run does not read it. No host was changed",
             where=str(path),
             found="the file is not in an inventory directory of this run",
-            next_step=playbook_command("adopt", inventory=inventory_file.with_file(sources, path)),
+            next_step=NextStep(Playbook("adopt", inventory=inventory_file.with_file(sources, path))),
         )

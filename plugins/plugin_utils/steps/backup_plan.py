@@ -21,6 +21,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_choice import best_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -40,7 +41,12 @@ def backup_hosts(layout: Mapping[str, Any], hosts: Sequence[str], followers: Seq
             "No etcd member can take the backup",
             where="etcd",
             found=f"none of {', '.join(layout['etcd_hosts'])} responds within this run",
-            next_step="Make one of them reachable, or add it to --limit, then run the playbook again",
+            next_step=NextStep(
+                "Make one of them reachable",
+                OR,
+                ", or add it to --limit, then ",
+                Rerun().saying("run the playbook again"),
+            ),
         )
     chosen = best_host(members, followers)
     return [chosen, *(name for name in hosts if layout["external_etcd"] and name in layout["control_planes"])]

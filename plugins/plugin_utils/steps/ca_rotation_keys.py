@@ -90,5 +90,5 @@ class Step(PlanAction):
             return keys_of(options, task_vars["hostvars"])
         except KubeadmError as exc:
             # The task has no_log, which would hide the reason.
-            self._display.error(str(exc))
+            self.messages.error(str(exc))
             raise

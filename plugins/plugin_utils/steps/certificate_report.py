@@ -32,9 +32,8 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible.utils.display import Display
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import CERTIFICATE_METRICS, CERTIFICATES
@@ -63,7 +62,10 @@ FAILURE_KEYS = ("error", "exception", "module_stderr", "unreachable")
 def unwritten(hosts: Sequence[str], hostvars: Mapping[str, Any], register: str) -> list[Row]:
     """Hosts whose metrics could not be written, and are therefore out of date."""
     results = {name: hostvars[name].get(register) or {} for name in hosts}
-    step = "set kube_certificates_metrics_dir to the directory of node_exporter's textfile collector on this host"
+    step = NextStep(
+        SetVariable("kube_certificates_metrics_dir"),
+        " to the directory of node_exporter's textfile collector on this host",
+    )
     failed = [name for name, result in results.items() if any(result.get(key) for key in FAILURE_KEYS)]
     return [Row("metrics", name, "fail", failure_reason(results[name]), step) for name in failed]
 
@@ -82,12 +84,12 @@ class Step(PlanAction):
         document = certificate_table.document(found, rows, shown, now)
         verdict = certificate_table.verdict(shown, len(found), len(hosts))
         if options["output"] == "json":
-            Display().display(verify_table.one_line(document))
+            self.messages.display(verify_table.one_line(document))
         else:
             missing = [name for name in options["hosts"] if name not in hosts]
             notes = [f"not checked, because this run was limited: {names(missing)}"] if missing else []
-            Display().display(certificate_table.table(found, rows, now))
-            Display().display(verify_table.table(shown, notes, verdict) if shown or notes else verdict)
+            self.messages.display(certificate_table.table(found, rows, now))
+            self.messages.display(verify_table.table(shown, notes, verdict) if shown or notes else verdict)
         if options["output_file"]:
             write_document(options["output_file"], document, "The certificate report")
         # The report is printed above, so the result does not repeat it.

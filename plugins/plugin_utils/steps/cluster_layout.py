@@ -129,5 +129,5 @@ class Step(PlanAction, TimeoutsAction):
         version = served_version(kubeconfig, urls)
         if version is None:
             return ""
-        self._display.display(ClusterVersion(version, f"the API server on {', '.join(urls)}").announcement())
+        self.messages.display(ClusterVersion(version, f"the API server on {', '.join(urls)}").announcement())
         return str(version)

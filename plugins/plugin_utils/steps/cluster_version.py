@@ -81,12 +81,11 @@ def find_version(options: Mapping[str, Any]) -> ClusterVersion | None:
 class Step(PlanAction):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
         found = find_version(options)
         if options["required_by"]:
-            inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
             hosts = facts_of(options["control_planes"]).values()
-            raise missing_target(options["required_by"], found, hosts, inventory)
+            raise missing_target(options["required_by"], found, hosts)
         if found:
-            self._display.display(found.announcement())
+            self.messages.display(found.announcement())
         return {"version": str(found.version) if found else ""}

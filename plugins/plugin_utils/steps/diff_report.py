@@ -66,16 +66,15 @@ class Step(PlanAction):
         if invalid:
             return {"failed": True, "msg": failure_text(invalid)}
         layout, hosts = options["cluster"], [str(name) for name in task_vars["ansible_play_hosts_all"]]
-        inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
-        collector = DriftCollector(layout, options["plan"], options["version"], task_vars["hostvars"], hosts, inventory)
+        collector = DriftCollector(layout, options["plan"], options["version"], task_vars["hostvars"], hosts)
         collector.collect(options)
         members = dict.fromkeys((*layout["nodes"], *layout["load_balancers"], *layout["etcd_hosts"]))
         outside = sorted(set(members).difference(hosts))
         notes = [f"hosts not read, because this run was limited: {names(outside)}"] if outside else []
         ignore = [pattern.strip() for pattern in options["ignore"] if pattern.strip()]
-        report = DriftReport(list(dict.fromkeys(collector.found)), collector.unchecked, ignore, inventory, notes)
+        report = DriftReport(list(dict.fromkeys(collector.found)), collector.unchecked, ignore, notes)
         document = report.document()
-        self._display.display(one_line(document) if options["output"] == "json" else report.text())
+        self.messages.display(one_line(document) if options["output"] == "json" else report.text())
         if options["output_file"]:
             write_document(options["output_file"], document, "The result of diff")
         return {"failed": options["fail"] and not report.is_clean, "msg": report.verdict(), "report": document["diff"]}

@@ -63,5 +63,5 @@ class Step(PlanAction):
         if unchecked:
             lines += ["This run may discard manual changes that could not be checked.", *unchecked_lines(unchecked)]
         if lines:
-            self._display.display("\n".join(lines), color=constants.COLOR_WARN)
+            self.messages.display("\n".join(lines), color=constants.COLOR_WARN)
         return {"discarded": [{"host": one.host, "id": one.id, "found": one.found, "keep": one.keep} for one in lost]}

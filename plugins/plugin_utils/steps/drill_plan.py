@@ -48,6 +48,7 @@ from typing import Any
 
 from ansible import constants
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import (
     CONTROL_PLANE,
     LOAD_BALANCER,
@@ -114,21 +115,22 @@ class Step(PlanAction):
         request = replace(DrillRequest(drill, *chosen), rate=rate, service=options["service"])
         facts, settings = collect(options, variables["hostvars"])
         plan = plan_drill(request, hosts, facts, settings, options["via"])
-        inventory = [str(source) for source in variables.get("ansible_inventory_sources") or []]
-        self._show(plan, confirm_command(request, plan, inventory))
+        self._show(plan, confirm_command(request, plan))
         if plan.refusals:
             raise RefusedError(
                 "It is not safe to run this drill now; nothing was stopped",
                 where=plan.host,
                 found="; ".join(f"{row.check}: {row.found}" for row in plan.refusals),
-                next_step="Fix the failed checks in the table above, then run the same command again",
+                next_step=NextStep(
+                    "Fix the failed checks in the table above, then ", Rerun().saying("run the same command again")
+                ),
             )
         if not self._task.check_mode and not request.confirmation:
             raise RefusedError(
                 "A drill must be confirmed with the cluster's name; nothing was stopped",
                 where="confirm",
                 found="nothing",
-                next_step=f"To run the drill now: {confirm_command(request, plan, inventory)}",
+                next_step=NextStep("To run the drill now: ", confirm_command(request, plan)),
             )
         balancers = options["balancers"] if drill.role == LOAD_BALANCER else []
         return {
@@ -138,8 +140,8 @@ class Step(PlanAction):
             "standby_balancers": [name for name in balancers if name != plan.host],
         }
 
-    def _show(self, plan: DrillPlan, command: str) -> None:
+    def _show(self, plan: DrillPlan, command: Playbook) -> None:
         verdict = f"drill: REFUSED ({len(plan.refusals)} reasons)" if plan.refusals else f"drill: possible. {command}"
         lines = [*plan_text(plan), "", table([row.result() for row in plan.rows], [], verdict)]
         color = constants.COLOR_ERROR if plan.refusals else constants.COLOR_OK
-        self._display.display("\n".join(lines), color=color)
+        self.messages.display("\n".join(lines), color=color)

@@ -100,7 +100,7 @@ class Step(PlanAction):
         drill = document["drill"]
         files = [] if self._task.check_mode else write_reports(options["directory"], document)
         color = constants.COLOR_OK if drill["verdict"] == AS_EXPECTED else constants.COLOR_ERROR
-        self._display.display(report.report_text(drill, files), color=color)
+        self.messages.display(report.report_text(drill, files), color=color)
         entry = report.history_entry(found, drill["verdict"])
         return {
             "verdict": drill["verdict"],

@@ -121,7 +121,7 @@ class Step(OperationStep):
         values, lines = planner(options, hostvars)
         if not values:
             if lines:
-                self._display.display("\n".join(lines))
+                self.messages.display("\n".join(lines))
             return {"plan": {}}
         groups = all_groups(values["groups"], hosts)
         if self._task.check_mode:

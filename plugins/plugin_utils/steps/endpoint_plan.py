@@ -51,7 +51,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ENDPOINT_STATE
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
@@ -108,7 +107,6 @@ class Step(OperationStep):
         request = EndpointRequest(
             read_target(options, hostvars),
             **{name: options[name] for name in ("retire", "force", "certificate_names", "provider", "uses_proxy")},
-            inventory=inventory_of(task_vars),
         )
         facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"])
         plan = plan_endpoint(facts, request)

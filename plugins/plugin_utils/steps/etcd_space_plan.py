@@ -18,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
@@ -38,7 +38,9 @@ def member_with_quorum(hosts: Sequence[str], hostvars: Mapping[str, Any]) -> str
         "No etcd member has quorum. Nothing was changed",
         where=", ".join(hosts),
         found="no member completed a linearizable read",
-        next_step=f"Start the missing members. If they are permanently lost, run {playbook_command('recover_quorum')}",
+        next_step=NextStep(
+            "Start the missing members", OR, ". If they are permanently lost, run ", Playbook("recover_quorum")
+        ),
     )
 
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
@@ -29,6 +30,6 @@ class Step(PlanAction):
                 f"It is not safe to remove {task_vars['inventory_hostname']} now",
                 where="the other control planes",
                 found="none of their API servers responds",
-                next_step="Repair one of them, then run the same playbook again",
+                next_step=NextStep("Repair one of them, ", THEN_RERUN),
             )
         return {}

@@ -20,6 +20,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
@@ -30,7 +31,7 @@ SPEC: dict[str, Any] = {
     "limit": {"type": "float"},
 }
 
-NEXT_STEP = "Fix the cause and run the same playbook again, or roll back by reverting kube_cni"
+NEXT_STEP = NextStep("Fix the cause, ", THEN_RERUN, OR, ", or roll back by reverting kube_cni")
 
 
 def require_connectivity(node: str, rows: Sequence[Mapping[str, str]]) -> None:
@@ -69,5 +70,5 @@ class Step(PlanAction):
         require_connectivity(options["node"], options["rows"])
         gap = checked_client_wait(options["node"], options["measurement"], options["limit"])
         if options["measurement"]:
-            self._display.display(f"{options['node']} was moved. The longest client wait was {gap} s")
+            self.messages.display(f"{options['node']} was moved. The longest client wait was {gap} s")
         return {"gap": gap}

@@ -48,7 +48,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     MOVE_STATUS,
     PREFLIGHT_FACTS,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 
@@ -110,8 +109,7 @@ class Step(OperationStep):
         return result
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
-        inventory = inventory_of(task_vars)
-        request = MoveRequest(options["node"], options["vip"], options["allow_downtime"], options["policy"], inventory)
+        request = MoveRequest(options["node"], options["vip"], options["allow_downtime"], options["policy"])
         facts = read_facts(options, task_vars)
         plan = plan_move(request, facts)
         findings = [*plan.findings, *drain_warnings([plan.node] if plan.drain else [], task_vars["hostvars"])]

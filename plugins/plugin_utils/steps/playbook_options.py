@@ -31,6 +31,7 @@ from typing import Any
 from ansible import context
 from ansible.utils.display import Display
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES, deprecate
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
@@ -60,8 +61,11 @@ def check_ansible_version(version: Mapping[str, Any]) -> None:
             f"quorum.kubeadm requires ansible-core {minimum} or newer. Nothing was changed",
             where="the controller",
             found=f"ansible-core {version['full']}",
-            next_step="Install a newer version with Python 3.11 or newer, then run the playbook again: python3 -m venv "
-            f"~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'",
+            next_step=NextStep(
+                "Install a newer version with Python 3.11 or newer, then ",
+                Rerun().saying("run the playbook again"),
+                f": python3 -m venv ~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'",
+            ),
         )
 
 

@@ -46,7 +46,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import check_watch, parse_pod_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import inventory_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
@@ -78,7 +77,6 @@ def migration_plan(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> 
         tuple(options["workers"]),
         options["others"],
         options["last"],
-        inventory_of(task_vars),
         pools,
     )
     running = parse_networks(options["running"])

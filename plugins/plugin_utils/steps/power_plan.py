@@ -49,7 +49,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import (
     Inspection,
     host_results,
-    inventory_of,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.power import powered
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
@@ -85,7 +84,6 @@ def inspection_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> I
         blocked_pods=options["drains"],
         addons=options["addons"],
         vip=options["vip"],
-        inventory=inventory_of(task_vars),
     )
 
 

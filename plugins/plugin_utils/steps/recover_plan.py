@@ -41,7 +41,7 @@ import time
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import EtcdHost, RecoverRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import RecoverPlan, plan_recovery
@@ -74,7 +74,7 @@ def plan_text(plan: RecoverPlan, request: RecoverRequest, *, effects: bool = Tru
         **extra,
         "confirm": plan.confirmation,
     }
-    command = playbook_command("recover_quorum", **{name: value for name, value in options.items() if value})
+    command = Playbook("recover_quorum", **{name: value for name, value in options.items() if value})
     return format_plan(plan, command, effects=effects)
 
 

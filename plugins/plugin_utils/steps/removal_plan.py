@@ -60,9 +60,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     latest_change,
     second_endpoint,
@@ -105,7 +106,7 @@ SPEC: dict[str, Any] = {
 }
 
 UNREADABLE = "Cannot read the cluster; nothing was changed"
-FIX = f"Fix this problem. If etcd has permanently lost quorum: {playbook_command('recover_quorum')}"
+FIX = NextStep("Fix this problem", OR, ". If etcd has permanently lost quorum: ", Playbook("recover_quorum"))
 
 
 def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> RemovalInputs:
@@ -156,12 +157,11 @@ class Step(OperationStep):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         if not as_names(options["names"]):
-            return {
-                "failed": True,
-                "msg": "No machine was named. Next: Add -e nodes=NAME, with its exact name",
-            }
+            raise InputError(
+                "No machine was named", next_step=NextStep("Add ", Rerun(nodes="NAME"), ", with its exact name")
+            )
         if "cluster" not in options["cluster"]:
-            return {"failed": True, "msg": f"{UNREADABLE}: {options['cluster'].get('msg')}. Next: {FIX}"}
+            raise KubeadmError(f"{UNREADABLE}: {options['cluster'].get('msg')}", next_step=FIX)
         inputs = inputs_of(options, task_vars["hostvars"])
         plan = plan_removal(inputs)
         text = plan_text(plan.steps, plan.request.machines, plan.tolerance, table_width(self._display))

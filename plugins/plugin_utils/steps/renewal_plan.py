@@ -46,6 +46,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewa
     plan_renewal,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep, fix_first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
@@ -59,7 +60,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspectio
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
-NEXT_STEP = "Fix this problem, then run the same playbook again. See docs/certificates.md"
+NEXT_STEP = NextStep("Fix this problem, ", THEN_RERUN, ". See docs/certificates.md")
 NAMES = {"type": "list", "elements": "str", "default": []}
 SPEC: dict[str, Any] = {
     "hosts": {"type": "dict", "default": {}},
@@ -108,7 +109,7 @@ def responding_control_plane(hosts: Sequence[HostRenewal]) -> str:
 def operation_plan(plan: RenewalPlan, *, effects: bool) -> OperationPlan:
     title = "WILL BE DONE NOW" if plan.can_start and effects else "WOULD BE DONE" if plan.can_start else "FOUND"
     return OperationPlan(
-        findings=[fatal("", "certificates", refusal, NEXT_STEP) for refusal in plan.refusals],
+        findings=[fatal("", "certificates", refusal, fix_first([refusal], NEXT_STEP)) for refusal in plan.refusals],
         lines=["", f"CERTIFICATES: {title}", *(f"  {line}" for line in plan.report), ""],
         groups=plan.groups,
         values=plan.as_dict(),

@@ -60,7 +60,7 @@ class Step(PlanAction):
     def _show(self, results: list[HostResult], steps: dict[str, list[str]], failed: bool) -> None:
         width = table_width(self._display)
         color = constants.COLOR_ERROR if failed else constants.COLOR_OK
-        self._display.display(report(results, steps, width), color=color)
+        self.messages.display(report(results, steps, width), color=color)
 
     def _last_result(self, variables: Any, registers: list[str]) -> dict[str, Any]:
         """The result in the last register whose task was not skipped."""

@@ -109,5 +109,5 @@ class Step(StepAction):
         except KubeadmError as exc:
             return {**result, "changed": False, "failed": True, **exc.result()}
         for warning in planned["warnings"]:
-            self._display.warning(warning.removeprefix("WARNING: "))
+            self.messages.warning(warning.removeprefix("WARNING: "))
         return {**result, "changed": False, "plan": plain(planned)}

@@ -48,7 +48,7 @@ import time
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan, plan_restore
@@ -72,7 +72,7 @@ def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = Tru
         **extra,
         "confirm": plan.confirmation,
     }
-    command = playbook_command("restore_etcd", **{name: value for name, value in options.items() if value})
+    command = Playbook("restore_etcd", **{name: value for name, value in options.items() if value})
     return format_plan(plan, command, effects=effects)
 
 

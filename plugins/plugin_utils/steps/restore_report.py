@@ -20,6 +20,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    CONTROLLER,
+    NextStep,
+    Shell,
+    join_steps,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.summary import (
     OLD_TOKENS,
@@ -53,7 +59,9 @@ def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> lis
         raise KubeadmError(
             "etcd is running on the restored data, but the Kubernetes API does not respond",
             found="; ".join([str(options["cluster"].get("msg") or "no response"), *problems]),
-            next_step=f"Check the kube-apiserver logs on the control planes. Then run: {'; '.join(plan['next'])}",
+            next_step=NextStep(
+                "Check the kube-apiserver logs on the control planes. Then run: ", join_steps("; ", plan["next"])
+            ),
         )
     if not is_restore:
         return [*problems, *recovery_summary(plan, cluster)]
@@ -63,7 +71,7 @@ def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> lis
         raise KubeadmError(
             "The snapshot is restored, but the cluster may still trust the CAs from before its last rotation",
             found="; ".join([str(published.get("msg")), *problems]),
-            next_step=f"Run: {'; '.join([publish, *plan['next']])}",
+            next_step=NextStep("Run: ", join_steps("; ", [Shell(publish, CONTROLLER), *plan["next"]])),
         )
     cluster_id = str(result_of(member, [RESTORE_ETCD])["etcd"]["cluster_id"])
     is_rotated = any(result_of(hostvars[name], [RESTORE_HOST]).get("rotated") for name in plan["serve"])

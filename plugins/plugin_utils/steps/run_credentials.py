@@ -58,5 +58,5 @@ class Step(PlanAction):
         reason = " ".join(str(read.get("msg", "")).split())
         # A fresh machine has no such file.
         if "file not found" not in reason.lower():
-            self._display.warning(f"No credentials could be fetched from {self._task.delegate_to}: {reason}")
+            self.messages.warning(f"No credentials could be fetched from {self._task.delegate_to}: {reason}")
         return result

@@ -323,7 +323,6 @@ class Step(StepAction):
                 "adopting": options["adopting"],
                 "cluster_configuration": stored.get("cluster"),
                 "groups": plain(variables["groups"]),
-                "inventory": [str(source) for source in variables.get("ansible_inventory_sources") or []],
                 "limit": variables.get("ansible_limit") or "",
                 "monitors": monitor_addresses(variables),
                 **known,
@@ -336,9 +335,9 @@ class Step(StepAction):
         plan = self._operation_plan(preflight, summary(known["pod_network"]))
         # adopt has printed its own plan, which includes what site would warn about.
         if not options["report_only"] and not options["adopting"] and (preflight.fatal or not options["quiet"]):
-            show_plan(self._display, plan, len(preflight.plan.hosts))
+            show_plan(self.messages, plan, len(preflight.plan.hosts))
         if not pipelining:
-            self._display.warning(NO_PIPELINING)
+            self.messages.warning(NO_PIPELINING)
         verdict = plan.verdict()
         if plan.is_refused and not options["report_only"]:
             return result | {"changed": False, **verdict}

@@ -54,5 +54,5 @@ class Step(PlanAction):
         if any(finding.level == FATAL for finding in findings):
             return {"failed": True, "msg": failure_text(findings)}
         for finding in findings:
-            self._display.display(f"Warning: {finding.found}. Next: {finding.next_step}")
+            self.messages.display(f"Warning: {finding.found}. Next: {finding.next_step}")
         return {"findings": [finding.as_dict() for finding in findings]}

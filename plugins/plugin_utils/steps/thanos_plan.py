@@ -94,5 +94,5 @@ class Step(PlanAction):
         host = str(task_vars["inventory_hostname"])
         found, warning = setup(host, options["monitors"], StageContext(task_vars["hostvars"]))
         if warning:
-            self._display.warning(warning)
+            self.messages.warning(warning)
         return {"setup": found}

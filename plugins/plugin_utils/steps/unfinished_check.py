@@ -41,6 +41,5 @@ class Step(PlanAction):
         }
         unfinished = find_unfinished(nodes)
         playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
-        inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
-        require_permitted(playbook, unfinished, options["targets"], inventory)
+        require_permitted(playbook, unfinished, options["targets"])
         return {"unfinished": [entry.operation.name for entry in unfinished]}

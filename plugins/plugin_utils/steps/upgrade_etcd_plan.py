@@ -19,6 +19,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.checks import AGAIN
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
@@ -36,7 +37,9 @@ SPEC: dict[str, Any] = {
 def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str, pools: Pools | None = None) -> OperationPlan:
     """The leader goes last, so that the upgrade causes only one election."""
     if refusal := etcd_upgrade_refusal(etcd, version):
-        return OperationPlan([fatal("", "etcd", refusal.removesuffix(f", {AGAIN}"), f"Fix this problem, {AGAIN}")])
+        return OperationPlan(
+            [fatal("", "etcd", refusal.removesuffix(f", {AGAIN}"), NextStep("Fix this problem, ", AGAIN))]
+        )
     outdated = [member for member in etcd["members"] if member["version"] != component(version, "etcd")]
     names = [member["name"] for member in sorted(outdated, key=lambda member: bool(member["leader"]))]
     pools = pools or Pools()

@@ -76,7 +76,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import (
     Inspection,
     host_results,
-    inventory_of,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
@@ -134,7 +133,6 @@ def inspection_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> I
         balancers=host_results(task_vars, options["balancers"], options["balancer_register"]),
         blocked_pods=options["drains"],
         addons=options["addons"],
-        inventory=inventory_of(task_vars),
     )
 
 

@@ -36,7 +36,9 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import record as upgrade_record
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -151,13 +153,15 @@ class Step(PlanAction):
                 write_record(path, read_events(path))
         except (OSError, ValueError) as exc:
             raise AnsibleActionFail(f"Cannot write the record to {path}: {exc}") from exc
-        return result | ({"failed": True, "msg": self.failure_text(options)} if event == "failed" else {})
+        return result | ({"failed": True, **self.failure(options).result()} if event == "failed" else {})
 
     @staticmethod
-    def failure_text(options: Mapping[str, Any]) -> str:
+    def failure(options: Mapping[str, Any]) -> KubeadmError:
         left = ", ".join(options["left"]) or "none"
-        return (
-            f"{options['problem']}\nThe run stopped at {options['node']}. Not finished: {left}. "
-            f"The other nodes were not changed. Next: Fix this problem, then run the same playbook again. It continues "
-            f"with {options['node']}. Record: {options['path']}.md"
+        return KubeadmError(
+            f"{options['problem']}\nThe run stopped at {options['node']}. Not finished: {left}. The other "
+            "nodes were not changed",
+            next_step=NextStep(
+                "Fix this problem, ", THEN_RERUN, f". It continues with {options['node']}. Record: {options['path']}.md"
+            ),
         )

@@ -43,10 +43,9 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible.utils.display import Display
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
@@ -167,21 +166,19 @@ def check_addresses(
     nodes: Iterable[str], results: Mapping[str, Any], task_vars: Mapping[str, Any]
 ) -> list[dict[str, str]]:
     """A node that has lost its address is broken. One whose address has changed only in the inventory still works."""
-    inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
     rows = []
     for name in nodes:
         if ((results.get(name) or {}).get("kubernetes") or {}).get("node_ip"):
             node = parse_node_info(name, results[name])
             status = "fail" if lost_addresses(node) else "warn"
-            found = check_address(name, [address_of(name, task_vars["hostvars"][name])], node, inventory)
+            found = check_address(name, [address_of(name, task_vars["hostvars"][name])], node)
             rows += [Row("addresses", name, status, one.found, one.next_step).result() for one in found]
     return rows
 
 
 def check_unfinished(results: Mapping[str, Any], task_vars: Mapping[str, Any]) -> list[dict[str, str]]:
     playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
-    inventory = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
-    return [row.result() for row in warning_rows(playbook, find_unfinished(results), inventory)]
+    return [row.result() for row in warning_rows(playbook, find_unfinished(results))]
 
 
 def registered(names: Iterable[str], hostvars: Mapping[str, Any], register: str) -> dict[str, Any]:
@@ -191,7 +188,7 @@ def registered(names: Iterable[str], hostvars: Mapping[str, Any], register: str)
 
 
 def _failed_call(check: str, result: Result, step: str) -> Row:
-    return Row(check, "cluster", "fail", failure_reason(result), str((result.get("error") or {}).get("next") or step))
+    return Row(check, "cluster", "fail", failure_reason(result), read_step(result.get("error") or {}, "next") or step)
 
 
 class Step(PlanAction):
@@ -211,13 +208,14 @@ class Step(PlanAction):
         rows += check_unfinished(results, task_vars)
         rows += judge_certificates(options, task_vars["ansible_play_hosts_all"], task_vars["hostvars"])
         seconds = {**(options["cluster"].get("seconds") or {}), **(options["addons"].get("seconds") or {})}
-        document = verify_table.document(rows, notes, seconds)
+        document = self.messages.complete(verify_table.document(rows, notes, seconds))
         as_json = options["output"] == "json"
-        Display().display(verify_table.one_line(document) if as_json else verify_table.table(rows, notes))
+        self.messages.display(verify_table.one_line(document) if as_json else verify_table.table(rows, notes))
         if options["output_file"]:
             write_document(options["output_file"], document, "The result of verify")
-        # Everything has been printed: the result does not repeat it.
+        # Everything has been printed. The result repeats only the failed rows, for their next steps.
         result = {"counts": document["verify"]["counts"], "msg": verify_table.verdict(rows)}
         if not document["verify"]["ok"]:
-            result.update(failed=True, msg=f"{result['msg']}: {verify_table.failing(rows)}")
+            failed = [row for row in rows if row["status"] == "fail"]
+            result.update(failed=True, rows=failed, msg=f"{result['msg']}: {verify_table.failing(rows)}")
         return result

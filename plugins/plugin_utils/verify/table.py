@@ -11,7 +11,8 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Any
 
-from ...module_utils.common.text_tables import aligned
+from ...module_utils.common.next_steps import read_step
+from ...module_utils.common.text_tables import aligned, wrap
 
 Row = Mapping[str, str]
 
@@ -61,7 +62,7 @@ def one_line(value: Mapping[str, Any]) -> str:
 def _lines(row: Row) -> list[tuple[str, str, str, str]]:
     found = textwrap.wrap(row["found"], FOUND_WIDTH) or [""]
     if row["next_step"]:
-        found += textwrap.wrap(row["next_step"], FOUND_WIDTH, initial_indent="-> ", subsequent_indent="   ")
+        found += wrap(read_step(row), FOUND_WIDTH, initial_indent="-> ", subsequent_indent="   ")
     subject = textwrap.wrap(row["subject"], SUBJECT_WIDTH) or [""]
     paired = list(zip_longest(subject, found, fillvalue=""))
     heads = [(MARKS[row["status"]], row["check"])] + [("", "")] * (len(paired) - 1)

@@ -56,9 +56,9 @@ def run(
 ) -> tuple[dict[str, Any], str]:
     """The action's result and its output."""
     printed: list[str] = []
-    monkeypatch.setattr(subject, "Display", lambda: MagicMock(display=printed.append))
     task = MagicMock(args=given, async_val=0, check_mode=check, diff=False)
     action = subject.Step(task, MagicMock(), MagicMock(), MagicMock(), MagicMock(), MagicMock())
+    monkeypatch.setattr(action, "_display", MagicMock(display=printed.append))
     values = {"ansible_play_hosts_all": list(hostvars), "hostvars": hostvars}
     return action.run(task_vars=values), "\n".join(printed)
 

@@ -127,9 +127,9 @@ def test_a_missing_kubeconfig_is_not_an_error(tmp_path: Path) -> None:
 
 def test_an_incomplete_upgrade_is_reported_with_its_target() -> None:
     hosts = cluster_version.facts_of({"cp1": control_plane("1.37.3", "1.36.3")})
-    error = missing_target("upgrade", from_control_planes(hosts), hosts.values(), ["hosts.yml"])
+    error = missing_target("upgrade", from_control_planes(hosts), hosts.values())
     assert error.found == "an incomplete upgrade from 1.36.3 to 1.37.3"
-    assert error.next_step.endswith("quorum.kubeadm.upgrade -i hosts.yml -e kube_version=1.37.3")
+    assert error.next_step.endswith("quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.37.3")
 
 
 def test_a_backup_has_the_version_of_its_manifest(tmp_path: Path) -> None:

@@ -12,6 +12,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import RunContext
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import diff_report
 from tests.unit import running_cluster
 from tests.unit.drift_world import Node
@@ -44,8 +45,9 @@ class Cluster:
         given |= {"cluster": layout, "plan": plan, "version": "1.36.3"}
         given |= {"api": {"cluster": {"nodes": list(self.nodes.values())}}, **options}
         action = diff_report.Step(*(MagicMock() for _argument in range(5)))
-        action._display = display = MagicMock()
-        variables = {"hostvars": hostvars, "ansible_play_hosts_all": list(facts), "ansible_inventory_sources": ["prod"]}
+        display = MagicMock()
+        action.messages = RunContext("-i prod", screen=display)
+        variables = {"hostvars": hostvars, "ansible_play_hosts_all": list(facts)}
         result = action.plan(given, variables)
         self.printed = "\n".join(call.args[0] for call in display.display.call_args_list)
         return result

@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_guard, with_uid
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import RunContext
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import drift_plan
 from tests.unit import running_cluster
 from tests.unit.drift_world import API, FLAGS, KUBELET, Node
@@ -58,7 +59,8 @@ def origins(node: Node, **inputs: Any) -> dict[str, str]:
 def plan(node: Node, operation: str, variables: Any = None, result: Any = None, **inputs: Any) -> str:
     """What drift_plan prints."""
     action = drift_plan.Step(*(MagicMock() for _argument in range(5)))
-    action._display = display = MagicMock()
+    display = MagicMock()
+    action.messages = RunContext(screen=display)
     edit = {"path": "/etc/default/kubelet", "added": ["--v=9"]}
     facts = {"desired": running_cluster.desired(**inputs), "kubernetes": {"kubelet_edits": [edit]}}
     own = {"__kube_preflight_node": {"node": facts}, "__drift": result or node.result(**inputs), **(variables or {})}

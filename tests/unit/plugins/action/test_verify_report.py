@@ -48,10 +48,10 @@ def run(
 ) -> tuple[dict[str, Any], str]:
     """Return the action's result and its output."""
     printed: list[str] = []
-    monkeypatch.setattr(subject, "Display", lambda: MagicMock(display=printed.append))
     task = MagicMock(args=given, async_val=0, check_mode=False, diff=False)
     templar = MagicMock()
     action = subject.Step(task, MagicMock(), MagicMock(), MagicMock(), templar, MagicMock())
+    monkeypatch.setattr(action, "_display", MagicMock(display=printed.append))
     values = {"ansible_play_hosts_all": play or list(hostvars), "hostvars": hostvars}
     return action.run(task_vars=values), "\n".join(printed)
 

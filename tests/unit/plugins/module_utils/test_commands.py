@@ -9,7 +9,7 @@ import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.utils.vars import load_extra_vars
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.commands import playbook_command
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 
 
 def extra_variables(command: str, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
@@ -27,26 +27,26 @@ def extra_variables(command: str, monkeypatch: pytest.MonkeyPatch) -> dict[str, 
 
 
 def test_a_command_is_complete() -> None:
-    found = playbook_command("replace_node", nodes="cp1")
+    found = str(Playbook("replace_node", nodes="cp1"))
     assert found == "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp1"
 
 
 def test_a_command_without_options() -> None:
-    assert playbook_command("site") == "ansible-playbook quorum.kubeadm.site -i INVENTORY"
+    assert str(Playbook("site")) == "ansible-playbook quorum.kubeadm.site -i INVENTORY"
 
 
 def test_lists_and_switches_are_written_as_the_playbooks_take_them() -> None:
-    found = playbook_command("add_nodes", nodes=["w4", "w5"], renew_all=True)
+    found = str(Playbook("add_nodes", nodes=["w4", "w5"], renew_all=True))
     assert found.endswith("-i INVENTORY -e nodes=w4,w5 -e renew_all=true")
 
 
 def test_a_limit_is_an_option_of_ansible() -> None:
-    found = playbook_command("site", limit=["cp1", "w 1"])
+    found = str(Playbook("site", limit=["cp1", "w 1"]))
     assert found == "ansible-playbook quorum.kubeadm.site -i INVENTORY --limit 'cp1,w 1'"
 
 
 def test_every_source_of_the_inventory_is_given() -> None:
-    found = playbook_command("site", inventory=["/srv/my hosts.yml", "more.yml"])
+    found = str(Playbook("site", inventory=["/srv/my hosts.yml", "more.yml"]))
     assert found == "ansible-playbook quorum.kubeadm.site -i '/srv/my hosts.yml' -i more.yml"
 
 
@@ -54,5 +54,5 @@ def test_every_source_of_the_inventory_is_given() -> None:
     "value", ["", "a b", "it's", 'say "it"', "a;b", "$HOME", "a=b", r"C:\new", "{{ x }}", "a#b", "*", "~/x"]
 )
 def test_a_value_arrives_as_it_is(value: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    command = playbook_command("restore_etcd", snapshot=value)
+    command = str(Playbook("restore_etcd", snapshot=value))
     assert extra_variables(command, monkeypatch) == {"snapshot": value}

@@ -20,14 +20,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settin
 )
 from tests.unit.running_cluster import INPUTS, settings
 
-ROLLING = "Apply it: ansible-playbook quorum.kubeadm.rolling_restart -i hosts.yml"
+ROLLING = "Apply it: ansible-playbook quorum.kubeadm.rolling_restart -i INVENTORY"
 BACK = "Set it back"
 AUDIT = INPUTS["audit"]
 MOVE_ENDPOINT = "quorum.kubeadm.change_endpoint"
 
 
 def find(given: ControlPlaneSettings, playbook: str = subject.SITE) -> list[Finding]:
-    return list(subject.find_differences("cp1", given, playbook, ["hosts.yml"]))
+    return list(subject.find_differences("cp1", given, playbook))
 
 
 def runs(provider: str, stored: dict[str, str]) -> Callable[[dict[str, Any]], None]:
@@ -136,7 +136,7 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         {"cert_sans": [*INPUTS["cert_sans"], "k8s.example.com", "10.0.0.9"]},
         WARNING,
         "the API server's certificate is not valid for 10.0.0.9, k8s.example.com",
-        "ansible-playbook quorum.kubeadm.renew_certificates -i hosts.yml",
+        "ansible-playbook quorum.kubeadm.renew_certificates -i INVENTORY",
     ),
     "kube_control_plane_api_server_args": (
         {"api_server_args": {"event-ttl": "24h"}},
@@ -337,7 +337,7 @@ def test_from_flannel_to_cilium_there_is_a_way_that_only_one_playbook_goes() -> 
     given = settings(pod_network=["cilium", "vxlan"])
     (finding,) = find(given)
     assert (finding.level, finding.found) == (FATAL, "kube_cni is cilium, but the running cluster has flannel")
-    assert "Apply it: ansible-playbook quorum.kubeadm.migrate_cni -i hosts.yml" in finding.next_step
+    assert "Apply it: ansible-playbook quorum.kubeadm.migrate_cni -i INVENTORY" in finding.next_step
     assert find(given, subject.MIGRATE) == []
 
 

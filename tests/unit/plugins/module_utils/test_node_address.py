@@ -57,7 +57,7 @@ def test_a_worker_that_has_lost_its_address_is_refused(inventory: bool) -> None:
     (finding,) = moved("w1", inventory=inventory).ask().fatal
     assert (finding.host, finding.check) == ("w1", "address-changed")
     assert "10.0.0.41, which the machine no longer has" in finding.found
-    assert finding.next_step.endswith("quorum.kubeadm.move_node -i hosts.yml -e nodes=w1")
+    assert finding.next_step.endswith("quorum.kubeadm.move_node -i INVENTORY -e nodes=w1")
     assert ("set kube_node_ip to it" in finding.next_step) != inventory
 
 

@@ -29,7 +29,7 @@ OTHERS = {"kube_pod_cidr": "10.244.0.0/16", "cp1": "10.0.0.21", "lb1": "lb1.exam
 
 
 def request(until: str = "", **changed: Any) -> MigrationRequest:
-    return MigrationRequest(parse_pod_network({**MOVED, **changed}), PLANES, WORKERS, OTHERS, until, ("hosts.yml",))
+    return MigrationRequest(parse_pod_network({**MOVED, **changed}), PLANES, WORKERS, OTHERS, until)
 
 
 BACK = request(kube_cni="flannel")
@@ -154,7 +154,7 @@ def test_afterwards_there_is_none(killed: int) -> None:
     cluster.run(request(), killed)
     (finding,) = plan_migration(BACK, cluster.running()).findings
     assert (finding.level, "rollback to flannel is no longer possible" in finding.found) == (FATAL, True)
-    assert "quorum.kubeadm.migrate_cni -i hosts.yml" in finding.next_step
+    assert "quorum.kubeadm.migrate_cni -i INVENTORY" in finding.next_step
 
 
 @pytest.mark.parametrize("empty", [("w1",), (*PLANES, *WORKERS)])

@@ -125,7 +125,7 @@ def test_fault_30_site_never_upgrades_and_says_how() -> None:
     assert "kube_version is 1.36.3, but the cluster runs 1.35.4, and site never upgrades" in finding.found
     assert finding.next_step == (
         "To stay on 1.35.4, set kube_version: 1.35.4 in the inventory. "
-        "To upgrade: ansible-playbook quorum.kubeadm.upgrade -i hosts.yml -e kube_version=1.36.3"
+        "To upgrade: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.36.3"
     )
 
 

@@ -82,7 +82,7 @@ def test_a_node_needs_an_address_of_each_family() -> None:
     world = blank().in_both()
     world.hosts["w1"]["kube_node_ip"] = "10.0.0.41"
     finding = world.only_finding("family")
-    assert (finding.host, finding.next_step) == ("w1", "Set kube_node_ip to 10.0.0.41,fd00::41")
+    assert (finding.host, finding.next_step) == ("w1", "Set kube_node_ip to 10.0.0.41,fd00::41 for w1")
     world.hosts["w1"]["kube_node_ip"] = "10.0.0.41,fd00::41"
     # Load balancers and etcd use only the primary address family.
     world.hosts["lb1"]["kube_node_ip"] = "10.0.0.11"

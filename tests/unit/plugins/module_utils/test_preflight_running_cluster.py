@@ -43,7 +43,7 @@ def test_another_network_is_refused() -> None:
 def test_a_changed_flag_does_not_stop_the_run() -> None:
     found = compared(existing(), api_server_args={"v": 2}).findings("running-cluster")
     assert {one.level for one in found} == {"warning"}
-    assert "ansible-playbook quorum.kubeadm.rolling_restart -i hosts.yml" in found[0].next_step
+    assert "ansible-playbook quorum.kubeadm.rolling_restart -i INVENTORY" in found[0].next_step
 
 
 def test_a_new_cluster_takes_any_settings() -> None:
@@ -85,7 +85,7 @@ def test_a_renamed_machine_is_still_its_node(old: str, new: str) -> None:
         f"this machine is the node {old}, according to its kubelet certificate",
     )
     assert f"Call it {old}" in finding.next_step
-    assert f"quorum.kubeadm.remove_node -i hosts.yml -e nodes={old}" in finding.next_step
+    assert f"quorum.kubeadm.remove_node -i INVENTORY -e nodes={old}" in finding.next_step
 
 
 def test_a_machine_of_another_cluster_is_only_that() -> None:

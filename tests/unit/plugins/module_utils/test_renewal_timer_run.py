@@ -123,7 +123,7 @@ def test_result_and_changes(days: float, more: dict[str, Any], result: str, done
         assert host.fake.changes == []
         assert host.facts() == before
     if result == "failed":
-        assert MANUAL_COMMAND in report.reason, "an error names the way that always works"
+        assert str(MANUAL_COMMAND) in report.reason, "an error names the way that always works"
 
 
 def test_second_run_has_nothing_to_do() -> None:

@@ -251,7 +251,7 @@ def test_limit_to_a_blank_control_plane_never_begins_a_cluster() -> None:
     world.only("cp1")
     text = refusal(world)
     assert "excludes it" in text
-    assert "Run site without --limit" in text
+    assert "quorum.kubeadm.site -i INVENTORY without --limit" in text
 
 
 def test_hosts_outside_of_the_limit_are_not_unreachable() -> None:

@@ -28,7 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order impor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 from tests.unit.upgrade_world import PLANES, UpgradeCase, etcd, findings_of, plane, planned
 
-UPGRADE_CONTAINERD = "ansible-playbook quorum.kubeadm.upgrade_containerd -i hosts.yml"
+UPGRADE_CONTAINERD = "ansible-playbook quorum.kubeadm.upgrade_containerd -i INVENTORY"
 
 
 def test_each_release_can_be_upgraded_to_the_next_with_its_own_components() -> None:
@@ -43,7 +43,7 @@ def test_each_release_can_be_upgraded_to_the_next_with_its_own_components() -> N
     [
         (
             "1.33.4",
-            "Install etcd 3.5.32 first: ansible-playbook quorum.kubeadm.upgrade -i hosts.yml -e kube_version=1.33.4, "
+            "Install etcd 3.5.32 first: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.33.4, "
             "then run the same playbook again",
         ),
         ("1.34.1", "Set kube_control_plane_etcd_image_tag: 3.5.32 -> 3.6.5, one upgrade each"),
@@ -52,7 +52,7 @@ def test_each_release_can_be_upgraded_to_the_next_with_its_own_components() -> N
 def test_kubeadms_etcd_needs_a_patch_before_the_next_minor_version(kube: str, step: str) -> None:
     nodes = tuple(plane(name, kube, "3.5.21") for name in PLANES)
     members = etcd(PLANES, leader="cp1", version="3.5.21")
-    found = findings_of(UpgradeCase(nodes, UpgradeTarget.of("1.34.4", False), members, inventory=("hosts.yml",)))
+    found = findings_of(UpgradeCase(nodes, UpgradeTarget.of("1.34.4", False), members))
     assert {(one.check, one.next_step) for one in found} == {("etcd-version", step)}
 
 
@@ -122,7 +122,7 @@ def findings(running: str, operation: NodeOperation, installed: str | None, *los
     """The containerd findings of the plan for one worker."""
     node = {"kubernetes": {"containerd_version": installed}, "upgrade": {"containerd_lost_settings": list(lost)}}
     cluster = {"nodes": [{"name": "w1", "kubelet_version": running, "ready": True}]}
-    given = Inspection({"w1": ["worker"]}, {"w1": {"node": node}}, {"cluster": cluster}, inventory=("hosts.yml",))
+    given = Inspection({"w1": ["worker"]}, {"w1": {"node": node}}, {"cluster": cluster})
     return [finding for finding in planned(given, operation).findings if finding.check == containerd.CHECK]
 
 

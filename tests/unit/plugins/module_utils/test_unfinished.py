@@ -40,7 +40,7 @@ def refusal(playbook: str, *names: str, targets: tuple[str, ...] = ()) -> str:
     """These operations are unfinished on cp2."""
     nodes = {"cp1": {}, "cp2": {"kubernetes": {"unfinished": dict.fromkeys(names, "")}}, "down": None}
     try:
-        require_permitted(playbook, find_unfinished(nodes), targets, ["prod"])
+        require_permitted(playbook, find_unfinished(nodes), targets)
     except RefusedError as exc:
         return str(exc)
     return ""
@@ -105,7 +105,7 @@ def test_an_operation_refuses_only_the_playbooks_that_conflict(name: str, refuse
 
 def test_a_refusal_names_the_record_the_command_and_the_way_out() -> None:
     text = refusal("upgrade", "move")
-    for words in (f"{LIB}/move.json on cp2", "quorum.kubeadm.move_node -i prod -e nodes=cp2", "you can delete it"):
+    for words in (f"{LIB}/move.json on cp2", "quorum.kubeadm.move_node -i INVENTORY -e nodes=cp2", "you can delete it"):
         assert words in text
 
 

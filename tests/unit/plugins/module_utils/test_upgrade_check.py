@@ -54,7 +54,6 @@ def case(*nodes: NodeToUpgrade, target: UpgradeTarget = TARGET, **more: Any) -> 
         target=target,
         etcd=etcd(PLANES, leader="cp1"),
         balancers=(balancer("lb1", UP), balancer("lb2", UP)),
-        inventory=("hosts.yml",),
     )
     return replace(made, **more)
 
@@ -91,8 +90,8 @@ def test_fault_30_a_minor_version_that_is_skipped_is_refused_with_the_path() -> 
     assert found.found == "the API server: 1.34.4 to 1.36.3 skips 1 minor version(s)"
     assert found.next_step == (
         f"Upgrade {NEWEST_1_35} -> 1.36.3: "
-        f"ansible-playbook quorum.kubeadm.upgrade -i hosts.yml -e kube_version={NEWEST_1_35}, then "
-        "ansible-playbook quorum.kubeadm.upgrade -i hosts.yml -e kube_version=1.36.3"
+        f"ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version={NEWEST_1_35}, then "
+        "ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.36.3"
     )
 
 

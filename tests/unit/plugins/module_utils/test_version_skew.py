@@ -105,26 +105,26 @@ def test_a_pre_release_is_older_than_its_release_and_has_a_warning() -> None:
     assert skew.upgrade(parse_version("1.37.3"), preview).allowed
     assert skew.upgrade(preview, final).allowed
     assert "cannot be downgraded" in skew.upgrade(final, preview).reason
-    assert skew.site(preview, final, ()).path[0].endswith(skew.upgrade_command("1.38.0", ()))
+    assert skew.site(preview, final).path[0].endswith(str(skew.upgrade_command("1.38.0")))
     (warning,) = skew.preview(preview)
     assert (warning.level, skew.preview(final)) == ("warning", [])
 
 
 def test_site_says_how_to_stay_and_how_to_upgrade() -> None:
-    verdict = skew.site(parse_version("1.35.4"), parse_version("1.36.3"), ("hosts.yml",))
+    verdict = skew.site(parse_version("1.35.4"), parse_version("1.36.3"))
     assert verdict.path == (
         "To stay on 1.35.4, set kube_version: 1.35.4 in the inventory. "
-        "To upgrade: ansible-playbook quorum.kubeadm.upgrade -i hosts.yml -e kube_version=1.36.3",
+        "To upgrade: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.36.3",
     )
     assert (
-        skew.upgrade_command("1.36.3", ())
+        str(skew.upgrade_command("1.36.3"))
         == "ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.36.3"
     )
 
 
 @given(VERSIONS, VERSIONS)
 def test_site_takes_the_running_version_and_nothing_else(running: Version, wanted: Version) -> None:
-    verdict = skew.site(running, wanted, "")
+    verdict = skew.site(running, wanted)
     assert verdict.allowed == (running == wanted)
     assert bool(verdict.path) == (not verdict.allowed)
 
