@@ -78,4 +78,5 @@ class PasteableAction(ActionBase):
     def __init_subclass__(cls, **options: Any) -> None:
         """Ansible has no hook that follows `run`, and each subclass adds to the result after its base has returned."""
         super().__init_subclass__(**options)
-        setattr(cls, "run", _completing(cls.run))  # noqa: B010 - mypy refuses an assignment to a method
+        if "run" in vars(cls):
+            setattr(cls, "run", _completing(cls.run))  # noqa: B010 - mypy refuses an assignment to a method
