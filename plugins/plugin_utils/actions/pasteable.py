@@ -44,7 +44,7 @@ class RunContext:
                 return str(value).replace(ANY_INVENTORY, self.inventory).replace(OWN_NAME, self.host)
         # Ansible's own containers are left alone, because reading them would render their templates.
         elif type(value) is dict:
-            return {key: entry if key == "diff" else self.complete(entry) for key, entry in value.items()}
+            return {key: self.complete(entry) for key, entry in value.items()}
         elif type(value) in (list, tuple):
             return type(value)(map(self.complete, value))
         return value
@@ -63,8 +63,9 @@ def _completing(run: Run) -> Run:
     @wraps(run)
     def completing_run(self: PasteableAction, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
         self.messages = RunContext.of(task_vars or {}, self._display)
-        result: dict[str, Any] = self.messages.complete(run(self, tmp, task_vars))
-        return result
+        result = run(self, tmp, task_vars)
+        # `diff` shows files as they are.
+        return {key: entry if key == "diff" else self.messages.complete(entry) for key, entry in result.items()}
 
     return completing_run
 

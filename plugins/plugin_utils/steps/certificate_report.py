@@ -91,7 +91,7 @@ class Step(PlanAction):
             self.messages.display(certificate_table.table(found, rows, now))
             self.messages.display(verify_table.table(shown, notes, verdict) if shown or notes else verdict)
         if options["output_file"]:
-            write_document(options["output_file"], document, "The certificate report")
+            write_document(options["output_file"], self.messages.complete(document), "The certificate report")
         # The report is printed above, so the result does not repeat it.
         result = {"counts": document["certificates"]["counts"], "msg": verdict}
         if not document["certificates"]["ok"]:

@@ -30,8 +30,8 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import names
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.report import DriftReport
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drift.results import DriftCollector
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import write_document
@@ -64,7 +64,7 @@ class Step(PlanAction):
             Finding.from_dict(one) for one in options["plan"]["findings"] if (one["check"], one["level"]) == INVALID
         ]
         if invalid:
-            return {"failed": True, "msg": failure_text(invalid)}
+            return OperationPlan(invalid).verdict()
         layout, hosts = options["cluster"], [str(name) for name in task_vars["ansible_play_hosts_all"]]
         collector = DriftCollector(layout, options["plan"], options["version"], task_vars["hostvars"], hosts)
         collector.collect(options)
@@ -73,7 +73,7 @@ class Step(PlanAction):
         notes = [f"hosts not read, because this run was limited: {names(outside)}"] if outside else []
         ignore = [pattern.strip() for pattern in options["ignore"] if pattern.strip()]
         report = DriftReport(list(dict.fromkeys(collector.found)), collector.unchecked, ignore, notes)
-        document = report.document()
+        document = self.messages.complete(report.document())
         self.messages.display(one_line(document) if options["output"] == "json" else report.text())
         if options["output_file"]:
             write_document(options["output_file"], document, "The result of diff")

@@ -139,14 +139,14 @@ class Step(StepAction):
         for alias, name in options.deprecated(given):
             deprecate(f"The playbook option `{alias}`", name)
         for text in options.warnings(given):
-            Display().warning(text)
+            self.messages.warning(text)
         check_values(playbook, given, len(hosts))
         options.check_conflicts()
         inventory_names = {*variables["groups"], *variables["groups"]["all"]}
         unknown = UnknownOptions(playbook, extra, {*all_options(), *VARIABLES}, inventory_names)
         with_value = [name for name, values in given.items() if any(map(json.loads, values))]
         for text in (*unknown.check(with_value), *check_cluster_wide(playbook, variables)):
-            Display().warning(text)
+            self.messages.warning(text)
         if limit := variables.get("ansible_limit"):
             selection.check_limit(playbook, str(limit), hosts, variables["groups"], by_name(playbook, given))
         return {"playbook": playbook, "passed": options.passed()}
