@@ -16,7 +16,7 @@ OWN_PACE = {
     "module_utils/etcd/maintenance.py:_run_step": "a successful call is confirmed at once, even after the deadline",
     "module_utils/etcd/member_join.py:promote": "a successful call is confirmed at once, even after the deadline",
     "module_utils/kube/client.py:raw": "it never starts a pause that would end after its timeout",
-    "module_utils/kube/eviction.py:run": "each pod has a deadline of its own, and progress resets the pause",
+    "module_utils/kube/eviction.py:run": "each pod has a separate deadline, and progress resets the pause",
     "module_utils/kubeadm/eviction_guard_main.py:main": "it is the main loop of a daemon",
 }
 

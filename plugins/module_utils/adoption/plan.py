@@ -14,6 +14,7 @@ from ..common.findings import Finding, fatal
 from ..common.input_types import as_dict, as_list
 from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, RemoveHost, Shell
 from ..common.version import known_version
+from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
 from ..site.scope import BALANCERS, PLANES, WORKERS
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Survey
@@ -246,24 +247,20 @@ def inventory_of(request: AdoptionRequest, addresses: Mapping[str, str]) -> dict
     return {"all": {"vars": dict(request.seed.cluster_variables), "children": children}}
 
 
-def run_groups(request: AdoptionRequest, plan: AdoptionPlan, *, check_mode: bool) -> list[dict[str, Any]]:
-    """The groups of each node, in the order in which the plays take them. Check mode stops after preflight."""
-    members: dict[str, Sequence[str]] = {}
-    if plan.action != NOTHING and not plan.missing:
-        members["locked"] = list(request.nodes)
-        members["checked"] = list(request.nodes) if plan.action == ADOPT else []
-    if plan.action == ADOPT and not check_mode:
-        members |= {"nodes": list(request.nodes), "pending": plan.pending, "seed": request.control_planes[:1]}
-    if plan.action == ROLLBACK and not check_mode:
-        planes = [name for name in request.control_planes if name in plan.pending]
-        members |= {"rollback": plan.pending, "rollback_seed": planes[:1]}
-    return [
-        {
-            "name": name,
-            "groups": [
-                PLANES if survey.is_control_plane else WORKERS,
-                *(f"kube_adopt_{group}" for group, names in members.items() if name in names),
-            ],
-        }
-        for name, survey in request.nodes.items()
-    ]
+def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence[str] = ()) -> OperationPlan:
+    """Check mode stops after preflight. The inventory may lack the groups of the roles, so the plan has them too."""
+    nodes, planes = list(request.nodes), request.control_planes
+    is_described = plan.action != NOTHING and not plan.missing
+    groups: dict[str, Sequence[str]] = {
+        WORKERS: [name for name in nodes if name not in planes],
+        PLANES: planes,
+        "kube_adopt_locked": nodes if is_described else [],
+        "kube_adopt_checked": nodes if is_described and plan.action == ADOPT else [],
+    }
+    check_mode_groups = list(groups)
+    if plan.action == ADOPT:
+        groups |= {"kube_adopt_nodes": nodes, "kube_adopt_pending": plan.pending, "kube_adopt_seed": planes[:1]}
+    if plan.action == ROLLBACK:
+        pending_planes = [name for name in planes if name in plan.pending]
+        groups |= {"kube_adopt_rollback": plan.pending, "kube_adopt_rollback_seed": pending_planes[:1]}
+    return OperationPlan(plan.refusals, lines, groups, check_mode_groups=check_mode_groups)

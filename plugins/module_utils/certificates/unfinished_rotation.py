@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What other operations tell the user about CA rotation. Pure."""
+"""The messages of other operations about CA rotation. Pure."""
 
 from __future__ import annotations
 

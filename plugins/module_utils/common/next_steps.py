@@ -242,7 +242,7 @@ class NextStep(str):
 
     @property
     def action_entries(self) -> dict[str, Any]:
-        """What a result has in addition to the text."""
+        """The entries that a result has in addition to the text."""
         alternatives = [[action.as_dict() for action in actions] for actions in self.alternatives]
         return {KEY: alternatives} if alternatives else {}
 

@@ -9,9 +9,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.findings import FATAL, WARNING, Finding
 from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.report_rows import Row
 from ..errors import InputError
+from ..operation.plan import OperationPlan
 from .catalog import CONTROL_PLANE, DRILLS, LOAD_BALANCER, MAX_SECONDS, MIN_SECONDS, NODE, Drill
 from .checks import DrillFacts, check_cluster
 from .expected import ExpectedGap, FailoverSettings, expected_gap
@@ -22,6 +24,7 @@ GRACE_SECONDS = 10
 LOCALHOST = "localhost"
 # Requests of each type per second. At a lower rate, the pause between requests would look like an outage.
 RATE, MIN_RATE = 10, 3
+LEVELS = {"fail": FATAL, "warn": WARNING}
 
 
 @dataclass(frozen=True)
@@ -206,3 +209,24 @@ def confirm_command(request: DrillRequest, plan: DrillPlan) -> Playbook:
     if request.rate != RATE:
         options["drill_rate"] = request.rate
     return Playbook("drill", **options)
+
+
+def _finding_text(row: Row, host: str) -> str:
+    topic = row.check if row.subject in (host, "cluster") else f"{row.check} ({row.subject})"
+    return f"{topic}: {row.found.removeprefix(f'{topic}: ')}"
+
+
+def operation_plan(request: DrillRequest, plan: DrillPlan) -> OperationPlan:
+    """The checks that did not pass are the findings. The others are printed below the plan."""
+    findings, passed = [], []
+    for row in plan.rows:
+        text = _finding_text(row, plan.host)
+        if row.status in LEVELS:
+            host = plan.host if row.subject == plan.host else ""
+            findings.append(Finding(host, row.check, LEVELS[row.status], text, row.next_step))
+        else:
+            passed.append(f"  passed     {text}")
+    lines = [*plan_text(plan), *passed]
+    if not plan.refusals:
+        lines.append(f"drill: possible. {confirm_command(request, plan)}")
+    return OperationPlan(findings, lines, {"kube_drill": [plan.host]}, values=plan.as_dict())

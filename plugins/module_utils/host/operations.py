@@ -77,7 +77,7 @@ class Operation:
     config_map: str = ""
     # Further files of the operation, which reset removes.
     other_paths: tuple[str, ...] = ()
-    # What makes it safe to delete a record that cannot be resumed.
+    # The condition under which it is safe to delete a record that cannot be resumed.
     stale_if: str = ""
 
     def allows(self, playbook: str) -> bool:

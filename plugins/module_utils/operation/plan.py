@@ -29,7 +29,7 @@ class OperationPlan:
     lines: Sequence[str | PlanTable] = ()
     # The hosts of each later play, in the order in which the play runs on them.
     groups: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    # What each host gets as __inputs.
+    # The value of __inputs for each host.
     inputs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     # Values for the whole run, which the playbook reads from the result's `plan`.
     values: Mapping[str, Any] = field(default_factory=dict)

@@ -112,7 +112,7 @@ class LoadBalancer:
 
 @dataclass(frozen=True)
 class WorkloadStatus:
-    """What stands in the way of a drain."""
+    """The workloads that can block a drain."""
 
     # The rows of kube_drain's dry run: the pods that cannot be evicted now.
     blocked_pods: Sequence[Mapping[str, str]] = ()

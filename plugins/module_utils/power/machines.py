@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What reboot, shutdown and startup know about a machine beyond the snapshot, and their shared checks. Pure."""
+"""The machine facts that reboot, shutdown and startup add to the snapshot, and their shared checks. Pure."""
 
 from __future__ import annotations
 

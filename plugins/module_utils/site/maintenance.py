@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from .layout import ClusterLayout
 
-# What an operation can stop. A part that the machine does not run is ignored, and MACHINE stands for all of them.
+# The parts that an operation can stop. One that the machine does not run is ignored. MACHINE stands for all of them.
 PODS, KUBELET, API_SERVER, ETCD, MACHINE = "pods", "kubelet", "api_server", "etcd", "machine"
 PARTS = (PODS, KUBELET, API_SERVER, ETCD, MACHINE)
 
@@ -43,7 +43,7 @@ class Maintenance:
     moves_leader: bool
     # The load balancers that can take over the VIP.
     vip_peers: Sequence[str]
-    # What must be healthy before the machine returns to service: MACHINE, KUBELET or nothing.
+    # The part that must be healthy before the machine returns to service: MACHINE, KUBELET or nothing.
     awaits: str
 
     @property

@@ -33,7 +33,7 @@ class NodeOperation(ABC):
     # The words of the printed plan: the operation, and the state of a node that it leaves alone.
     NOUN: ClassVar[str] = "upgrade"
     UNTOUCHED: ClassVar[str] = "done"
-    # What happens to a node whose Kubernetes version stays the same.
+    # The printed step for a node whose Kubernetes version stays the same.
     STEP: ClassVar[str] = RESTART
     CHANGES_VERSION: ClassVar[bool] = False
     RUNS_KUBEADM: ClassVar[bool] = True

@@ -63,7 +63,7 @@ class UpgradeTarget:
     version: str
     # The version of stacked etcd, or "" for an external etcd.
     etcd: str = ""
-    # What happens to a node whose version stays the same.
+    # The printed step for a node whose version stays the same.
     restart_step: str = RESTART
 
     @classmethod

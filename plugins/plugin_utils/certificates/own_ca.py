@@ -331,7 +331,7 @@ def _usage_problem(certificate: x509.Certificate, needed: Sequence[x509.ObjectId
 
 
 def _encoding_problem(certificate: x509.Certificate, depth: int) -> tuple[str, str] | None:
-    """What Go cannot parse or verify. The root above an intermediate CA is never installed, so it may have these."""
+    """Features that Go rejects. The root above an intermediate CA is never installed, so it may have these."""
     is_root = _is_root(certificate)
     if depth and is_root:
         return None

@@ -120,7 +120,7 @@ def _balancer(name: str, result: Result) -> LoadBalancer:
 
 
 def host_results(task_vars: Mapping[str, Any], names: Sequence[str], register: str) -> dict[str, Result]:
-    """What each of these hosts has registered under this name."""
+    """The result that each of these hosts has registered under this name."""
     return {name: plain(result_of(untemplated(task_vars["hostvars"], name), [register])) for name in names}
 
 

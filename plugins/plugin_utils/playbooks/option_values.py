@@ -59,7 +59,7 @@ def normalized(spelling: str, option: Mapping[str, Any], value: Any) -> Any:
 def running_playbook(variables: Mapping[str, Any]) -> str:
     """Return the playbook that the user has started, or "". The task that validates its options has registered it."""
     if PLAYBOOK_OPTIONS not in variables and "hostvars" in variables:
-        # A play's `hosts` and `serial` have no host of their own.
+        # A play's `hosts` and `serial` are not evaluated for a particular host.
         for host in variables.get("ansible_play_hosts_all", ())[:1]:
             variables = untemplated(variables["hostvars"], host)
     return str(variables.get(PLAYBOOK_OPTIONS, {}).get("playbook", ""))

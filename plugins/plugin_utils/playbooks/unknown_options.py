@@ -19,7 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
 
-# What users call a selector when they guess its name, alone or after a prefix such as `reboot_`.
+# The names that users guess for a selector, alone or after a prefix such as `reboot_`.
 SELECTOR_WORDS = (
     "node",
     "nodes",

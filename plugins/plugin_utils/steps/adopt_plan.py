@@ -22,7 +22,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ansible import constants
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import report
@@ -33,18 +32,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.plan impor
     AdoptionRequest,
     derived_variables,
     inventory_of,
+    operation_plan,
     plan_adoption,
-    run_groups,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.survey import parse_survey
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ADOPTION_SURVEY
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.adoption import inventory_file
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 SPEC: dict[str, Any] = {
@@ -95,8 +93,10 @@ def report_lines(request: AdoptionRequest, plan: AdoptionPlan, text: str, source
     return [line for part in parts for line in (*part, "")][:-1]
 
 
-class Step(PlanAction):
+class Step(OperationStep):
     SPEC = SPEC
+    # The playbook runs this step twice, and then the preflight of site.
+    REPORTS_NO_FINDINGS = False
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         request = read_request(task_vars, options["hosts"], rollback=options["rollback"])
@@ -105,12 +105,9 @@ class Step(PlanAction):
         known = {name: given_values(task_vars["hostvars"][name], ["ansible_host"]) for name in request.nodes}
         addresses = {name: one["ansible_host"] for name, one in known.items() if one.get("ansible_host")}
         text, path = inventory_file.render(inventory_of(request, addresses)), inventory_file.location(sources)
-        if not options["reloaded"]:
-            self.messages.display("\n".join(report_lines(request, plan, text, sources)), color=constants.COLOR_OK)
-        if plan.refusals:
-            return OperationPlan(plan.refusals).verdict()
-        result = {"action": plan.action, "members": run_groups(request, plan, check_mode=self._task.check_mode)}
-        if not plan.missing or self._task.check_mode:
+        lines = [] if options["reloaded"] else report_lines(request, plan, text, sources)
+        result = {**self.present(operation_plan(request, plan, lines), task_vars), "action": plan.action}
+        if plan.refusals or not plan.missing or self._task.check_mode:
             return result
         if not options["reloaded"]:
             return {**result, "changed": inventory_file.write(path, text, plan.missing)}

@@ -32,6 +32,7 @@ Options:
     closed_gates: `addon_gate#module:closed`.
 
 Results:
+    findings: The checks that did not pass.
     members: The loop of tasks/schedule.yml. Empty in check mode.
     plan: The drill, its target machine, its duration, the expected outage, and all checks.
     peers: The control planes other than the target machine.
@@ -46,9 +47,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ansible import constants
-
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import (
     CONTROL_PLANE,
     LOAD_BALANCER,
@@ -56,20 +55,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog impo
     WORKER,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import (
-    DrillPlan,
     DrillRequest,
     check_service,
     confirm_command,
+    operation_plan,
     parse_drill,
     parse_rate,
     plan_drill,
-    plan_text,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drills.facts import collect
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.table import table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
 NAMES: dict[str, Any] = {"type": "list", "elements": "str", "default": []}
 RESULT: dict[str, Any] = {"type": "dict", "default": {}}
@@ -98,7 +94,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(PlanAction):
+class Step(OperationStep):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
@@ -115,17 +111,9 @@ class Step(PlanAction):
         request = replace(DrillRequest(drill, *chosen), rate=rate, service=options["service"])
         facts, settings = collect(options, variables["hostvars"])
         plan = plan_drill(request, hosts, facts, settings, options["via"])
-        self._show(plan, confirm_command(request, plan))
-        if plan.refusals:
-            raise RefusedError(
-                "It is not safe to run this drill now; nothing was stopped",
-                where=plan.host,
-                found="; ".join(f"{row.check}: {row.found}" for row in plan.refusals),
-                next_step=NextStep(
-                    "Fix the failed checks in the table above, then ", Rerun().saying("run the same command again")
-                ),
-            )
-        if not self._task.check_mode and not request.confirmation:
+        result = self.present(operation_plan(request, plan), variables)
+        # A refused plan has no members, and neither has one in check mode.
+        if result["members"] and not request.confirmation:
             raise RefusedError(
                 "A drill must be confirmed with the cluster's name; nothing was stopped",
                 where="confirm",
@@ -134,14 +122,7 @@ class Step(PlanAction):
             )
         balancers = options["balancers"] if drill.role == LOAD_BALANCER else []
         return {
-            "plan": plan.as_dict(),
-            "members": members_of({"kube_drill": [] if self._task.check_mode else [plan.host]}),
+            **result,
             "peers": [name for name in options["control_planes"] if name != plan.host],
             "standby_balancers": [name for name in balancers if name != plan.host],
         }
-
-    def _show(self, plan: DrillPlan, command: Playbook) -> None:
-        verdict = f"drill: REFUSED ({len(plan.refusals)} reasons)" if plan.refusals else f"drill: possible. {command}"
-        lines = [*plan_text(plan), "", table([row.result() for row in plan.rows], [], verdict)]
-        color = constants.COLOR_ERROR if plan.refusals else constants.COLOR_OK
-        self.messages.display("\n".join(lines), color=color)

@@ -74,8 +74,13 @@ def test_a_finished_adoption_does_nothing(states: tuple[str, str]) -> None:
 
 def test_check_mode_gets_no_group_that_changes_a_host() -> None:
     given = described(request(*nodes()))
-    members = subject.run_groups(given, subject.plan_adoption(given), check_mode=True)
-    assert members[0] == {"name": "w1", "groups": ["kube_node", "kube_adopt_locked", "kube_adopt_checked"]}
+    plan = subject.operation_plan(given, subject.plan_adoption(given))
+    checked = ["kube_adopt_locked", "kube_adopt_checked"]
+    assert [(member["name"], member["groups"]) for member in plan.members(check_mode=True)] == [
+        ("w1", ["kube_node", *checked]),
+        ("cp1", ["kube_control_plane", *checked]),
+    ]
+    assert [member["name"] for member in plan.members() if "kube_adopt_pending" in member["groups"]] == ["w1", "cp1"]
 
 
 def test_the_inventory_must_have_the_nodes_under_their_names() -> None:

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What taking a machine out of service involves, by role and topology."""
+"""The steps that take a machine out of service, by role and topology."""
 
 from __future__ import annotations
 
