@@ -41,7 +41,7 @@ def included(task: dict[str, Any], directory: Path, given: Variables) -> Iterato
             names = ["../tasks/site/prepare_{{ role }}.yml", "../tasks/software/load_images.yml"]
         elif variable := re.fullmatch(r"(\.\./|\.\./tasks/){{ (\w+)(?: \| default\('(.*)'\))? }}\.yml", target):
             # The name is just a variable. An expression in it may name several files.
-            value = given.get(variable[2], variable[3] or "")
+            value = str(given.get(variable[2], variable[3] or ""))
             stems = re.findall(r"'(\w+/\w+)'", value) if value.startswith("{{") else [value]
             names = [f"{variable[1]}{stem}.yml" for stem in stems]
         patterns = [any_text(os.path.normpath(directory / name)) for name in names]
