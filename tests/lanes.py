@@ -121,6 +121,7 @@ def fast() -> list[Part]:
     return [
         Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=40, env=WIDE),
         Part("unit", "pytest", unit, minutes=40, env=WIDE),
+        Part("unit", "model", pytest("tests/model", *NAME_A_HANG), minutes=20, env=WIDE),
         Part("consistency", "pytest", pytest("tests/consistency"), minutes=20, env=WIDE),
         *lint(),
         Part("docs", "mkdocs", ("mkdocs", "build", "--strict")),

@@ -41,6 +41,7 @@ from tests.faults import (
     lifecycle,
     losses,
     metrics_server,
+    model,
     move,
     networks,
     operations,
@@ -137,6 +138,11 @@ def damaged_snapshots(
     """Test damaged snapshots."""
     for row in snapshot_flips.rows(work):
         yield asdict(row)
+
+
+def modeled(_settings: lab_settings.Settings, _work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Search the model for dead ends."""
+    yield from map(asdict, model.rows(args.seed))
 
 
 def upgraded(part: Callable[[upgrades.UpgradeCampaign], Iterator[FaultCase]], *, compared: bool = True) -> Campaign:
@@ -293,6 +299,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "sources-broken": broken_sources,
     "etcd-truth": etcd_rows,
     "snapshot-flips": damaged_snapshots,
+    "model": modeled,
     "restore": in_parts(restore.MACHINES, restore.CPUS, lambda site, only: restore.RestoreCampaign(site, only).steps()),
     "retired-key": on_lab(
         recovery_paths.ROTATED, recovery_paths.CPUS, lambda site: recovery_paths.RetiredKeyCampaign(site).steps()
@@ -400,7 +407,7 @@ def main() -> int:
         help="run only these rows, where rows have numbers; the results of the others stay",
     )
     parser.add_argument(
-        "--seed", type=int, default=anywhere.SEED, help="anywhere-*: seed for the random points (default: %(default)s)"
+        "--seed", type=int, default=anywhere.SEED, help="anywhere-*, model: the random seed (default: %(default)s)"
     )
     parser.add_argument(
         "--keep",
@@ -425,7 +432,7 @@ def main() -> int:
     try:
         good = run(settings, names, args)
     finally:
-        if not args.keep:
+        if not args.keep and names != ["model"]:
             nodes.down(settings)
     return int(not good)
 

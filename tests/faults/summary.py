@@ -30,6 +30,7 @@ SUBJECTS = {
     "sources-broken": "Broken mirrors, checksums and repository keys",
     "etcd-truth": "Quorum checks against real etcd clusters with failed members",
     "snapshot-flips": "Detection of corrupt snapshots",
+    "model": "Random sequences of operations and faults, on a simulated cluster",
     "restore": "`restore_etcd` and `restore_cluster` under write load",
     "retired-key": "Restore of a snapshot from before a key rotation",
     "rollback": "Upgrade rollback with an external etcd",
@@ -74,7 +75,7 @@ SUBJECTS = {
     "ordinary": "Common host and inventory setups",
     "secrets": "Search for leaked keys and tokens after each playbook",
 }
-ETCD_ONLY = ("etcd-truth", "snapshot-flips")
+WITHOUT_KUBERNETES = ("etcd-truth", "snapshot-flips", "model")
 # Each row of these campaigns has its own Kubernetes version.
 MIXED_VERSIONS = ("addons", "operations", "untested-addons")
 PLANNED = re.compile(r"(\d+) of (\d+) planned points")
@@ -102,4 +103,4 @@ def result(section: Section) -> str:
 
 def render(details: str) -> str:
     """The page for these recorded results."""
-    return summarize(INTRO, SUBJECTS, details, result, (*ETCD_ONLY, *MIXED_VERSIONS))
+    return summarize(INTRO, SUBJECTS, details, result, (*WITHOUT_KUBERNETES, *MIXED_VERSIONS))

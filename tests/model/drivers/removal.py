@@ -1,0 +1,93 @@
+"""remove_node, replace_node and reset."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_plan import LeaveRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run import plan_from_sample, refused_error
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
+from tests.model import modules
+from tests.model.drivers import service, site
+from tests.model.drivers.verify import verify
+from tests.model.inventory import VIP_VARIABLE
+from tests.model.run import Run
+
+
+def _plan(run: Run, names: list[str], replacement: str) -> dict[str, Any]:
+    run.take_lock()
+    run.inspect(removal_scope(run.groups, names, replacement), leaving=names)
+    run.register(registers.BALANCER_STATE, run.balancer_states())
+    removal = run.step(
+        "removal_plan",
+        names=",".join(names),
+        replacement=replacement,
+        groups=run.layout.members,
+        vip=run.variables[VIP_VARIABLE],
+        vip_url=run.layout.vip_url,
+        cluster=run.cluster_info(),
+        confirm_even=run.option("remove_confirm_even", False),
+        confirm_no_tolerance=run.option("remove_confirm_no_tolerance", False),
+        replace_working=run.option("replace_anew", False),
+    )
+    run.schedule(removal["members"])
+    return removal
+
+
+def _remove_members(run: Run, plan: dict[str, Any]) -> None:
+    for member in plan["members"]:
+        sample = modules.etcd_sample(run.world, run.layout.etcd_hosts)
+        change = plan_from_sample(sample, LeaveRequest(member["member_id"], plan["confirmed"]))
+        if not change.allowed:
+            raise refused_error(change)
+        assert run.world.log
+        members = [other for other in run.world.log.members if other.id != member["member_id"]]
+        run.world.set_members(members, f"remove the etcd member {member['name']}")
+
+
+def _remove(run: Run, removal: dict[str, Any], turn: str) -> None:
+    """phases/removal.yml."""
+    plan, schedule, prefix = removal["plan"], removal["schedule"], f"kube_removal_{turn}"
+    run.derive_layout(schedule["names"])
+    for name in run.hosts(f"{prefix}_drain"):
+        service.leave(run, name, ["pods", "api_server"], balancers=schedule["balancers_to_drain"][name])
+    if run.play(f"{prefix}_through"):
+        _remove_members(run, plan)
+    for machine in run.play(f"{prefix}_balancer"):
+        machine.balancer = None
+        machine.changed("stop HAProxy")
+    for machine in run.play(f"{prefix}_rewrite"):
+        site.configure_balancer(run, machine, plan["ca_pem"], removal["second_endpoint"])
+    for machine in run.play(f"{prefix}_reset"):
+        machine.reset()
+    for node in plan["forget"] if run.play(f"{prefix}_through") else ():
+        run.world.delete_node(node["name"])
+
+
+def remove_node(run: Run) -> None:
+    _remove(run, _plan(run, run.option("nodes").split(","), ""), "first")
+    verify(run, run.scheduled.get("kube_removal_report", []))
+
+
+def replace_node(run: Run) -> None:
+    """The model has no spare control plane, so a machine is always replaced in place."""
+    name = run.option("nodes")
+    removal = _plan(run, [name], name)
+    first, early = removal["schedule"]["removed_before_join"], removal["schedule"]["removed_before_prepare"]
+    if hosts := run.hosts("kube_replace_check"):
+        site.plan(run, hosts, [name], removed_first=first, replaced=early)
+    _remove(run, removal, "first")
+    run.derive_layout()
+    site.prepare(run, run.hosts("kube_replace_hosts"), [name], removed_first=first)
+    _remove(run, removal, "middle")
+    run.derive_layout()
+    site.apply(run)
+    verify(run, run.scheduled.get("kube_removal_report", []))
+
+
+def reset(run: Run) -> None:
+    """Without its checks: the model's operator resets a machine only after all of etcd's data is lost."""
+    run.take_lock()
+    for name in run.option("nodes").split(","):
+        run.machine(name).reset()

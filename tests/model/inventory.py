@@ -1,0 +1,67 @@
+"""The inventory: its groups, and the variables that the model varies."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cache
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from tests.unit import preflight_world, running_cluster
+
+# The machines of the lab. w2 starts as a spare.
+ADDRESSES = preflight_world.ADDRESSES
+VIP, OTHER_VIP = preflight_world.VIP, "10.0.0.101"
+OLD_VERSION, NEW_VERSION = "1.36.3", "1.37.3"
+CILIUM_POOL = "10.245.0.0/16"
+# An API server with this flag exits.
+UNKNOWN_FLAG = "no-such-flag"
+
+VERSION, VIP_VARIABLE, CNI = "kube_version", "kube_vip", "kube_cni"
+API_FLAGS, ENCRYPTION = "kube_control_plane_api_server_args", "kube_control_plane_encryption_at_rest"
+DEFAULTS: Mapping[str, Any] = {VIP_VARIABLE: VIP, CNI: "flannel", API_FLAGS: {}, ENCRYPTION: True}
+GROUP_OF = {"cp": "kube_control_plane", "w": "kube_node", "lb": "kube_lb"}
+
+
+def group_of(host: str) -> str:
+    return GROUP_OF[host.rstrip("0123456789")]
+
+
+@dataclass(frozen=True)
+class Inventory:
+    hosts: tuple[str, ...] = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1")
+    variables: Mapping[str, Any] = field(default_factory=lambda: DEFAULTS)
+
+    @property
+    def groups(self) -> dict[str, list[str]]:
+        return {group: [host for host in self.hosts if group_of(host) == group] for group in GROUP_OF.values()}
+
+    def __hash__(self) -> int:
+        return hash((self.hosts, json.dumps(self.variables, sort_keys=True)))
+
+
+def desired_settings(host: str, variables: Mapping[str, Any]) -> dict[str, Any]:
+    """What the kube_control_plane role derives from the variables, in the form of node_info's `desired`."""
+    return _desired_settings(host, json.dumps({name: variables[name] for name in (*DEFAULTS, VERSION)}))
+
+
+@cache
+def _desired_settings(host: str, text: str) -> dict[str, Any]:
+    variables = json.loads(text)
+    vip = variables[VIP_VARIABLE]
+    desired = running_cluster.desired(
+        ADDRESSES[host],
+        version=variables[VERSION],
+        vip=vip,
+        cert_sans=[vip, "localhost", "127.0.0.1"],
+        etcd_image_tag=f"{component(variables[VERSION], 'etcd')}-0",
+        api_server_args=variables[API_FLAGS],
+        encryption_at_rest=variables[ENCRYPTION],
+        join_endpoint=f"{vip}:6443",
+        pod_network=[variables[CNI], "vxlan"],
+        pod_pool=CILIUM_POOL,
+    )
+    desired["documents"][0]["nodeRegistration"]["name"] = host
+    return {**desired, "vip": vip}

@@ -1,0 +1,230 @@
+"""One machine. The collection's host code runs on it unchanged, as its Host, its StaticPodIo and its KubeadmIo."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import cache
+from typing import TYPE_CHECKING, Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS, STATIC_PODS_KEPT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import config as encryption
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import find_document
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS, ETCD
+from tests.model import kubeadm
+from tests.model.etcd import DataDir
+from tests.model.inventory import ADDRESSES, UNKNOWN_FLAG
+from tests.model.manifests import Pod, generate, parse_pod
+
+if TYPE_CHECKING:
+    from tests.model.world import World
+
+ETCD_LOG = "/var/lib/etcd/member/wal/0.wal"
+# The directories that a reset clears.
+CLUSTER_DIRECTORIES = ("/etc/kubernetes/", "/etc/cni/", "/var/lib/kubelet/", "/var/lib/quorum-kubeadm", "/etc/haproxy/")
+
+
+class Files(Host):
+    """A file system in memory. No path can exist below its root, so code that bypasses it touches no real file."""
+
+    def __init__(self, files: Iterable[tuple[str, str]] = ()) -> None:
+        super().__init__("/dev/null/model")
+        self.files = dict(files)
+
+    def read_bytes(self, path: str, limit: int = -1) -> bytes | None:
+        return self.files[path].encode() if path in self.files else None
+
+    def read_text(self, path: str, limit: int = -1) -> str | None:
+        return self.files.get(path)
+
+    def read(self, path: str) -> str:
+        return self.files[path]
+
+    def exists(self, path: str) -> bool:
+        return path in self.files or bool(self.names(path))
+
+    def names(self, path: str) -> list[str]:
+        prefix = f"{path}/"
+        return sorted({name[len(prefix) :].partition("/")[0] for name in self.files if name.startswith(prefix)})
+
+    def start(self, argv: list[str]) -> None:
+        raise AssertionError(f"the model has no command {argv}")
+
+
+@dataclass(frozen=True)
+class Balancer:
+    """A running HAProxy and keepalived."""
+
+    backends: tuple[str, ...]
+    # The VIP that the inventory has comes first.
+    vips: tuple[str, ...]
+    drained: frozenset[str] = frozenset()
+
+
+@cache
+def parse_keys(text: str) -> encryption.EncryptionConfig:
+    return encryption.parse(json.loads(text), "the model", enabling=True)
+
+
+class Machine(Files):
+    """Every method that changes something reports it to the world, which may interrupt the run there."""
+
+    def __init__(self, world: World, name: str) -> None:
+        super().__init__()
+        self.world, self.name, self.address = world, name, ADDRESSES[name]
+        self.is_on = True
+        # A lost machine never comes back. Only a fresh one can take its place.
+        self.is_lost = False
+        self.boots = 0
+        self.joins = 0
+        # The installed version, and that of the running kubelet.
+        self.version = self.kubelet_version = ""
+        # A kubelet creates a missing Node only after it has started.
+        self.registers = False
+        self.etcd: DataDir | None = None
+        self.restored_etcd: DataDir | None = None
+        self.balancer: Balancer | None = None
+        # The static pods that have started before their certificates were replaced.
+        self.stale_pods: frozenset[str] = frozenset()
+
+    def copy(self, world: World) -> Machine:
+        other = object.__new__(Machine)
+        vars(other).update(vars(self), world=world, files=dict(self.files))
+        return other
+
+    def fingerprint(self) -> int:
+        values = (value for name, value in vars(self).items() if name not in ("world", "files"))
+        return hash((frozenset(self.files.items()), *values))
+
+    def changed(self, step: str) -> None:
+        self.world.changed(f"{self.name}: {step}")
+
+    def put(self, files: Mapping[str, str | None], step: str) -> None:
+        """Write these files as one step. None deletes a file."""
+        if all(self.files.get(path) == text for path, text in files.items()):
+            return
+        for path, text in files.items():
+            if text is None:
+                self.files.pop(path, None)
+            else:
+                self.files[path] = text
+        self.changed(step)
+
+    def below(self, *directories: str) -> list[str]:
+        return [path for path in self.files if path.startswith(directories)]
+
+    def set_etcd(self, data: DataDir | None) -> None:
+        self.etcd = data
+        self.files.pop(ETCD_LOG, None)
+        if data:
+            self.files[ETCD_LOG] = ""
+
+    def reset(self) -> None:
+        """What node_reset leaves: the binaries, and etcd's data under another name."""
+        for path in self.below(*CLUSTER_DIRECTORIES):
+            del self.files[path]
+        self.set_etcd(None)
+        self.restored_etcd, self.balancer, self.stale_pods = None, None, frozenset()
+        self.changed("reset")
+
+    def start_kubelet(self) -> None:
+        self.kubelet_version, self.registers = self.version, True
+
+    def restart_kubelet(self) -> None:
+        self.start_kubelet()
+        self.changed("restart the kubelet")
+
+    def power_off(self) -> None:
+        self.is_on, self.stale_pods = False, frozenset()
+        if self.balancer:
+            self.balancer = Balancer(self.balancer.backends, self.balancer.vips)
+
+    def power_on(self) -> None:
+        self.is_on, self.boots = True, self.boots + 1
+        self.start_kubelet()
+
+    def pod(self, component: str) -> Pod | None:
+        text = self.files.get(f"{STATIC_PODS}/{component}.yaml")
+        return parse_pod(text) if text else None
+
+    def encryption_keys(self) -> encryption.EncryptionConfig | None:
+        """The keys of the running API server. The playbooks change the file only while it is stopped."""
+        pod = self.pod(API)
+        text = self.files.get(pod.encryption_config) if pod else None
+        return parse_keys(text) if text else None
+
+    # Host and KubeadmIo.
+
+    def run(self, argv: list[str], timeout: float = 60.0) -> Result:
+        assert argv[0] in ("systemctl", "journalctl"), f"the model has no command {argv}"
+        if "restart" in argv and any(word.startswith("kubelet") for word in argv):
+            self.restart_kubelet()
+        return Result(0, "", "")
+
+    def write(self, path: str, text: str, mode: int = 0o600) -> None:
+        self.put({path: text}, f"write {path.rpartition('/')[2]}")
+
+    def remove(self, path: str) -> None:
+        """KubeadmIo passes a path, and StaticPodIo a component."""
+        file = f"{STATIC_PODS}/{path}.yaml" if path in COMPONENTS else path
+        self.put({file: None}, f"delete {file.rpartition('/')[2]}")
+
+    def chmod(self, path: str, mode: int) -> bool:
+        return False
+
+    def kubeadm(self, argv: list[str], document: str, timeout: float) -> tuple[int, str]:
+        return kubeadm.run(self, " ".join(argv[1:]), [json.loads(part) for part in document.split("\n---\n")])
+
+    def is_key_pair(self, cert: str, key: str) -> bool:
+        return True
+
+    def api_arguments(self) -> str:
+        return ""
+
+    def api_ready(self, url: str) -> bool:
+        return self.name in self.world.ready_apis
+
+    # StaticPodIo. The kubelet follows the manifests at once.
+
+    def _manifests_in(self, folder: str) -> dict[str, str]:
+        return {name: self.files[path] for name in COMPONENTS if (path := f"{folder}/{name}.yaml") in self.files}
+
+    def manifests(self) -> dict[str, str]:
+        return self._manifests_in(STATIC_PODS)
+
+    def saved_manifests(self) -> dict[str, str]:
+        return self._manifests_in(STATIC_PODS_KEPT)
+
+    def save_manifest(self, component: str) -> None:
+        active, saved = f"{STATIC_PODS}/{component}.yaml", f"{STATIC_PODS_KEPT}/{component}.yaml"
+        self.stale_pods -= {component}
+        self.put({saved: self.files.get(saved, self.files[active]), active: None}, f"stop {component}")
+
+    def write_manifest(self, component: str, text: str) -> None:
+        self.put({f"{STATIC_PODS}/{component}.yaml": text}, f"start {component}")
+
+    def delete_saved(self) -> None:
+        self.put(dict.fromkeys(self.below(f"{STATIC_PODS_KEPT}/")), "delete the saved manifests")
+
+    def is_running(self, component: str) -> bool:
+        pod = self.pod(component)
+        if not self.is_on or pod is None or (component == ETCD and self.etcd is None):
+            return False
+        return f"--{UNKNOWN_FLAG}=true" not in pod.flags and all(path in self.files for path in pod.mounted_files)
+
+    def stop_processes(self, component: str, *, by_force: bool) -> None:
+        raise AssertionError("the model's kubelet stops pods at once")
+
+    def health_problem(self, component: str, manifest: str) -> str:
+        if not self.is_running(component):
+            return "it is not running"
+        healthy = {ETCD: self.world.serving_members, API: self.world.ready_apis}.get(component, [self.name])
+        return "" if self.name in healthy or self.world.starts_in_parallel else "it is not healthy"
+
+    def recent_log(self, component: str) -> str:
+        return ""
+
+    def generate_manifests(self, program: str, documents: list[dict[str, Any]], timeout: float) -> dict[str, str]:
+        return generate(self.name, find_document(documents, "ClusterConfiguration") or {})

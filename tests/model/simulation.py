@@ -1,0 +1,167 @@
+"""Apply an action to a world. The given world never changes, so outcomes are cached and worlds are shared."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from datetime import datetime, tzinfo
+from importlib import import_module
+from typing import Self
+from unittest.mock import patch
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
+from tests.model import actions, invariants
+from tests.model.actions import PREVIEWED, Action, Play
+from tests.model.drivers.playbooks import DRIVERS
+from tests.model.inventory import ADDRESSES, ENCRYPTION, OLD_VERSION, Inventory
+from tests.model.machine import Machine
+from tests.model.run import Run, TaskFailedError, task_failure
+from tests.model.world import World
+from tests.unit.doubles.killed import Killed
+
+PASSED, REFUSED, FAILED, KILLED = "passed", "refused", "failed", "killed"
+# These read the system's clock, and get the model's instead.
+CLOCK_READERS = [
+    import_module(f"ansible_collections.quorum.kubeadm.plugins.{name}")
+    for name in (
+        "action.ca_rotation_host",
+        "plugin_utils.operation.inspection",
+        "plugin_utils.steps.ca_rotation_keys",
+        "plugin_utils.steps.ca_rotation_plan",
+    )
+]
+CACHE_SIZE = 10_000
+
+
+@dataclass(frozen=True)
+class Outcome:
+    world: World
+    status: str = PASSED
+    message: str = ""
+    # The next steps that the run has printed, the most important one first.
+    next_steps: tuple[NextStep, ...] = ()
+    # The changes that it has made, and the groups of its plays. Both are in order.
+    steps: tuple[str, ...] = ()
+    plays: tuple[str, ...] = ()
+
+
+@contextmanager
+def _clock_of(world: World) -> Iterator[None]:
+    class ModelTime(datetime):
+        @classmethod
+        def now(cls, tz: tzinfo | None = None) -> Self:
+            return cls.fromtimestamp(world.now.timestamp(), tz)
+
+    with ExitStack() as stack:
+        for module in CLOCK_READERS:
+            stack.enter_context(patch.object(module, "datetime", ModelTime))
+        yield
+
+
+def _drive(run: Run) -> tuple[str, str]:
+    """The status and the message."""
+    try:
+        DRIVERS[run.playbook](run)
+    except Killed:
+        return KILLED, ""
+    except KubeadmError as error:
+        failure = task_failure(error.result(), is_refusal=isinstance(error, RefusedError | InputError))
+    except TaskFailedError as error:
+        failure = error
+    else:
+        return PASSED, ""
+    run.printed[:0] = failure.steps
+    return REFUSED if failure.is_refusal else FAILED, str(failure)
+
+
+def _play(before: World, play: Play) -> Outcome:
+    world = before.copy()
+    run = Run(world, play.playbook, play.options)
+    watch = invariants.RunWatch(before, run)
+    steps: list[str] = []
+    names: list[str] = []
+
+    def on_change(name: str) -> None:
+        names.append(name)
+        steps.append(name if names.count(name) == 1 else f"{name} ({names.count(name)})")
+        watch.after_step(steps[-1])
+        if steps[-1] == play.stop_at:
+            raise Killed
+
+    world.on_change = on_change
+    with _clock_of(world):
+        status, message = _drive(run)
+    watch.after_run(is_refused=status == REFUSED, has_passed=status == PASSED, message=message)
+    return Outcome(world.copy(), status, message, tuple(run.printed), tuple(steps), tuple(run.plays))
+
+
+def _confirmed(world: World, play: Play) -> Outcome:
+    preview = apply(world, play.with_options(confirm=""))
+    reruns = (action for step in preview.next_steps for action in step.actions if isinstance(action, Rerun))
+    confirmation = next((rerun.options["confirm"] for rerun in reruns if "confirm" in rerun.options), None)
+    return apply(preview.world, play.with_options(confirm=confirmation)) if confirmation else preview
+
+
+def _create(create: actions.Create) -> Outcome:
+    world = World()
+    for action in (
+        actions.Set(ENCRYPTION, create.encrypted),
+        Play("site", kube_version=OLD_VERSION),
+        Play("backup_etcd"),
+    ):
+        outcome = apply(world, action)
+        assert outcome.status == PASSED, outcome.message
+        world = outcome.world
+    world = world.copy()
+    world.leader = create.leader
+    return Outcome(world)
+
+
+def _edit_inventory(world: World, action: Action) -> None:
+    hosts, variables = set(world.inventory.hosts), dict(world.inventory.variables)
+    if isinstance(action, actions.Set):
+        variables[action.variable] = action.value
+    elif isinstance(action, actions.Enlist):
+        hosts.add(action.host)
+    elif isinstance(action, actions.Unlist):
+        hosts.discard(action.host)
+    listed = tuple(host for host in ADDRESSES if host in hosts)
+    world.inventory = Inventory(listed, {name: value for name, value in variables.items() if value is not None})
+
+
+def _happen(before: World, action: Action) -> Outcome:
+    world = before.copy()
+    if isinstance(action, (actions.PowerOff, actions.Destroy)):
+        world.machines[action.host].power_off()
+        world.machines[action.host].is_lost |= isinstance(action, actions.Destroy)
+    elif isinstance(action, actions.PowerOn):
+        machine = world.machines[action.host]
+        if not (machine.is_on or machine.is_lost):
+            machine.power_on()
+    elif isinstance(action, actions.Wipe):
+        world.machines[action.host] = Machine(world, action.host)
+    elif isinstance(action, actions.Age):
+        world.pass_time(action.days)
+    else:
+        _edit_inventory(world, action)
+    world.settle()
+    return Outcome(world)
+
+
+_outcomes: dict[tuple[int, str], Outcome] = {}
+
+
+def apply(world: World, action: Action) -> Outcome:
+    """Raises ViolationError if the action breaks an invariant."""
+    key = world.fingerprint(), repr(action)
+    if key not in _outcomes:
+        if len(_outcomes) > CACHE_SIZE:
+            _outcomes.clear()
+        if isinstance(action, Play):
+            outcome = (_confirmed if action.options.get("confirm") == PREVIEWED else _play)(world, action)
+        else:
+            outcome = _create(action) if isinstance(action, actions.Create) else _happen(world, action)
+        _outcomes[key] = outcome
+    return _outcomes[key]

@@ -1,0 +1,104 @@
+"""The Hypothesis state machine. Each rule adds actions to a scenario, and every state must have a way out."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from hypothesis import HealthCheck, Phase, note, seed, settings
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
+
+from tests.model import known_bugs
+from tests.model.actions import Action, Age, Create, Destroy, PowerOff, PowerOn, Wipe
+from tests.model.invariants import ViolationError
+from tests.model.observation import Observation, observe
+from tests.model.rules import CONTROL_PLANES, DURATIONS, OPERATIONS, VICTIMS
+from tests.model.scenario import Scenario
+
+STEPS_PER_SEQUENCE = 8
+
+
+@dataclass
+class Coverage:
+    """What a search has seen."""
+
+    states: set[Observation] = field(default_factory=set)
+    sequences: set[str] = field(default_factory=set)
+    # The shortest sequence that has hit each known bug.
+    known_bugs: dict[str, list[Action]] = field(default_factory=dict)
+    # Hypothesis replays the shrunk sequence last.
+    last_failure: str = ""
+
+
+class ClusterMachine(RuleBasedStateMachine):
+    def __init__(self, coverage: Coverage) -> None:
+        super().__init__()
+        self.coverage, self.scenario = coverage, Scenario()
+        self.has_hit_known_bug = False
+
+    def _checked(self, change: Callable[[], object]) -> None:
+        """A known bug ends the sequence."""
+        if self.has_hit_known_bug:
+            return
+        try:
+            change()
+            self.coverage.states.add(observe(self.scenario.world))
+            self.scenario.recovery()
+        except ViolationError as violation:
+            sequence, bug = self.scenario.actions, known_bugs.explain(self.scenario, violation)
+            if not bug:
+                self.coverage.last_failure = f"Scenario({', '.join(map(repr, sequence))})"
+                note(self.coverage.last_failure)
+                raise
+            self.has_hit_known_bug = True
+            self.coverage.known_bugs[bug] = min(self.coverage.known_bugs.get(bug, sequence), sequence, key=len)
+
+    @initialize(encrypted=st.sampled_from((True, False)), leader=st.sampled_from(CONTROL_PLANES[::-1]))
+    def create(self, encrypted: bool, leader: str) -> None:
+        self.scenario = Scenario(Create(encrypted, leader))
+
+    @rule(name=st.sampled_from(list(OPERATIONS)))
+    def operate(self, name: str) -> None:
+        self._checked(lambda: self.scenario.do(*OPERATIONS[name]))
+
+    @rule(name=st.sampled_from(list(OPERATIONS)), position=st.integers(0, 999))
+    def interrupt(self, name: str, position: int) -> None:
+        self._checked(lambda: self.scenario.interrupt(OPERATIONS[name], lambda steps: steps[position % len(steps)]))
+
+    @rule(fault=st.sampled_from((PowerOff, Destroy, Wipe)), host=st.sampled_from(VICTIMS))
+    def lose_machine(self, fault: Callable[[str], Action], host: str) -> None:
+        self._checked(lambda: self.scenario.do(fault(host)))
+
+    @precondition(lambda self: any(not machine.is_on for machine in self.scenario.world.machines.values()))
+    @rule(host=st.sampled_from(VICTIMS))
+    def revive_machine(self, host: str) -> None:
+        self._checked(lambda: self.scenario.do(PowerOn(host)))
+
+    @rule(days=st.sampled_from(DURATIONS))
+    def pass_time(self, days: int) -> None:
+        self._checked(lambda: self.scenario.do(Age(days)))
+
+    @rule(count=st.integers(1, 9))
+    def follow_next_steps(self, count: int) -> None:
+        """Take the first steps of the recovery, so that later rules can disturb it."""
+        self._checked(lambda: self.scenario.do(*self.scenario.recovery()[:count]))
+
+    def teardown(self) -> None:
+        self.coverage.sequences.add(repr(self.scenario.actions))
+
+
+def search(number: int, sequences: int, coverage: Coverage) -> None:
+    """Run this many random sequences from a seed. Raises ViolationError, with a shrunk sequence in its notes."""
+    options = settings(
+        max_examples=sequences,
+        stateful_step_count=STEPS_PER_SEQUENCE,
+        database=None,
+        deadline=None,
+        phases=(Phase.generate, Phase.shrink),
+        report_multiple_bugs=False,
+        suppress_health_check=list(HealthCheck),
+    )
+    new_machine: Any = seed(number)(lambda: ClusterMachine(coverage))
+    run_state_machine_as_test(new_machine, settings=options)
