@@ -45,7 +45,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import KEY, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
@@ -119,7 +119,7 @@ def collect_nodes(
     return nodes, errors
 
 
-def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dict[str, str]], list[str]]:
+def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dict[str, Any]], list[str]]:
     """All rows, and notes about what was not checked."""
     cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
     rows = check_hosts(hosts) + check_services(hosts) + check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
@@ -136,7 +136,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     rows += backup_status.check_backups(args.get("backups") or {}, time.time())
     listed = [row.result() for row in rows]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
-    listed += [{key: str(value) for key, value in row.items()} for row in returned]
+    listed += [{key: value if key == KEY else str(value) for key, value in row.items()} for row in returned]
     expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
     unchecked = [name for name in expected if name not in hosts.results]
     notes = [str(note) for result in (cluster, addons) for note in result.get("notes") or []]
