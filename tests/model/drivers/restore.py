@@ -9,7 +9,7 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun, read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun, join_steps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest_flags import flag
@@ -179,7 +179,7 @@ def _fence(run: Run, prefix: str) -> None:
 
 def _report(run: Run, plan: Mapping[str, Any]) -> None:
     """The summary lists commands to run in order."""
-    run.printed.append(read_step(plan, "next"))
+    run.printed.append(join_steps("; ", plan["next"]))
 
 
 def _start_members(run: Run, plan: Mapping[str, Any]) -> None:
