@@ -28,6 +28,8 @@ from tests.model.world import World
 
 # The number of runs that may change something. Each machine that has lost its disk adds one.
 MAX_RUNS = 5
+# The operator gives up after trying this many commands, including those that led nowhere.
+MAX_TRIES = 40
 VERIFY = Play("verify")
 # What the operator does next, in order. Manual work depends on the state at that time.
 Way = tuple[Action | next_steps.Manual, ...]
@@ -95,6 +97,7 @@ class Operator:
     # The most runs that were left when a state was reached, and when a command was run in a state.
     seen: dict[tuple[int, str], int] = field(default_factory=dict)
     log: list[str] = field(default_factory=list)
+    tries: int = 0
 
     def _is_new(self, world: World, what: str, runs_left: int) -> bool:
         key = world.fingerprint(), what
@@ -131,8 +134,9 @@ class Operator:
         action, rest = way[0], way[1:]
         if isinstance(action, next_steps.Manual):
             return self._follow(world, (*_repairs(world), *rest), runs_left, path)
-        if not self._is_new(world, repr(action), runs_left):
+        if self.tries >= MAX_TRIES or not self._is_new(world, repr(action), runs_left):
             return None
+        self.tries += isinstance(action, Play)
         outcome, path = apply(world, action), [*path, action]
         runs_left -= bool(outcome.steps)
         self._note(path, f"{action!r}: {outcome.status} {outcome.message}")

@@ -154,7 +154,7 @@ class Run:
 
     @contextmanager
     def before_the_plan(self) -> Iterator[None]:
-        """For steps that may precede a refusal: they undo what an interrupted run has left, or shut out a thief."""
+        """For steps that may precede a refusal: undoing what an interrupted run has left, or shutting out a thief."""
         self.is_before_the_plan = True
         try:
             yield

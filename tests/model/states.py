@@ -6,7 +6,7 @@ from tests.model.actions import Action, Create, Play
 from tests.model.rules import OPERATIONS
 
 
-def _stopped(operation: str, step: str) -> tuple[Action, ...]:
+def stopped(operation: str, step: str) -> tuple[Action, ...]:
     *edits, play = OPERATIONS[operation]
     assert isinstance(play, Play)
     return (*edits, play.stopped_at(step))
@@ -15,25 +15,25 @@ def _stopped(operation: str, step: str) -> tuple[Action, ...]:
 # The keys are the names in host/operations.py.
 UNFINISHED: dict[str, tuple[Action, ...]] = {
     "ca-rotation": OPERATIONS["rotate-ca"],
-    "adoption": _stopped("adopt", "w1: write the record"),
-    "endpoint-switch": _stopped("change-endpoint", "cp2: write admin.conf"),
-    "endpoint-removal": (*OPERATIONS["change-endpoint"], *_stopped("retire-endpoint", "lb1: configure HAProxy")),
+    "adoption": stopped("adopt", "w1: write the record"),
+    "endpoint-switch": stopped("change-endpoint", "cp2: write admin.conf"),
+    "endpoint-removal": (*OPERATIONS["change-endpoint"], *stopped("retire-endpoint", "lb1: configure HAProxy")),
     "old-endpoint": OPERATIONS["change-endpoint"],
-    "join": _stopped("replace-wiped-control-plane", "cp3: kubeadm adds the learner"),
-    "static-pods": _stopped("change-flags", "cp1: stop kube-apiserver"),
-    "renewal": _stopped("renew", "cp1: stop etcd"),
-    "ca-restart": _stopped("rotate-etcd-ca", "cp1: stop etcd"),
-    "move": _stopped("move", "w1: write the record"),
-    "leak": _stopped("leak", "cp2: replace the certificates"),
-    "encryption": (Create(encrypted=False), *_stopped("enable-encryption", "lb2: enable cp1")),
-    "reboot": _stopped("reboot", "lb2: drain cp1"),
+    "join": stopped("replace-wiped-control-plane", "cp3: kubeadm adds the learner"),
+    "static-pods": stopped("change-flags", "cp1: stop kube-apiserver"),
+    "renewal": stopped("renew", "cp1: stop etcd"),
+    "ca-restart": stopped("rotate-etcd-ca", "cp1: stop etcd"),
+    "move": stopped("move", "w1: write the record"),
+    "leak": stopped("leak", "cp2: replace the certificates"),
+    "encryption": (Create(encrypted=False), *stopped("enable-encryption", "lb2: enable cp1")),
+    "reboot": stopped("reboot", "lb2: drain cp1"),
     "shutdown": OPERATIONS["shutdown"],
     "after-tasks": (Play("rolling_restart", roll_after_tasks="tasks.yml", stop_at="cp1: uncordon"),),
-    "drill": _stopped("drill", "w1: write the record"),
+    "drill": stopped("drill", "w1: write the record"),
 }
 WITHOUT_RECORD: dict[str, tuple[Action, ...]] = {
     "canary": OPERATIONS["canary"],
     "rolled-back": OPERATIONS["break-flags"],
-    "key-rotation": _stopped("rotate-key", "cp1: stop kube-apiserver"),
-    "cni-migration": _stopped("migrate-cni", "cp1: uncordon"),
+    "key-rotation": stopped("rotate-key", "cp1: stop kube-apiserver"),
+    "cni-migration": stopped("migrate-cni", "cp1: uncordon"),
 }

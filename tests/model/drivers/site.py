@@ -95,7 +95,9 @@ def prepare(run: Run, hosts: Sequence[str], new: Sequence[str] | None = None, **
     for machine in run.play("kube_site_prepare"):
         if machine.name in run.layout.nodes and run.inputs[machine.name]["restarts"] and machine.version != run.version:
             machine.version = run.version
-            machine.changed("install the software")
+            # Software on a machine that has not joined yet does not change the cluster.
+            with run.before_the_plan():
+                machine.changed("install the software")
 
 
 def configure_balancer(run: Run, machine: Machine, ca_pem: str, second_endpoint: Mapping[str, Any]) -> None:

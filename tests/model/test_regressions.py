@@ -1,0 +1,36 @@
+"""The shortest sequence for each bug that has broken an invariant."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.model.actions import Action, Destroy
+from tests.model.invariants import ViolationError
+from tests.model.known_bugs import KNOWN_BUGS
+from tests.model.rules import OPERATIONS
+from tests.model.scenario import Scenario
+from tests.model.states import UNFINISHED, stopped
+
+
+def _in_turn(*names: str) -> tuple[Action, ...]:
+    return tuple(action for name in names for action in OPERATIONS[name])
+
+
+SEQUENCES: dict[str, tuple[Action, ...]] = {
+    "join-with-restored-settings": _in_turn("change-flags", "restore", "replace-wiped-control-plane"),
+    "marker-after-rollback": (*_in_turn("break-flags"), Destroy("cp3")),
+    "worker-joins-during-canary": _in_turn("canary", "add-worker"),
+    "restore-keeps-rotation-record": _in_turn("rotate-etcd-ca", "backup", "drop-ca", "restore"),
+    "recovery-loses-rotation-record": _in_turn("rotate-ca", "recover-snapshot"),
+    "stopped-etcd-without-quorum": (*UNFINISHED["renewal"], Destroy("cp3")),
+    "restore-across-cni-migration": _in_turn("migrate-cni", "restore"),
+    "restore-cluster-is-not-resumed": stopped("restore-cluster", "cp2: kubeadm downloads the CAs"),
+    "replaced-control-plane-stays-drained": _in_turn("replace-control-plane"),
+}
+
+
+@pytest.mark.parametrize("name", SEQUENCES)
+def test_sequence_keeps_the_invariants(name: str, request: pytest.FixtureRequest) -> None:
+    if name in KNOWN_BUGS:
+        request.applymarker(pytest.mark.xfail(reason=KNOWN_BUGS[name].reason, raises=ViolationError, strict=True))
+    Scenario(*SEQUENCES[name]).recovery()
