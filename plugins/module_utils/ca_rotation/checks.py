@@ -78,7 +78,7 @@ def _how_to_end(facts: RotationFacts, rotation: Rotation, request: RotationReque
     return NextStep("Finish it: ", facts.command(rotate_drop=True, **force))
 
 
-def _how_to_leave_out(facts: RotationFacts, machines: Collection[RotationMachine]) -> NextStep:
+def _how_to_leave_out(lead: str, facts: RotationFacts, machines: Collection[RotationMachine]) -> NextStep:
     """No machine can join during a rotation, so a lost one leaves the cluster until the rotation is over."""
     names = [machine.name for machine in machines]
     members = [machine.name for machine in machines if _is_member(facts, machine)]
@@ -87,7 +87,9 @@ def _how_to_leave_out(facts: RotationFacts, machines: Collection[RotationMachine
         parts += [RemoveHost(name), ", "]
     rerun = NextStep("then run it again with ", Rerun(allow_downtime=True))
     is_smaller = facts.without(names).needs_downtime and not facts.needs_downtime
-    return NextStep(*parts, rerun if is_smaller else THEN_RERUN, ". After the rotation, site can add machines again")
+    return NextStep(
+        lead, *parts, rerun if is_smaller else THEN_RERUN, ". After the rotation, site can add machines again"
+    )
 
 
 def _is_member(facts: RotationFacts, machine: RotationMachine) -> bool:
@@ -105,14 +107,14 @@ def is_absent(machine: RotationMachine) -> bool:
 def check_absent(facts: RotationFacts) -> Iterator[Finding]:
     absent = list(filter(is_absent, facts.machines))
     for machine in absent:
-        is_needed = [role for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) if role in machine.roles]
+        vital_roles = [role for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) if role in machine.roles]
         repair = NextStep(Manual("Repair it", machine.name), ", ", THEN_RERUN)
-        if any(not facts.having(role) for role in is_needed):
+        if any(not facts.having(role) for role in vital_roles):
             step = NextStep(repair, ". The cluster has no other machine with its role")
         elif machine.problem:
-            step = NextStep(repair, OR, ". If it is lost, ", _how_to_leave_out(facts, absent))
+            step = NextStep(repair, OR, ". ", _how_to_leave_out("If it is lost, ", facts, absent))
         else:
-            step = NextStep("Continue without it: ", _how_to_leave_out(facts, absent))
+            step = _how_to_leave_out("Continue without it: ", facts, absent)
         cut_off = f"it would be cut off, because it cannot be read: {machine.problem}"
         yield _refusal(cut_off if machine.problem else "it has no certificates", step, machine.name)
     listed = {machine.name for machine in facts.machines if machine.is_node}
@@ -158,7 +160,7 @@ def check_progress(facts: RotationFacts) -> Iterator[Finding]:
         return
     for machine in facts.machines:
         if machine.record and not machine.record.rotation.is_version_of(rotation):
-            step = NextStep("If the host was restored from a backup, ", _how_to_leave_out(facts, [machine]))
+            step = _how_to_leave_out("If the host was restored from a backup, ", facts, [machine])
             yield _refusal("it has the record of another rotation", step, machine.name)
     for subject in rotation.replaced:
         if not any(subject in machine.stored_keys for machine in facts.machines):

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The wiring of rotate_ca's emergencies while the first control plane is down."""
+"""The wiring of rotate_ca's emergencies."""
 
 from __future__ import annotations
 
@@ -16,11 +16,16 @@ from tests.unit.preflight_world import PLANES
 DEAD = {"unreachable": True, "msg": "No route to host"}
 
 
-def without_cp1(folder: Path, ca_days: int) -> Rehearsal:
+def rotating(folder: Path, ca_days: int = 3000) -> tuple[Rehearsal, rotation_world.World]:
     plays = serving(folder)
     roles = {name: ["load_balancer" if "lb" in name else "worker"] for name in plays.world.hosts}
     roles |= {name: ["control_plane", "etcd"] for name in PLANES}
-    states = rotation_world.World(folder / "hosts", roles, ca_days=ca_days).hostvars()
+    return plays, rotation_world.World(folder / "hosts", roles, ca_days=ca_days)
+
+
+def without_cp1(folder: Path, ca_days: int) -> Rehearsal:
+    plays, world = rotating(folder, ca_days)
+    states = world.hostvars()
     plays.answers["ca_rotation_info"] = {
         name: [state["__rotation_host"], state["__rotation_host_keys"]] for name, state in states.items()
     }
@@ -49,3 +54,20 @@ def test_an_expired_ca_is_extended_without_the_dead_machine(tmp_path: Path) -> N
     plays.play("rotate_ca", "-e", "rotate_mode=extend")
     assert steps(plays, "cluster", "publish") == ["cluster cp2", "publish cp2"], plays.output
     assert len(steps(plays, "forget")) == len(plays.world.hosts) - 1
+
+
+@pytest.mark.slow
+def test_the_end_of_a_leak_restores_the_group_and_reports(tmp_path: Path) -> None:
+    plays, world = rotating(tmp_path)
+    for machine in world.machines.values():
+        vars(machine.steps)["finish"] = vars(machine.steps.files)["forget"] = lambda: None
+    world.run(mode="leak")
+    plays.answers["ca_rotation_info"] = {
+        name: [state["__rotation_host"], state["__rotation_host_keys"]] for name, state in world.hostvars().items()
+    }
+    plays.answers["ca_rotation_host"] = {"*": {"notes": ["eve requested tokens"]}}
+    plays.play("rotate_ca")
+    order = list(dict.fromkeys(call.arguments["step"] for call in plays.of("ca_rotation_host")))
+    assert " ".join(order) == "admit shut_out prepare cluster prove readmit dismiss report audit finish publish forget"
+    assert "Review these requests to cp3" in plays.output
+    assert {call.arguments["dest"] for call in plays.of("kubeconfig")} == {str(plays.folder / "kubeconfig")}

@@ -16,9 +16,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from tests.unit.doubles.api import FakeApi
-from tests.unit.rotation_world import certificate, encoded, kubeconfig, token
+from tests.unit.rotation_world import World, certificate, encoded, kubeconfig, token
 
 OLD, NEW, OTHER, PROXY = (certificate(name).cert for name in ("old", "new", "other", "proxy"))
+MOUNTS_CA = {"volumes": [{"projected": {"sources": [{"configMap": {"name": "kube-root-ca.crt"}}]}}]}
 
 
 def store(api, path, created="2020-01-01T00:00:00Z", metadata=(), **fields):
@@ -145,13 +146,28 @@ def test_after_an_outage_a_dead_node_does_not_hold_up_the_other_pods(server):
 
 
 def test_older_pods_that_mount_the_ca_are_listed_with_the_deadline(server):
-    mounted = {"volumes": [{"projected": {"sources": [{"configMap": {"name": "kube-root-ca.crt"}}]}}]}
-    for name, year, spec in (("old", 1970, mounted), ("new", 1971, mounted), ("offline", 1970, {})):
+    for name, year, spec in (("old", 1970, MOUNTS_CA), ("new", 1971, MOUNTS_CA), ("offline", 1970, {})):
         status = {"phase": "Running", "startTime": f"{year}-01-01T00:00:00Z"}
         store(server, f"/api/v1/namespaces/a/pods/{name}", spec=spec, status=status)
     (note,) = pods.older_pods(server, 60, 86400)
     assert "after 1970-01-02 00:00 UTC" in note
     assert note.endswith(": a/old")
+
+
+@pytest.mark.parametrize("mode", ["extend", "leak"])
+def test_the_last_stage_restarts_the_clusters_pods_and_lists_the_others(tmp_path, mode):
+    world = World(tmp_path, {"cp1": ["control_plane", "etcd"]})
+    steps = world.machines["cp1"].steps
+    vars(steps)["finish"] = vars(steps.files)["forget"] = lambda: None
+    world.run(mode=mode)
+    store(world.api, cluster.CLUSTER_INFO, data={"kubeconfig": kubeconfig(OLD)})
+    store(world.api, cluster.EXTENSION, data={})
+    store_workload(world.api, "kube-system/daemonsets/kube-proxy")
+    status = {"phase": "Running", "startTime": "2020-01-01T00:00:00Z"}
+    store(world.api, "/api/v1/namespaces/a/pods/old", spec=MOUNTS_CA, status=status)
+    restarted, older = steps.update_cluster(token_secrets=False)["notes"]
+    assert (restarted, older.rpartition(" ")[2]) == ("restarted kube-system/kube-proxy", "a/old")
+    assert steps.update_cluster(token_secrets=False) == {"changed": False, "notes": [older]}
 
 
 def test_a_leak_unbinds_only_kubeadms_group_and_deletes_bootstrap_tokens(server):
