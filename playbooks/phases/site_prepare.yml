@@ -39,12 +39,6 @@
       vars:
         api_route_creates: true
 
-    - name: Plan | Load the control plane settings
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube_control_plane
-        tasks_from: inputs
-        rolespec_validate: false
-
     - name: Plan | Find the kernel modules that the add-ons need
       quorum.kubeadm.step:
         name: addon_needs
@@ -159,6 +153,13 @@
             - >-
               kube_control_plane_coredns_replicas != '' or kube_control_plane_coredns_resources | quorum.kubeadm.as_dict is truthy
               or kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict is truthy
+
+    # An import gives its variables to the whole play. It comes last, because passing it costs time for every host.
+    - name: Plan | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
 
 # Runs before the machines talk to each other, and also on finished machines, which must admit the new ones.
 - name: Firewall | Open the cluster's ports
