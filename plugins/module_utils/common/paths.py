@@ -20,6 +20,9 @@ LEAK_RECORD = "/var/lib/quorum-kubeadm/leak.json"
 POWER_RECORD = "/var/lib/quorum-kubeadm/power.json"
 DRILL_RECORD = "/var/lib/quorum-kubeadm/drill.json"
 AFTER_TASKS_DUE = "/var/lib/quorum-kubeadm-after-tasks"
+# nftables.service loads the user's rules at boot. The drop-in makes it load the collection's rules afterwards.
+NFTABLES_RULES = "/etc/quorum-kubeadm/firewall.nft"
+NFTABLES_DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm.conf"
 # These are relative to etcd's data directory: the member's data, and the record of a restore.
 ETCD_MEMBER = "member"
 ETCD_RESTORED = "quorum-restore.json"

@@ -11,18 +11,18 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable
+from ..common.paths import NFTABLES_DROP_IN, NFTABLES_RULES
 from ..errors import CommandError
 from ..host.atomic_write import write_file
 from ..host.host import Host
 from . import rules as rl
 from .commands import Command, change_commands, nft_rule
 from .detect import find_firewalls
-from .nftables import DROP_IN, RULES_FILE
 from .openings import Opening, owned_openings
 from .read import read_chains
 
 _MARK = "# Kept by quorum.kubeadm.host_firewall. Changes are overwritten.\n"
-_LOAD = f"-/usr/sbin/nft -f {RULES_FILE}"
+_LOAD = f"-/usr/sbin/nft -f {NFTABLES_RULES}"
 _DROP_IN_TEXT = f"{_MARK}[Service]\nExecStartPost={_LOAD}\nExecReload={_LOAD}\n"
 
 
@@ -43,12 +43,14 @@ def make_plan(host: Host, openings: Iterable[Opening]) -> FirewallPlan:
     chains = read_chains(host, find_firewalls(host))
     lines = [" ".join(nft_rule(one)) + "\n" for one in sorted(desired) if one.program == rl.NFTABLES]
     texts: tuple[str | None, str | None] = (_MARK + "".join(lines), _DROP_IN_TEXT) if lines else (None, None)
-    changed = {path: text for path, text in zip((RULES_FILE, DROP_IN), texts) if host.read_text(path) != text}
+    changed = {
+        path: text for path, text in zip((NFTABLES_RULES, NFTABLES_DROP_IN), texts) if host.read_text(path) != text
+    }
     return FirewallPlan(tuple(change_commands(owned_openings(chains), desired)), changed)
 
 
 def apply_plan(host: Host, plan: FirewallPlan) -> None:
-    reload = [("systemctl", "daemon-reload")] if DROP_IN in plan.files else []
+    reload = [("systemctl", "daemon-reload")] if NFTABLES_DROP_IN in plan.files else []
     for path, text in plan.files.items():
         if text is None:
             os.unlink(host.real(path))

@@ -13,9 +13,6 @@ from typing import Any
 from . import rules as rl
 from .rules import Chain, Condition, Rule
 
-# nftables.service loads the user's rules at boot. The drop-in makes it load the collection's rules afterwards.
-RULES_FILE = "/etc/quorum-kubeadm/firewall.nft"
-DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm.conf"
 _VERDICTS = ("accept", "drop", "reject")
 _IGNORED_STATEMENTS = ("counter", "log")
 _PAYLOAD = {

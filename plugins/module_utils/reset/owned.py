@@ -7,8 +7,7 @@ from __future__ import annotations
 
 import re
 
-from ..common.paths import MARKER
-from ..firewall.nftables import DROP_IN, RULES_FILE
+from ..common.paths import MARKER, NFTABLES_DROP_IN, NFTABLES_RULES
 from ..host.operations import RECORD_PATHS
 
 # The roles write this marker into the first lines of every file that could also have existed before.
@@ -72,8 +71,8 @@ MARKED = (
     "/etc/modules-load.d/quorum-kubeadm.conf",
     "/etc/cloud/cloud.cfg.d/99-quorum-kubeadm.cfg",
     "/etc/NetworkManager/conf.d/90-quorum-kubeadm-calico.conf",
-    DROP_IN,
-    RULES_FILE,
+    NFTABLES_DROP_IN,
+    NFTABLES_RULES,
     *LAST_FILES,
 )
 # These need no marker, because their name or the binary that reads them identifies them.

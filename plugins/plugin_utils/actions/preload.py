@@ -45,3 +45,5 @@ def preload() -> None:
         lookup_loader.get(name, class_only=True)
     # This parses and caches the specifications of all roles and playbooks.
     import_module(f"{PLUGINS}.plugin_utils.site.role_arguments").known_names()
+    # All of this stays in use. Python's last garbage collection would otherwise delay the exit by walking through it.
+    gc.freeze()

@@ -36,7 +36,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.gossip_checks import check_gossip
@@ -65,7 +65,7 @@ class StageContext:
 
     def node(self, host: str) -> Variables:
         """Empty for a host that does not respond."""
-        result = self.facts[host] if host in self.facts else result_of(self.hostvars[host], FACTS)
+        result = self.facts[host] if host in self.facts else result_of(untemplated(self.hostvars, host), FACTS)
         return result.get("node") or {}
 
     def value(self, host: str, name: str) -> Any:

@@ -36,7 +36,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kubelet i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import SoftwareDelivery
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, SITE_PLAN
@@ -91,7 +91,7 @@ class Step(PlanAction):
         # There may be thousands of idle workers, and no play needs their facts.
         idle = set(plan["idle"][1:])
         busy = (name for name in plan["hosts"] if name not in idle)
-        nodes = {name: result_of(hostvars[name], [PREFLIGHT_FACTS]).get("node") or {} for name in busy}
+        nodes = {name: result_of(untemplated(hostvars, name), [PREFLIGHT_FACTS]).get("node") or {} for name in busy}
         schedule = SiteSchedule(plan, layout, nodes, parse_request(options, task_vars))
         known = [*nodes.values(), *(result.get("node") or {} for result in options["other_nodes"])]
         kubelet_defaults = joining_defaults(known, is_new=plan["state"] == NEW and not options["restores"])

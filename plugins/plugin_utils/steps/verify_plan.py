@@ -32,7 +32,7 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import etcd_from_plan
@@ -53,14 +53,14 @@ CILIUM_SETTLE_SECONDS = 600
 
 
 def running_version(control_planes: Sequence[str], hostvars: Mapping[str, Any]) -> str:
-    nodes = (result_of(hostvars[name], LATEST_FACTS).get("node") or {} for name in control_planes)
+    nodes = (result_of(untemplated(hostvars, name), LATEST_FACTS).get("node") or {} for name in control_planes)
     versions = ((node.get("kubernetes") or {}).get("kubelet_version") for node in nodes)
     return str(next(filter(None, versions), ""))
 
 
 def etcd_host(members: Sequence[str], task_vars: Mapping[str, Any]) -> str:
     """Prefer a member that has just responded, then the one that others joined through, then one outside the play."""
-    results = {name: result_of(task_vars["hostvars"][name], LATEST_FACTS) for name in members}
+    results = {name: result_of(untemplated(task_vars["hostvars"], name), LATEST_FACTS) for name in members}
     responding = [name for name, result in results.items() if result and not _has_failed(result)]
     seed = (result_of(task_vars, [SITE_PLAN]).get("plan") or {}).get("seed")
     outside = [name for name in members if name not in task_vars["ansible_play_hosts_all"]]

@@ -1,11 +1,12 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Imports from a zip file, as in the payload of a module."""
+"""The cost of a module's imports: a host compiles every file that it imports from the payload, in every call."""
 
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import zipfile
@@ -20,6 +21,12 @@ compiled = []
 sys.addaudithook(lambda event, arguments: compiled.append(str(arguments[1])) if event == "compile" else None)
 import utils.fast_imports, utils.host.facts, decimal
 print(json.dumps([utils.host.facts.__file__, utils.host.facts.VALUE, compiled.count(utils.host.facts.__file__)]))
+"""
+NODE_INFO_IMPORTS = """
+import sys
+import ansible_collections.quorum.kubeadm.plugins.modules.node_info
+print(*(name.partition(".plugins.module_utils.")[2] for name, module in sys.modules.items()
+        if name.startswith("ansible_collections.") and getattr(module, "__file__", None)))
 """
 
 
@@ -38,3 +45,13 @@ def test_a_file_in_the_payload_is_compiled_once(tmp_path: Path) -> None:
 
 def test_nothing_changes_outside_a_zip_file() -> None:
     assert not [hook for hook in sys.path_hooks if hook.__module__ == fast_imports.__name__]
+
+
+def test_node_info_leaves_what_only_some_hosts_need_for_later() -> None:
+    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+    argv = [sys.executable, "-c", NODE_INFO_IMPORTS]
+    imported = subprocess.run(argv, env=environment, capture_output=True, text=True, check=True).stdout.split()
+    assert "host.facts" in imported
+    on_demand = ("etcd.", "kube.", "kubeadm.", "upgrade.", "firewall.rules", "software.bundle", "common.http_client")
+    assert [name for name in imported if name.startswith(on_demand)] == []
+    assert len(imported) <= 70, "every host compiles these files in every playbook"

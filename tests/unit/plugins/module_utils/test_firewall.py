@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import NFTABLES_DROP_IN, NFTABLES_RULES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import (
     detect,
@@ -222,20 +223,20 @@ KUBELET = Opening("nftables", "inet filter input", NODES, "", "tcp", ((10250, 10
 def test_rules_of_nftables_survive_a_reboot(tmp_path: Path) -> None:
     machine = nft_host(tmp_path)
     plan = host.make_plan(machine, [KUBELET])
-    written = [f"write {nftables.RULES_FILE}", f"write {nftables.DROP_IN}"]
+    written = [f"write {NFTABLES_RULES}", f"write {NFTABLES_DROP_IN}"]
     assert [" ".join(step.split()[:2]) for step in plan.steps()] == ["nft insert", "nft delete", *written]
     host.apply_plan(machine, plan)
-    rules = (machine.read_text(nftables.RULES_FILE) or "").splitlines()
+    rules = (machine.read_text(NFTABLES_RULES) or "").splitlines()
     assert rules[1:] == [" ".join(plan.commands[0][1:])], "the file has the command that was run"
     assert "ExecStartPost=-/usr/sbin/nft -f /etc/quorum-kubeadm/firewall.nft" in (
-        machine.read_text(nftables.DROP_IN) or ""
+        machine.read_text(NFTABLES_DROP_IN) or ""
     )
     assert machine.commands()[-1] == "systemctl daemon-reload"
     # The fake still lists the old rules, and the files are already up to date.
     assert not host.make_plan(machine, [KUBELET]).files
     host.apply_plan(machine, host.make_plan(machine, []))
-    assert not machine.exists(nftables.RULES_FILE)
-    assert not machine.exists(nftables.DROP_IN)
+    assert not machine.exists(NFTABLES_RULES)
+    assert not machine.exists(NFTABLES_DROP_IN)
 
 
 def test_a_rule_that_is_refused_is_named(tmp_path: Path) -> None:
