@@ -18,6 +18,7 @@
 - name: cluster | layout | Set the variables of single hosts
   ansible.builtin.add_host:
     name: "{{ __member.name }}"
+    kube_version: "{{ __member.kube_version | default(omit) }}"
     # With `ansible_host: 192.0.2.2{{ inventory_hostname | last }}`, a task that node2 delegates to node1 would run on node2.
     ansible_host: "{{ __member.ansible_host | default(omit) }}"
     # Load balancers get other defaults than the roles have. The layout keeps any value from the inventory.
@@ -35,16 +36,4 @@
 - name: cluster | layout | Read the cluster's version from the hosts
   ansible.builtin.include_tasks: version.yml
   when: __cluster.hosts_without_version is truthy and __cluster.version is falsy
-  run_once: true
-
-# An existing cluster keeps its version. A new one gets the role's default here too, so that the receipts of its first run
-# are valid in the second.
-- name: cluster | layout | Set kube_version for this run
-  ansible.builtin.add_host:
-    name: "{{ __member }}"
-    kube_version: "{{ __cluster.version or __cluster_version.version or kube_version }}"
-  loop: "{{ __cluster.hosts_without_version }}"
-  loop_control:
-    loop_var: __member
-  changed_when: false # changes only the in-memory inventory
   run_once: true

@@ -1,5 +1,6 @@
 ---
-# Registers the version of an existing cluster as __cluster_version. It reads files, so the API may be down.
+# Sets kube_version to the version of an existing cluster, and registers it as __cluster_version.
+# It reads files, so the API may be down.
 #   version_snapshot      use the version of this snapshot on the controller instead
 #   version_required_by   fail instead, because this playbook needs an explicit version
 - name: cluster | version | Find the version of the existing cluster
@@ -27,3 +28,15 @@
           snapshot: "{{ version_snapshot | default(omit) }}"
           required_by: "{{ version_required_by | default(omit) }}"
       register: __cluster_version
+
+# An existing cluster keeps its version. A new one gets the role's default here too, so that the receipts of its first run
+# are valid in the second.
+- name: cluster | version | Set kube_version for this run
+  ansible.builtin.add_host:
+    name: "{{ __member }}"
+    kube_version: "{{ __cluster_version.version or kube_version }}"
+  loop: "{{ __cluster.hosts_without_version }}"
+  loop_control:
+    loop_var: __member
+  changed_when: false # changes only the in-memory inventory
+  run_once: true

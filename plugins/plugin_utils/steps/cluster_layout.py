@@ -94,13 +94,18 @@ def templated_hosts(groups: Groups, hostvars: Mapping[str, Any]) -> dict[str, st
 
 
 def host_variables(
-    groups: Groups, hostvars: Mapping[str, Any], vip: str, addresses: Mapping[str, str]
+    groups: Groups, hostvars: Mapping[str, Any], vip: str, addresses: Mapping[str, str], versions: Mapping[str, str]
 ) -> list[dict[str, Any]]:
-    """Variables to set on single hosts for the rest of the run. addresses: the result of templated_hosts."""
+    """Variables to set on single hosts for the rest of the run.
+
+    addresses: the result of templated_hosts. versions: the kube_version of each host that lacks one.
+    """
     found: dict[str, dict[str, Any]] = {name: {"ansible_host": address} for name, address in addresses.items()}
     for name in groups.get(BALANCERS) or []:
         defaults = load_balancer_defaults(vip, hostvars[name], monitored=bool(groups.get(MONITORS)))
         found.setdefault(str(name), {}).update(plain(defaults))
+    for name, version in versions.items():
+        found.setdefault(name, {})["kube_version"] = version
     return [{"name": name, **variables} for name, variables in found.items()]
 
 
@@ -116,11 +121,12 @@ class Step(PlanAction, TimeoutsAction):
         if without_version and not version and options["kubeconfig"]:
             version = self._served_version(options["kubeconfig"], layout["control_plane_urls"])
         addresses = templated_hosts(groups, hostvars)
+        versions = dict.fromkeys(without_version, version) if version else {}
         return {
             **layout,
             "layout": layout,
             "templated_hosts": addresses,
-            "host_variables": host_variables(groups, hostvars, options["vip"], addresses),
+            "host_variables": host_variables(groups, hostvars, options["vip"], addresses, versions),
             "version": version,
             "hosts_without_version": without_version,
         }

@@ -39,7 +39,7 @@ def test_site_without_changes_reads_each_host_once(tmp_path: Path) -> None:
     assert remote_calls(plays) == {"node_info": 7, "host_config": 2}
     tasks = tasks_by_host(plays)
     assert (tasks["w1"], tasks["w2"]) == (1, 1), "a task on every worker costs minutes in a large cluster"
-    assert sum(tasks.values()) <= 50
+    assert sum(tasks.values()) <= 40
     assert plays_with_hosts(plays) <= 9
 
 
@@ -48,5 +48,5 @@ def test_checking_a_restart_reads_each_host_once(tmp_path: Path) -> None:
     plays.variables["kube_version"] = OLD
     assert plays.play("rolling_restart", "--check") == 0, plays.output
     assert remote_calls(plays) == {"node_info": 6, "lb_backend": 2, "drift_info": 4, "static_pods": 3}
-    assert sum(tasks_by_host(plays).values()) <= 65
+    assert sum(tasks_by_host(plays).values()) <= 60
     assert plays_with_hosts(plays) <= 4
