@@ -8,10 +8,10 @@ from __future__ import annotations
 import itertools
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..common import polling
-from ..common.next_steps import THEN_RERUN, NextStep
+from ..common.next_steps import THEN_RERUN, NextStep, Rerun
 from ..errors import RefusedError
 from .client import to_int
 from .control_plane_check import ControlPlane, check_take_down
@@ -111,5 +111,11 @@ def wait_until_allowed(
         f"It is not safe to {request.action.replace('_', ' ')} {request.name} now",
         where="etcd",
         found=f"{'; '.join(reasons)} ({quorum_summary(sample.cluster)})",
-        next_step=NextStep("Fix the problems listed above, ", THEN_RERUN),
+        next_step=_next_step(samples, request),
     )
+
+
+def _next_step(samples: Sequence[Sample], request: CheckRequest) -> NextStep:
+    if samples[-1].linearizable and check_step(samples, replace(request, allow_downtime=True)).allowed:
+        return NextStep("The cluster is too small to stay available. To accept that, add ", Rerun(allow_downtime=True))
+    return NextStep("Fix the problems listed above, ", THEN_RERUN)
