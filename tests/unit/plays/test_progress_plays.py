@@ -69,7 +69,7 @@ def test_an_upgrade_names_the_node_that_it_works_on(tmp_path: Path, monkeypatch:
     plays = running(tmp_path, OLD)
     use_progress(plays, monkeypatch)
     assert plays.play("upgrade", "-e", f"kube_version={NEW}") != 0, "the double of kubeadm fails on the first node"
-    assert re.search(r"Control planes .*\(cp2; 1 of 3\)\n.*FAILED: .*\(cp2\)\n +no addons", plays.output), plays.output
+    assert re.search(r"Nodes .*\(cp2; 1 of 4\)\n.*FAILED: .*\(cp2\)\n +no addons", plays.output), plays.output
 
 
 def test_a_failed_verification_ends_with_one_error(plays: Rehearsal) -> None:
