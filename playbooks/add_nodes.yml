@@ -20,15 +20,14 @@
     __unknown: "{{ groups | quorum.kubeadm.unknown_names(lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes')) }}"
   tasks:
     - name: Nodes | Check the names
-      ansible.builtin.assert:
-        that:
-          - lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | quorum.kubeadm.as_list | length > 0
-          - __unknown | length == 0
-        fail_msg: >-
-          {{ 'No host in kube_control_plane, kube_node, kube_lb or etcd is named exactly ' ~ __unknown | join(', ')
-             if __unknown else 'No machine was named' }}. Nothing was changed. Next: Put the new machines into the
-          inventory's groups, then run ansible-playbook quorum.kubeadm.add_nodes -i INVENTORY -e nodes=NAME,NAME
-        quiet: true
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: >-
+            {{ 'No host in kube_control_plane, kube_node, kube_lb or etcd is named exactly ' ~ __unknown | join(', ')
+               if __unknown else 'No machine was named' }}. Nothing was changed
+          next: ["Put the new machines into the inventory's groups, then run ", {playbook: add_nodes, options: {nodes: [NAME, NAME]}}]
+      when: __unknown | length > 0 or lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | quorum.kubeadm.as_list is falsy
 
 - name: Nodes | Join the machines
   ansible.builtin.import_playbook: site.yml

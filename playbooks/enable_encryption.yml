@@ -156,9 +156,12 @@
   gather_facts: false
   tasks:
     - name: End | Show the result
-      ansible.builtin.debug:
-        msg:
-          - "Encrypted values in etcd: {{ __encryption_stored.counts.values() | sum }}. No Secret is left in plaintext."
-          - "Take a backup now, because earlier ones lack the key: ansible-playbook quorum.kubeadm.backup_etcd -i INVENTORY"
-          - Earlier snapshots, and etcd's history until it is compacted and defragmented, still contain plaintext Secrets.
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: >-
+            Encrypted values in etcd: {{ __encryption_stored.counts.values() | sum }}. No Secret is left in plaintext.
+            Earlier snapshots, and etcd's history until it is compacted and defragmented, still contain plaintext Secrets
+          next: ["Take a backup now, because earlier ones lack the key: ", {playbook: backup_etcd}]
+          fail: false
       run_once: true

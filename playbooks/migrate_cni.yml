@@ -103,10 +103,10 @@
       run_once: true
 
     - name: Plan | Stop if the inventory's settings differ from the cluster's
-      ansible.builtin.assert:
-        that: __kube_preflight_node.node | quorum.kubeadm.fixed_differences('migrate_cni') | length == 0
-        fail_msg: "{{ __kube_preflight_node.node | quorum.kubeadm.fixed_differences('migrate_cni') | join(' ') }}"
-        quiet: true
+      quorum.kubeadm.step:
+        name: settings_check
+        args:
+          playbook: migrate_cni
 
     - name: Plan | Check the rollout
       ansible.builtin.import_tasks: tasks/pod_network/checks.yml

@@ -81,12 +81,12 @@
   tasks:
     # Ansible continues with the other hosts when a play fails on only some.
     - name: Cordon | Stop if the backup has failed
-      ansible.builtin.assert:
-        that: ansible_play_hosts | length == ansible_play_hosts_all | length
-        fail_msg: >-
-          The backup failed on {{ ansible_play_hosts_all | difference(ansible_play_hosts) | join(', ') }}, so nothing was shut
-          down. Next: Fix the error above and run the same playbook again. To shut down anyway: -e shutdown_backup=false
-        quiet: true
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: The backup failed on {{ ansible_play_hosts_all | difference(ansible_play_hosts) | join(', ') }}, so nothing was shut down
+          next: ["Fix the error above, then ", {rerun: {}}, OR, ". To shut down anyway: ", {rerun: {shutdown_backup: false}}]
+      when: ansible_play_hosts | length != ansible_play_hosts_all | length
       run_once: true
 
     - name: Cordon | Record the shutdown

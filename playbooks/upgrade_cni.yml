@@ -43,10 +43,8 @@
         quiet: true
 
     - name: Plan | Stop if the inventory's networks differ from the cluster's
-      ansible.builtin.assert:
-        that: __kube_preflight_node.node | quorum.kubeadm.fixed_differences | length == 0
-        fail_msg: "{{ __kube_preflight_node.node | quorum.kubeadm.fixed_differences | join(' ') }}"
-        quiet: true
+      quorum.kubeadm.step:
+        name: settings_check
 
     - name: Plan | Plan the upgrade of the pod network
       ansible.builtin.import_role:

@@ -6,10 +6,11 @@
   gather_facts: false
   tasks:
     - name: Nodes | Fail if a service runs with old settings
-      ansible.builtin.assert:
-        that: __outcome.outdated_units[inventory_hostname] is falsy
-        fail_msg: >-
-          {{ __outcome.outdated_units[inventory_hostname] | join(' and ') }} on {{ inventory_hostname }} must restart to use
-          the new settings. site does not restart running nodes, because it would restart all of them at once. Next:
-          ansible-playbook quorum.kubeadm.rolling_restart -i {{ ansible_inventory_sources | map('quote') | join(' -i ') }}
-        quiet: true
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: >-
+            {{ __outcome.outdated_units[inventory_hostname] | join(' and ') }} on {{ inventory_hostname }} must restart to use
+            the new settings. site does not restart running nodes, because it would restart all of them at once
+          next: [{playbook: rolling_restart}]
+      when: __outcome.outdated_units[inventory_hostname] is truthy

@@ -45,6 +45,11 @@ def names(entries: list[dict[str, Any]], directory: Path) -> Iterator[str]:
                 yield from names(load(path), path.parent)
 
 
+def stops(task: dict[str, Any]) -> bool:
+    step = task.get("quorum.kubeadm.step") or {}
+    return bool(STOPS & set(task)) or (step.get("name") == "message" and step["args"].get("fail", True))
+
+
 def planning_tasks(playbook: Path) -> set[str]:
     """The tasks of the first plays, up to the one that takes the run lock and builds the plan."""
     if playbook.stem == "site" or playbook.stem in LATER_PHASES:
@@ -60,5 +65,5 @@ def planning_tasks(playbook: Path) -> set[str]:
 def test_no_later_stage_refuses_what_the_plan_could_know() -> None:
     early = {name for playbook in playbook_files() for name in planning_tasks(playbook)}
     files = [*playbook_files(), *PLAYBOOKS.glob("tasks/**/*.yml"), *ROOT.glob("roles/*/tasks/*.yml")]
-    stopping = {task["name"] for path in files for task in tasks(path) if STOPS & set(task)}
+    stopping = {task["name"] for path in files for task in tasks(path) if stops(task)}
     assert stopping - early == set(LATE)

@@ -1,4 +1,7 @@
-"""Every command that a message, comment or document suggests names an existing playbook and valid options."""
+"""Every command that a message, comment or document suggests names an existing playbook and valid options.
+
+This covers commands that are written out. test_next_steps.py covers those that are built from values.
+"""
 
 from __future__ import annotations
 
@@ -16,8 +19,6 @@ COMMAND = re.compile(r"(?:playbooks/|quorum\.kubeadm\.)(\w+)(?:\.yml)?((?:\s+(?:
 VARIABLE = re.compile(r"-e\s+(\w+)=")
 # bundle runs on the controller and needs no inventory.
 WITHOUT_INVENTORY = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(?!bundle\b)\w+(?!\w|\s+-i\s)")
-# Parameters of Playbook() itself.
-OF_ANSIBLE = {"inventory", "limit", "check"}
 FOLDERS = ("plugins", "playbooks", "roles", "docs", "inventories")
 FILES = sorted(
     path
@@ -25,8 +26,6 @@ FILES = sorted(
     for path in (ROOT / folder).rglob("*")
     if path.suffix in (".py", ".yml", ".md", ".j2") and "__pycache__" not in path.parts
 )
-# This file builds its commands from a table.
-OPERATIONS_TABLE = ROOT / "plugins" / "module_utils" / "host" / "operations.py"
 # The inputs of every role, since an extra variable reaches all of them.
 INPUTS = {name for role in ROLES for name in (*options(role), *defaults(role))}
 
@@ -45,27 +44,8 @@ def written(text: str) -> list[tuple[str, str]]:
     return [(name, variable) for name, rest in COMMAND.findall(joined) for variable in VARIABLE.findall(rest)]
 
 
-def called(text: str) -> list[tuple[str, str]]:
-    """Like written, for every Playbook() call in Python. "" stands for the playbook with no variable."""
-    calls = [node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Call)]
-    found = []
-    for call in calls:
-        if isinstance(call.func, ast.Name) and call.func.id == "Playbook" and isinstance(call.args[0], ast.Constant):
-            playbook = ast.literal_eval(call.args[0])
-            found += [(playbook, option.arg or "") for option in call.keywords if option.arg not in OF_ANSIBLE]
-            found.append((playbook, ""))
-    return found
-
-
 def commands(path: Path) -> list[tuple[str, str]]:
-    text = path.read_text()
-    if path == OPERATIONS_TABLE:
-        return [
-            (row.resumed_by[0], name)
-            for row in OPERATIONS
-            for name in ("", *row.options, *VARIABLE.findall(row.advice))
-        ]
-    return written(text) + (called(text) if path.suffix == ".py" else [])
+    return written(path.read_text())
 
 
 @pytest.mark.parametrize("path", [*FILES, ROOT / "README.md"], ids=where)
@@ -84,9 +64,8 @@ def test_a_command_in_a_message_has_its_inventory(path: Path) -> None:
 
 def test_commands_are_found() -> None:
     found = {pair for path in FILES for pair in commands(path)}
-    wanted = {("reset", "nodes"), ("replace_node", "nodes"), ("upgrade", "kube_version"), ("recover_quorum", "")}
+    wanted = {("reset", "nodes"), ("replace_node", "nodes"), ("upgrade", "kube_version")}
     assert wanted <= found, wanted - found
     assert load(ROOT / "playbooks" / "reset.yml")
     assert written('"ansible-playbook playbooks/reset.yml "\n    "-e node={host}"') == [("reset", "node")]
     assert WITHOUT_INVENTORY.search("ansible-playbook quorum.kubeadm.reset -e reset_hosts=w1")
-    assert called("Playbook('reset', limit='a', node=host)") == [("reset", "node"), ("reset", "")]

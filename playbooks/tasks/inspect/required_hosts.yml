@@ -13,9 +13,9 @@
     origin_operation: "{{ inspect_operation }}"
 
 - name: inspect | required_hosts | Stop if a host does not respond
-  ansible.builtin.assert:
-    that: __kube_preflight_node.node is defined
-    fail_msg: >-
-      {{ inventory_hostname }} does not respond: {{ __kube_preflight_node.msg | default('no reason given') }}.
-      Next: Make it reachable, then run the same playbook again
-    quiet: true
+  quorum.kubeadm.step:
+    name: message
+    args:
+      what: "{{ inventory_hostname }} does not respond: {{ __kube_preflight_node.msg | default('no reason given') }}"
+      next: ["Make it reachable, then ", {rerun: {}}]
+  when: __kube_preflight_node.node is not defined

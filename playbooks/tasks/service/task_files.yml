@@ -9,9 +9,11 @@
         loop_var: __roll_task_file
   rescue:
     - name: service | task_files | Stop because a task failed
-      ansible.builtin.fail:
-        msg: >-
-          roll_{{ __roll_stage }} failed on {{ inventory_hostname }}, so no further node was taken out of service.
-          Where: {{ __roll_options[__roll_stage] | join(', ') }}.
-          Found: the task "{{ (ansible_failed_task | default({})).name | default('') }}" failed with the error above.
-          Next: Fix the problem, then run the same playbook again. It repeats these tasks on {{ inventory_hostname }}
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: >-
+            roll_{{ __roll_stage }} failed on {{ inventory_hostname }}, so no further node was taken out of service.
+            Where: {{ __roll_options[__roll_stage] | join(', ') }}.
+            Found: the task "{{ (ansible_failed_task | default({})).name | default('') }}" failed with the error above
+          next: ["Fix the problem, then ", {rerun: {}}, ". It repeats these tasks on {{ inventory_hostname }}"]

@@ -22,7 +22,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import SITE_PLAN
@@ -52,7 +52,7 @@ class Step(PlanAction):
         )
         findings = check_stages(options["stages"], context)
         if any(finding.level == FATAL for finding in findings):
-            return {"failed": True, "msg": failure_text(findings)}
+            return OperationPlan(findings).verdict()
         for finding in findings:
             self.messages.display(f"Warning: {finding.found}. Next: {finding.next_step}")
         return {"findings": [finding.as_dict() for finding in findings]}

@@ -7,10 +7,14 @@
   delegate_to: "{{ kube_api_via }}"
 
 - name: published | Leave a different release unchanged
-  ansible.builtin.debug:
-    msg: >-
-      The cluster runs {{ kube_cni }} {{ __kube_cni_running.network.versions[kube_cni] }}, which is not the release of this collection.
-      It was left unchanged. Next: ansible-playbook quorum.kubeadm.upgrade_cni -i {{ ansible_inventory_sources | map('quote') | join(' -i ') }}
+  quorum.kubeadm.step:
+    name: message
+    args:
+      what: >-
+        The cluster runs {{ kube_cni }} {{ __kube_cni_running.network.versions[kube_cni] }}, which is not the release of this collection.
+        It was left unchanged
+      next: [{playbook: upgrade_cni}]
+      fail: false
   when: not __kube_cni_applies
 
 - name: published | Apply the upstream release

@@ -24,12 +24,19 @@
       delegate_to: "{{ kube_api_via }}"
 
     - name: watched | Stop if clients are already waiting
-      ansible.builtin.assert:
-        that: __kube_cni_before.problem | default('') == ''
-        fail_msg: >-
-          The pod network was not changed: {{ __kube_cni_before.problem | default('') }}. Next: Run verify, and try again when the
-          machines are less busy. On small machines, lower the probe rate: -e kube_cni_client_rate=2
-        quiet: true
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: "The pod network was not changed: {{ __kube_cni_before.problem }}"
+          next:
+            - "Run "
+            - playbook: verify
+            - ". When the machines are less busy, "
+            - rerun: {}
+            - OR
+            - ". On small machines, lower the probe rate: "
+            - rerun: {kube_cni_client_rate: 2}
+      when: __kube_cni_before.problem | default('') != ''
 
     - name: watched | Apply the manifest
       ansible.builtin.import_tasks: main.yml

@@ -1,8 +1,10 @@
 ---
 # Without this file, `roles: [quorum.kubeadm.kube_control_plane]` would do nothing and exit 0.
 - name: Role | Refuse to run outside the playbooks
-  ansible.builtin.fail:
-    msg: >-
-      The role quorum.kubeadm.kube_control_plane cannot be used alone. Nothing was changed.
-      A control plane needs its hosts, load balancers and etcd prepared in the right order.
-      Next: To create or join control planes, run ansible-playbook quorum.kubeadm.site -i INVENTORY
+  quorum.kubeadm.step:
+    name: message
+    args:
+      what: >-
+        The role quorum.kubeadm.kube_control_plane cannot be used alone. Nothing was changed.
+        A control plane needs its hosts, load balancers and etcd prepared in the right order
+      next: ["To create or join control planes, run ", {playbook: site}]

@@ -78,7 +78,7 @@ def test_fault_15_and_19_nothing_is_changed_without_a_majority(tmp_path: Path, p
     assert plays.of("machine_step") == [], plays.output
     words = " ".join(plays.output.split())
     # Any of these messages points to the cause, whichever step prints it.
-    causes = ("quorum.kubeadm.recover_quorum -i INVENTORY", NOBODY, "is not healthy", "0 of 3 voters are healthy")
+    causes = (f"quorum.kubeadm.recover_quorum -i {plays.folder}/hosts.yml", NOBODY, "is not healthy", "0 of 3 voters are healthy")
     assert any(cause in words for cause in causes), words[-3000:]
 
 
@@ -118,4 +118,4 @@ def test_recovery_starts_the_survivor_and_ends_with_the_next_commands(tmp_path: 
     assert plays.play("recover_quorum", "-e", confirmation) == 0, plays.output
     assert {call.host for call in plays.of("static_pods_hold") if call.arguments["state"] == "started"} == {"cp3"}
     assert "Lost members: cp1, cp2" in plays.output
-    assert "quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp2" in plays.output
+    assert f"quorum.kubeadm.replace_node -i {plays.folder}/hosts.yml -e nodes=cp2" in plays.output

@@ -143,7 +143,7 @@ REFUSED: dict[str, tuple[Change, tuple[str, ...]]] = {
         (
             "a cluster exists, but no API server responds",
             "cp3, the VIP responds but is not ready",
-            "If etcd has lost its quorum: ansible-playbook quorum.kubeadm.recover_quorum -i INVENTORY",
+            "If etcd has lost its quorum: ansible-playbook quorum.kubeadm.recover_quorum -i /",
         ),
     ),
     "fault 31: machine-id": (same("machine_id", "w1", "w2"), ("w1 and w2 have the same machine-id",)),

@@ -218,7 +218,7 @@ def test_hosts_that_are_away_and_hosts_that_are_no_nodes() -> None:
     assert (away.level, away.host, away.check) == (FATAL, "w2", "unreachable")
     assert "no route to host" in away.found
     assert (missing.level, missing.host, missing.check) == (FATAL, "w3", "node")
-    assert "Run site first" in missing.next_step
+    assert "quorum.kubeadm.site -i INVENTORY first" in missing.next_step
 
 
 def test_a_node_that_is_not_ready_is_refused_at_whatever_version() -> None:

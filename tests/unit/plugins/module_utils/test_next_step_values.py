@@ -1,3 +1,6 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 """Next steps: their text, their alternatives, and the trip through JSON."""
 
 import copy

@@ -1,0 +1,147 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Next steps are data: they name existing playbooks and options, and never name a playbook only in prose."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from tests.consistency.repo import ROLES, ROOT, load, options, tasks, where
+
+PLAYBOOKS = specs.public_playbooks()
+NAMES = "|".join(PLAYBOOKS)
+PROSE = re.compile(
+    rf"\b(?:[Rr]un|[Rr]erun|[Uu]se|then|and) (?:the )?(?:{NAMES})(?= playbook| again| first| with| instead|[,.;:] |$)"
+    rf"|\b[Rr]un (?:{NAMES})\b|\b[Rr]un the same playbook again|ansible-playbook quorum"
+)
+TYPE = ROOT / "plugins" / "module_utils" / "common" / "next_steps.py"
+PYTHON = sorted(set((ROOT / "plugins").rglob("*.py")) - {TYPE})
+YAML = [
+    path
+    for path in sorted([*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/tasks/**/*.yml")])
+    if isinstance(load(path), list)
+]
+# An extra variable reaches every role.
+ROLE_VARIABLES = {name for role in ROLES for name in options(role)} - set(VARIABLES)
+# The parameters of Playbook itself.
+OF_ANSIBLE = {"check", "inventory", "limit"}
+# Where it is suggested, the playbook ("" for a rerun of any playbook), and the options.
+Suggestion = tuple[str, str, set[str]]
+
+
+@cache
+def tree_of(path: Path) -> ast.Module:
+    return ast.parse(path.read_text())
+
+
+def called(node: ast.AST) -> str:
+    return getattr(node.func, "id", "") or getattr(node.func, "attr", "") if isinstance(node, ast.Call) else ""
+
+
+def first_literal(call: ast.Call) -> str:
+    return str(call.args[0].value) if call.args and isinstance(call.args[0], ast.Constant) else ""
+
+
+def calls(*names: str) -> Iterator[tuple[str, ast.Call]]:
+    for path in PYTHON:
+        for node in ast.walk(tree_of(path)):
+            if isinstance(node, ast.Call) and called(node) in names:
+                yield f"{where(path)}:{node.lineno}", node
+
+
+def message_parts(path: Path) -> Iterator[Any]:
+    for task in tasks(path):
+        step = task.get("quorum.kubeadm.step") or {}
+        yield from step["args"]["next"] if step.get("name") == "message" else ()
+
+
+def suggestions() -> Iterator[Suggestion]:
+    for place, call in calls("Playbook", "Rerun"):
+        yield place, first_literal(call), {option.arg for option in call.keywords if option.arg} - OF_ANSIBLE
+    for path in YAML:
+        for part in message_parts(path):
+            if isinstance(part, dict):
+                yield where(path), part.get("playbook", ""), set(part.get("options") or part.get("rerun") or ())
+    # These tables build their commands at run time.
+    for operation in OPERATIONS:
+        for actions in alternatives_of(operation.resume_step()):
+            yield from ((operation.name, run.name, set(run.options)) for run in actions if isinstance(run, Playbook))
+    yield from ((entry.variables[0], name, set()) for entry in INPUTS for name in entry.applied_by)
+
+
+def texts(node: ast.AST) -> Iterator[ast.Constant]:
+    """The strings in the code, except for documentation and the words that an action is given."""
+    is_documentation = isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) in (
+        "DOCUMENTATION",
+        "EXAMPLES",
+        "RETURN",
+    )
+    if (
+        is_documentation
+        or called(node) == "saying"
+        or (isinstance(node, ast.Expr)
+        and isinstance(node.value, ast.Constant))
+    ):
+        return
+    if isinstance(node, ast.Constant) and isinstance(node.value, str):
+        yield node
+    for child in ast.iter_child_nodes(node):
+        yield from texts(child)
+
+
+def test_suggested_playbooks_and_options_exist_under_their_current_names() -> None:
+    problems = []
+    for place, playbook, names in suggestions():
+        if playbook and playbook not in PLAYBOOKS:
+            problems.append(f"{place}: there is no playbook {playbook}")
+            continue
+        accepted = {
+            name for candidate in ([playbook] if playbook else PLAYBOOKS) for name in specs.accepted_options(candidate)
+        }
+        problems += [f"{place}: {playbook} has no option {name}" for name in names - accepted - ROLE_VARIABLES]
+    assert problems == []
+
+
+def test_suggested_variables_exist_under_their_current_names() -> None:
+    known = {"", *ROLE_VARIABLES, *(name for playbook in PLAYBOOKS for name in specs.accepted_options(playbook))}
+    edits = calls("SetVariable", "UnsetVariable")
+    assert [(place, first_literal(call)) for place, call in edits if first_literal(call) not in known] == []
+
+
+def test_python_names_no_playbook_to_run_in_prose() -> None:
+    found = [(path, text) for path in PYTHON for text in texts(tree_of(path)) if PROSE.search(str(text.value))]
+    assert [f"{where(path)}:{text.lineno}: {text.value!r}" for path, text in found] == []
+
+
+def test_tasks_name_no_playbook_to_run_in_prose() -> None:
+    messages = [(path, part) for path in YAML for part in message_parts(path) if isinstance(part, str)]
+    for path in YAML:
+        for task in tasks(path):
+            for module, key in (("assert", "fail_msg"), ("fail", "msg"), ("debug", "msg")):
+                messages.append((path, str((task.get(f"ansible.builtin.{module}") or {}).get(key, ""))))
+    assert [(where(path), text) for path, text in messages if PROSE.search(text)] == []
+
+
+def test_the_rules_find_what_they_look_for() -> None:
+    found = {(playbook, name) for _place, playbook, names in suggestions() for name in names}
+    assert {
+        ("replace_node", "nodes"),
+        ("", "shutdown_backup"),
+        ("rotate_ca", "rotate_drop"),
+        ("add_nodes", "nodes"),
+    } <= found
+    assert all(
+        map(PROSE.search, ("Run site first", "Make it reachable, or use remove_node; ", "Use the reset playbook"))
+    )
+    assert not PROSE.search("site never upgrades, and adopt replaces this file")
