@@ -5,13 +5,11 @@ This covers commands that are written out. test_next_steps.py covers those that 
 
 from __future__ import annotations
 
-import ast
 import re
 from pathlib import Path
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from tests.consistency.repo import ROLES, ROOT, defaults, load, options, where
 
 # Matches to the end of the line or the closing quote. Variables in the command are substituted later.

@@ -90,7 +90,7 @@ def test_the_others_return_with_the_data_and_verify_names_the_member(site: Site)
     assert run.status != 0
     (row,) = (row for row in run.verify["rows"] if row["check"] == "etcd data")
     assert (row["subject"], row["status"]) == (FIRST, "fail")
-    assert "replace_node -i INVENTORY -e nodes=cp1" in row["next_step"]
+    assert f"replace_node -i {site.inventory} -e nodes=cp1" in row["next_step"]
 
 
 def test_the_member_returns_with_its_disk(site: Site) -> None:

@@ -73,7 +73,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(alone: Surviv
     assert "NOTHING WAS CHANGED" in looked["said"]
     assert re.search(r"cp1 .*changed=0 ", looked["said"])
     assert done["code"] == 0, (done["said"], alone.logs)
-    assert "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp2" in done["said"]
+    assert f"ansible-playbook quorum.kubeadm.replace_node -i {alone.inventory} -e nodes=cp2" in done["said"]
     assert again["code"] == 0, again["said"]
     assert "There is nothing to do" in again["said"]
     assert re.search(r"cp1 .*changed=0 ", again["said"])

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from ..common import polling
-from ..common.next_steps import NextStep, Rerun, Shell
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell
 from ..errors import CommandError, KubeadmError, RefusedError
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD, POLL_SECONDS, StaticPodIo
 from .catalog import Drill, KilledService
@@ -119,7 +119,11 @@ class DrillRunner:
         )
         found = "; ".join(text for applies, text in reasons if applies)
         if found:
-            step = "Run the interrupted playbook again, or site, then the drill"
+            step = NextStep(
+                NextStep("Run the interrupted playbook again", OR, ", or ", Playbook("site")),
+                ", then ",
+                Rerun().saying("the drill"),
+            )
             raise RefusedError(
                 "It is not safe to run a drill on this host now; nothing was stopped", found=found, next_step=step
             )

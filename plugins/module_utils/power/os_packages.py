@@ -82,7 +82,7 @@ def _require(answer: Result, what: str, command: str, accepted: Sequence[int] = 
             found=f"exit status {answer.code}: {last_lines(answer)}",
             next_step=WAIT_STEP
             if is_locked(answer)
-            else f"Fix the machine so that `{command}` succeeds on it, then run the same playbook again",
+            else NextStep(f"Fix the machine so that `{command}` succeeds on it, ", THEN_RERUN),
         )
     return answer.out
 

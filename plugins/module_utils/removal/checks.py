@@ -100,7 +100,13 @@ def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
     names = ", ".join(machine.name for machine in leaving)
     if not left:
         found = f"no API server responds except on {names}, and a cluster needs at least one"
-        step = "Add a control plane first. To remove the whole cluster, use the reset playbook"
+        step = NextStep(
+            "Add a control plane first: ",
+            ADD,
+            OR,
+            ". To remove the whole cluster: ",
+            Playbook("reset", nodes="all", confirm="KUBE_CLUSTER_NAME"),
+        )
         yield fatal("", "control-planes", found, step)
     elif len(left) == 1 and not request.replacement:
         found = f"without {names}, {left[0]} is the only control plane: if it fails, the API is down"

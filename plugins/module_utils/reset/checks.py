@@ -12,6 +12,7 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook
 from ..errors import ApiError, InputError, RefusedError, UnreachableError
 from ..etcd.health import Sample
 from ..etcd.quorum import Member
@@ -31,9 +32,11 @@ ADVERTISED = re.compile(
 Observe = Callable[[Sequence[str]], Sample]
 # Whether the cluster has a node of this name.
 HasNode = Callable[[str], bool]
-REMOVE = (
-    "Use the remove_node playbook, which removes it from the cluster first. To reset a whole cluster, name all of its "
-    "hosts (force)"
+REMOVE = NextStep(
+    "Remove it from the cluster first: ",
+    Playbook("remove_node", nodes=OWN_NAME),
+    OR,
+    ". To reset a whole cluster, name all of its hosts (force)",
 )
 
 

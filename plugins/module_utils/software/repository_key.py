@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
-from ..common.next_steps import OR, NextStep, SetVariable
+from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable, Wait
 from ..common.times import in_utc
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..releases.download_sources import REPOSITORY, repository_of
@@ -129,10 +129,14 @@ def _renewal_step(source: KeySource) -> str:
     if source.given:
         return NextStep(SetVariable(GIVEN), f" to the renewed key. {renewed}")
     if source.urls and urlsplit(source.urls[0]).netloc == urlsplit(REPOSITORY).netloc:
-        return (
-            "No renewed key was found upstream. Run the site playbook again after the Kubernetes project has "
-            "published one. To install without the key, create a bundle with the bundle playbook and set "
-            "kube_source: bundle"
+        return NextStep(
+            "No renewed key was found upstream. ",
+            Wait("the Kubernetes project has published one"),
+            ", ",
+            THEN_RERUN,
+            OR,
+            ". To install without the key, create a bundle (docs/sources.md) and ",
+            SetVariable("kube_source", "bundle").saying("set kube_source: bundle"),
         )
     return NextStep(
         "Append the renewed key to the key file on your mirror", OR, ", or ", SetVariable(GIVEN), f" to it. {renewed}"

@@ -78,7 +78,12 @@ def test_fault_15_and_19_nothing_is_changed_without_a_majority(tmp_path: Path, p
     assert plays.of("machine_step") == [], plays.output
     words = " ".join(plays.output.split())
     # Any of these messages points to the cause, whichever step prints it.
-    causes = (f"quorum.kubeadm.recover_quorum -i {plays.folder}/hosts.yml", NOBODY, "is not healthy", "0 of 3 voters are healthy")
+    causes = (
+        f"quorum.kubeadm.recover_quorum -i {plays.folder}/hosts.yml",
+        NOBODY,
+        "is not healthy",
+        "0 of 3 voters are healthy",
+    )
     assert any(cause in words for cause in causes), words[-3000:]
 
 

@@ -119,7 +119,7 @@ def test_a_cluster_that_cannot_be_read(tmp_path: Path) -> None:
     failed = {"failed": False, "msg": "no endpoint answered"}
     _printed, result = play(tmp_path, world, arguments(world, "w1", cluster=failed))
     assert result["msg"].startswith("Cannot read the cluster; nothing was changed: no endpoint answered. Next: ")
-    assert "ansible-playbook quorum.kubeadm.recover_quorum -i INVENTORY" in result["msg"]
+    assert f"ansible-playbook quorum.kubeadm.recover_quorum -i {tmp_path}" in result["msg"]
 
 
 def test_only_hosts_that_matter_are_read() -> None:
