@@ -135,7 +135,7 @@ def etcd_from_plan(
 
 
 def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
-    return etcd_status.etcd_upgrade_refusal(etcd, kube_version)
+    return str(etcd_status.etcd_upgrade_refusal(etcd, kube_version))
 
 
 def monitored_hosts(

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
-from ..common.next_steps import OR, NextStep, Playbook
+from ..common.next_steps import OR, NextStep, Playbook, alternatives_of, step_entries
 from ..common.times import format_minute
 from ..common.x509 import comparable_name
 from ..errors import InputError
@@ -136,6 +136,7 @@ class HostRenewalPlan:
             "kept": list(self.backups),
             "expired": list(self.expired),
             "refusals": list(self.refusals),
+            "refusal_steps": [step_entries(refusal) for refusal in self.refusals if alternatives_of(refusal)],
         }
 
 

@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common.next_steps import OR, Manual, NextStep, Playbook
+from ..common.next_steps import OR, Manual, NextStep, Playbook, read_step
 from ..etcd.quorum import quorum
 from .host_renewal_plan import JOIN
 from .inventory import CONTROL_PLANE, ETCD, WORKER
@@ -123,7 +123,7 @@ def plan_renewal(hosts: Sequence[HostRenewal], leader: str = "", api_error: str 
     expired = any(host.expired for host in ordered)
     has_steps = any(host.all_steps for host in ordered)
     mode = (EXPIRED if expired else ROLLING) if has_steps else NOTHING
-    refusals = [f"{host.name}: {reason}" for host in ordered if host.plan for reason in host.plan["refusals"]]
+    refusals = [refusal for host in ordered for refusal in _host_refusals(host)]
     if has_steps:
         refusals += _other_causes(ordered, api_down, expired, api_error)
     groups = _groups(ordered, mode == EXPIRED) if has_steps else {}
@@ -143,6 +143,13 @@ def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
         CONTROL_PLANE in host.roles and not host.api_ready for host in restarting
     )
     return tuple(host.name for host in restarting) if mode == ROLLING and not is_repair else ()
+
+
+def _host_refusals(host: HostRenewal) -> list[str]:
+    """Its refusals, with the actions that they recommend."""
+    plan = host.plan or {}
+    steps = {step: step for step in map(read_step, plan.get("refusal_steps") or ())}
+    return [NextStep(f"{host.name}: ", steps.get(reason, reason)) for reason in plan.get("refusals") or ()]
 
 
 def _other_causes(hosts: Sequence[HostRenewal], api_down: bool, expired: bool, api_error: str) -> list[str]:
