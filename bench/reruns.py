@@ -32,6 +32,8 @@ CHECKS = {
     "rotate_ca": (),
     "rotate_encryption_key": (),
 }
+# The measurements page quotes these. The others run only in the first round, to keep the benchmark short.
+REPEATED = ("upgrade", "rolling_restart", "reboot")
 SITE_SHARE, CHECK_SHARE = 0.8, 1.5
 # A running cluster keeps the machine from ever becoming idle, so the runs only record how idle it was.
 IDLE_SAMPLE_SECONDS = 0.5
@@ -83,8 +85,8 @@ def compare(old_path: Path, inventory: Path, times: int) -> None:
             new.settle()
         for number in range(times):
             results.add({"number": number, **new.run(SITE, "site")})
-            for playbook, arguments in CHECKS.items():
-                results.add({"number": number, **new.run(playbook, playbook, "--check", *arguments)})
+            for playbook in REPEATED if number else CHECKS:
+                results.add({"number": number, **new.run(playbook, playbook, "--check", *CHECKS[playbook])})
 
 
 def share(part: float | None, whole: float | None) -> float | None:

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from bench import reruns, stats, store, vrrp
-from bench.cluster import error_lines, parse_phases
+from bench.cluster import MeasuredRun, error_lines, parse_phases
 from bench.document import sections_of
 from bench.faults import gap_between, summarized
 from bench.goals import SCENARIOS, Goal
@@ -152,6 +152,41 @@ def test_reruns_are_compared_with_the_older_site_and_with_the_current_one() -> N
     assert "| reboot --check / site | 1.6 | ≤ 1.5 | **no** |" in text
     assert "| upgrade --check / site | not measured |" in text
     assert "Failed runs: 1 of 4" in text
+
+
+def fake_reruns(folder: Path, monkeypatch: pytest.MonkeyPatch, old_status: int) -> list[tuple[str, str]]:
+    """Make `folder` an older checkout whose runs exit with this status. Returns the list that records all runs."""
+    runs = []
+
+    def timed(argv: list[str], log: Path, _environment: object, cwd: Path, idle: float) -> MeasuredRun:
+        is_old = cwd == folder.resolve()
+        runs.append(("old" if is_old else "new", Path(argv[1]).stem))
+        log.parent.mkdir(exist_ok=True)
+        log.write_text("Finished: 7 hosts; no changes")
+        return MeasuredRun(1.0, old_status if is_old else 0, ["the last line"], idle)
+
+    (folder / ".venv/bin/ansible-playbook").mkdir(parents=True)
+    monkeypatch.setattr(reruns, "timed", timed)
+    monkeypatch.setattr(reruns, "idle_share", lambda _seconds: 0.7)
+    monkeypatch.setattr(reruns, "output", lambda _argv: "bb5b03f8\n")
+    monkeypatch.setattr(reruns, "WORK", folder)
+    monkeypatch.setattr(reruns, "Results", lambda name, command: store.Results(name, command, folder))
+    return runs
+
+
+def test_reruns_measure_each_checkout_after_it_has_settled(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    runs = fake_reruns(tmp_path, monkeypatch, old_status=0)
+    reruns.compare(tmp_path, tmp_path, times=2)
+    assert runs[:3] == [("old", "site")] * 3
+    assert runs[3:] == [("new", name) for name in ("site", "site", *reruns.CHECKS, "site", *reruns.REPEATED)]
+    assert "Failed runs: none of 14." in render({"reruns": store.load("reruns", tmp_path)})
+
+
+def test_reruns_restore_the_cluster_if_the_older_site_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    runs = fake_reruns(tmp_path, monkeypatch, old_status=2)
+    with pytest.raises(LabError, match="the last line"):
+        reruns.compare(tmp_path, tmp_path, times=1)
+    assert runs == [("old", "site"), ("new", "site")]
 
 
 def test_the_measurements_page_can_read_the_reruns() -> None:
