@@ -192,6 +192,7 @@ plugin_routing:
     pod_network_info: *shared
     pod_network_node: *shared
     pod_network_removal: *shared
+    reconcile_step: *shared
     release_files: *shared
     release_images: *shared
     release_packages: *shared

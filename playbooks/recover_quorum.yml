@@ -95,6 +95,20 @@
       quorum.kubeadm.run_lock:
         state: host_locked
 
+    # A control plane that stays stopped must not keep the record of an earlier restore.
+    - name: Fence | Record the restore
+      quorum.kubeadm.reconcile_step:
+        state: "{{ 'recorded' if inventory_hostname in groups['kube_recover_serve'] else 'finished' }}"
+        playbook: recover_quorum
+        playbook_options:
+          survivor: "{{ lookup('quorum.kubeadm.option', 'survivor') }}"
+          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          lost_nodes: "{{ lookup('quorum.kubeadm.option', 'lost_nodes') }}"
+          confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          restore_min_revision: "{{ lookup('quorum.kubeadm.option', 'restore_min_revision') }}"
+          restore_ignore_keys: "{{ lookup('quorum.kubeadm.option', 'restore_ignore_keys') }}"
+      when: inventory_hostname in __cluster.control_planes
+
     - name: Fence | Stop the control plane
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane
@@ -195,6 +209,14 @@
         name: quorum.kubeadm.etcd
         tasks_from: archive_data
         rolespec_validate: false
+
+- name: Reconcile | Make the cluster's objects match the hosts
+  hosts: "{{ groups['kube_recover_kubelet'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Reconcile | Update the objects
+      ansible.builtin.include_tasks: tasks/restore/reconcile.yml
 
 - name: Report | Show the next steps
   hosts: "{{ groups['kube_recover_serve'] | default([]) }}"

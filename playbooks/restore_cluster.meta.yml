@@ -12,8 +12,7 @@ argument_specs:
     changes: The fresh control planes and etcd machines, and then everything that C(site) changes.
     check_mode: Check the files and the machines, and print the plan.
     notes: >-
-      If the run is interrupted, run the same command again to resume. Once the API responds again, resume with C(site)
-      instead.
+      If the run is interrupted, run the same command again to resume.
     imports: [site]
     examples: ansible-playbook quorum.kubeadm.restore_cluster -i INVENTORY -e snapshot=PATH -e pki_archive=PATH
     option_sets: [restore]

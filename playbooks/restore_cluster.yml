@@ -60,13 +60,29 @@
       register: __restore
       run_once: true
 
+    - name: Plan | Note that the first control plane already runs on the snapshot
+      ansible.builtin.group_by:
+        key: kube_restore_resumed
+      when: __restore.plan.resumes
+      changed_when: false # changes only the in-memory inventory
+
+# In a resumed run, the plan of site would refuse what the snapshot has brought back.
+- name: Reconcile | Make the cluster's objects match the hosts
+  hosts: "{{ 'kube_control_plane:kube_node' if 'kube_restore_resumed' in groups else [] }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Reconcile | Update the objects
+      ansible.builtin.include_tasks: tasks/restore/reconcile.yml
+
 # The plan of site refuses machines that are not fresh, or that trust another CA, before any key is copied to them.
 - name: Check and prepare the machines
   ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
     __imported: true
-    site_restores: *first
-    kube_preflight_restore_ca: "{{ hostvars[site_restores].__restore.plan.ca_pem }}"
+    __first: *first
+    site_restores: &restores "{{ '' if 'kube_restore_resumed' in groups else __first }}"
+    kube_preflight_restore_ca: "{{ hostvars[__first].__restore.plan.ca_pem }}"
     # --check stops once the plan has grouped the hosts: later steps need files that only a real run copies.
     site_prepared: "{{ ansible_check_mode and 'kube_site_init' in groups }}"
 
@@ -89,14 +105,20 @@
         loop_var: __member
       changed_when: false # changes only the in-memory inventory
 
-    - name: Plan | Group the machines that may be in the backup's CA rotation
-      ansible.builtin.add_host:
-        name: "{{ __member }}"
-        groups: [kube_restore_rotation]
-      loop: "{{ __cluster.host_roles | list if __restore.plan.ends_rotation else [] }}"
-      loop_control:
-        loop_var: __member
-      changed_when: false # changes only the in-memory inventory
+# The restored control planes have no rotation to continue, and its records would refuse site.
+- name: Restore | End the CA rotation that the lost cluster was in
+  hosts: >-
+    {{ [] if ansible_check_mode else ['kube_control_plane', 'kube_lb', 'kube_node', 'etcd', 'kube_monitor'] | select('in', groups) | list }}
+  gather_facts: false
+  vars:
+    __first: *first
+  tasks:
+    - name: Restore | Delete the record of the rotation
+      ansible.builtin.file:
+        path: /etc/kubernetes/ca-rotation.json
+        state: absent
+      when: hostvars[__first].__restore.plan.ends_rotation
+      ignore_unreachable: true
 
 - name: Restore | Copy the backup to the first control plane and the etcd machines
   hosts: "{{ groups['kube_restore_copy'] | default([]) }}"
@@ -106,6 +128,19 @@
     - name: Restore | Lock the host, because there is no API yet
       quorum.kubeadm.run_lock:
         state: host_locked
+
+    - name: Restore | Record the restore
+      quorum.kubeadm.reconcile_step:
+        state: recorded
+        playbook: restore_cluster
+        playbook_options:
+          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          pki_archive: "{{ lookup('quorum.kubeadm.option', 'pki_archive') }}"
+          restore_host: "{{ lookup('quorum.kubeadm.option', 'restore_host') }}"
+          confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          restore_min_revision: "{{ lookup('quorum.kubeadm.option', 'restore_min_revision') }}"
+          restore_ignore_keys: "{{ lookup('quorum.kubeadm.option', 'restore_ignore_keys') }}"
+      when: inventory_hostname in groups['kube_site_init']
 
     - name: Restore | Create a directory that only root can read
       ansible.builtin.file:
@@ -205,47 +240,7 @@
   vars:
     __imported: true
     site_prepared: true
-    site_restores: *first
+    __first: *first
+    site_restores: *restores
     site_restore_snapshot: *snapshot
     etcd_recover_token: "{{ __restore.plan.token }}"
-
-- name: Kubelets | Restart the kubelets, so that they read the restored state
-  hosts: "{{ [] if ansible_check_mode else 'kube_node:!kube_control_plane' }}"
-  gather_facts: false
-  tasks:
-    - name: Kubelets | Restart the kubelet
-      ansible.builtin.systemd_service:
-        name: kubelet.service
-        state: restarted
-      ignore_unreachable: true
-
-# A snapshot from before a CA rotation brings back the old CAs, and API servers never remove one from their ConfigMap.
-- name: Restore | Publish the restored CAs
-  hosts: >-
-    {{ [] if ansible_check_mode
-       else lookup('quorum.kubeadm.option', 'restore_host', default=groups.get('kube_control_plane', [])[:1]) }}
-  gather_facts: false
-  tasks:
-    - name: Restore | Publish the CAs
-      quorum.kubeadm.ca_rotation_host:
-        step: publish
-      when: __restore.plan.rotated
-
-- name: Cleanup | End the CA rotation that the backup was taken in
-  hosts: "{{ groups['kube_restore_rotation'] | default([]) }}"
-  gather_facts: false
-  tasks:
-    - name: Cleanup | Delete the record of the rotation
-      ansible.builtin.file:
-        path: /etc/kubernetes/ca-rotation.json
-        state: absent
-      ignore_unreachable: true
-
-- name: Cleanup | Delete the copies of the backup
-  hosts: "{{ groups['kube_restore_copy'] | default([]) }}"
-  gather_facts: false
-  tasks:
-    - name: Cleanup | Delete the directory
-      ansible.builtin.file:
-        path: /var/lib/quorum-kubeadm/restore
-        state: absent

@@ -132,6 +132,19 @@
       quorum.kubeadm.run_lock:
         state: host_locked
 
+    - name: Fence | Record the restore
+      quorum.kubeadm.reconcile_step:
+        state: recorded
+        playbook: restore_etcd
+        playbook_options:
+          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          snapshot_host: "{{ lookup('quorum.kubeadm.option', 'snapshot_host') }}"
+          lost_nodes: "{{ lookup('quorum.kubeadm.option', 'lost_nodes') }}"
+          confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
+          restore_min_revision: "{{ lookup('quorum.kubeadm.option', 'restore_min_revision') }}"
+          restore_ignore_keys: "{{ lookup('quorum.kubeadm.option', 'restore_ignore_keys') }}"
+      when: inventory_hostname in __restore.plan.serve
+
     - name: Fence | Stop the control plane
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane
@@ -216,18 +229,6 @@
         tasks_from: start_static_pods
         rolespec_validate: false
 
-    # A snapshot from before a CA rotation brings back the old CAs, and API servers never remove one from their ConfigMap.
-    - name: Control planes | Publish the current CAs
-      quorum.kubeadm.ca_rotation_host:
-        step: publish
-      register: __restore_published_cas
-      when: __recover_data.rotated | default(false)
-      until: __restore_published_cas is success
-      retries: "{{ 5 * kube_timeout_factor | default(1) | int }}"
-      delay: 2
-      ignore_errors: true # noqa: ignore-errors - the report fails, and includes the next steps of the restore
-      run_once: true
-
     - name: Control planes | Warn about webhooks that can block the restored cluster
       ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
 
@@ -245,6 +246,14 @@
       ignore_errors: true # noqa: ignore-errors - nodes that do not come back are reported at the end
       delegate_to: "{{ kube_api_via }}"
       run_once: true
+
+- name: Reconcile | Make the cluster's objects match the hosts
+  hosts: "{{ groups['kube_restore_kubelet'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Reconcile | Update the objects
+      ansible.builtin.include_tasks: tasks/restore/reconcile.yml
 
 - name: Report | Show the next steps
   hosts: "{{ groups['kube_restore_serve'] | default([]) }}"

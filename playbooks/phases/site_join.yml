@@ -1,21 +1,14 @@
 ---
 # Internal: a phase of site. Joins the control planes one at a time, then the workers in parallel.
 
-# In the restored data these Nodes are still Ready, and kubeadm refuses to join a machine under the name of a Ready Node.
-- name: Cluster | Delete the Nodes of the lost machines, for restore_cluster
-  hosts: "{{ groups['kube_site_stale_node'] | default([]) }}"
+- name: Cluster | Prepare a restored cluster for the joins, for restore_cluster
+  hosts: "{{ 'kube_control_plane:kube_node' if site_restore_snapshot is defined else [] }}"
   gather_facts: false
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Cluster | Delete its Node
-      quorum.kubeadm.kube_node_absent:
-        kubeconfig: "{{ __kube_api_kubeconfig }}"
-        endpoints: "{{ __cluster.api_urls }}"
-        node: "{{ inventory_hostname }}"
-        dead: true
-        wait: 60
-      delegate_to: "{{ kube_api_via }}"
+    - name: Cluster | Prepare the cluster
+      ansible.builtin.include_tasks: ../tasks/restore/before_joins.yml
 
 - name: API servers | Store the new etcd endpoints in the cluster's configuration
   hosts: "{{ groups['kube_site_etcd_outdated'] | default([]) }}"

@@ -194,6 +194,11 @@ clock:
   description: The host's time, in seconds since the epoch.
   returned: with V(state=examined)
   type: float
+unfinished:
+  description: The names of the operations that are unfinished on this host.
+  returned: with V(state=examined)
+  type: list
+  elements: str
 encryption:
   description: Names and hashes of the API server's encryption keys (C(config)) and of C(retired) ones, never secrets.
   returned: with V(state=examined)

@@ -28,6 +28,10 @@ options:
     type: list
     elements: dict
     required: true
+  restored:
+    description: Ignore the addresses of the pods, because they come from a snapshot that was just restored.
+    type: bool
+    default: false
 attributes:
   check_mode:
     details: The API server does a dry run.
@@ -68,13 +72,14 @@ SPEC: dict[str, Any] = dict(
     ARGUMENTS,
     provider={"type": "str", "choices": ["cilium", "flannel"], "required": True},
     objects={"type": "list", "elements": "dict", "required": True},
+    restored={"type": "bool", "default": False},
 )
 
 
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     api = open_api(params, dry_run=check_mode)
     provider, objects = params["provider"], flatten(params["objects"])
-    steps = remove_network(api, provider, objects)
+    steps = remove_network(api, provider, objects, restored=params["restored"])
     steps += remove_recorded(api, provider, objects, params["timeout"])
     return {"changed": bool(steps), "steps": steps}
 

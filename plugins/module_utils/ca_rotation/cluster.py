@@ -148,6 +148,11 @@ def wait_for_root_cas(api: KubeApi, cluster_ca: str, seconds: float) -> None:
     _require(wait(outdated, seconds), "kube-controller-manager has not updated kube-root-ca.crt in these namespaces")
 
 
+def foreign_token_secrets(api: KubeApi, key_ids: Collection[str]) -> list[str]:
+    """The Secrets whose token none of these keys has signed."""
+    return [name_of(secret) for secret in _secrets(api, TOKEN_SECRET) if _signer_of(secret) not in ("", *key_ids)]
+
+
 def reissue_token_secrets(api: KubeApi, key_ids: Collection[str], seconds: float) -> list[str]:
     """kube-controller-manager fills in a new token when the old one is removed."""
     names = [name_of(one) for one in _secrets(api, TOKEN_SECRET) if _signer_of(one) in key_ids]

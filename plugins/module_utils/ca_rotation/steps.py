@@ -159,9 +159,9 @@ class RotationHost:
             return ["unknown, because this API server has no audit log"]
         return usage.requested_credentials(self.host, self._audit_log, self.record().rotation.started)
 
-    def publish(self) -> bool:
+    def publish(self, api: KubeApi | None = None) -> bool:
         """Make the cluster's objects match this control plane's files."""
-        api, record = self.api(), self.files.record()
+        api, record = api or self.api(), self.files.record()
         bundles = (self._text(path) for path in (AUTHORITIES[CLUSTER_CA], AUTHORITIES[FRONT_PROXY], FORMER_CAS))
         changed = cluster.publish_cas(api, *bundles)
         return cluster.publish_progress(api, record if record and record.stage != FINISH else None) or changed

@@ -19,10 +19,13 @@ MOVE_RECORD = "/var/lib/quorum-kubeadm/move.json"
 LEAK_RECORD = "/var/lib/quorum-kubeadm/leak.json"
 POWER_RECORD = "/var/lib/quorum-kubeadm/power.json"
 DRILL_RECORD = "/var/lib/quorum-kubeadm/drill.json"
+RESTORE_RECORD = "/var/lib/quorum-kubeadm/restore.json"
 AFTER_TASKS_DUE = "/var/lib/quorum-kubeadm-after-tasks"
 # nftables.service loads the user's rules at boot. The drop-in makes it load the collection's rules afterwards.
 NFTABLES_RULES = "/etc/quorum-kubeadm/firewall.nft"
 NFTABLES_DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm.conf"
+# The copies of a backup, while it is restored.
+RESTORE_COPIES = "/var/lib/quorum-kubeadm/restore"
 # These are relative to etcd's data directory: the member's data, and the record of a restore.
 ETCD_MEMBER = "member"
 ETCD_RESTORED = "quorum-restore.json"

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses the subset of YAML that Kubernetes tools and ordinary manual edits produce, for hosts without PyYAML.
+"""Parses and writes the subset of YAML that Kubernetes tools and ordinary manual edits produce, for hosts without PyYAML.
 
 Supports block mappings and sequences, one-line flow collections, plain and quoted scalars, and comments. The result is
 always the same as PyYAML's; all other syntax is refused.
@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -81,6 +81,37 @@ def loads(text: str) -> Any:
     if reader.line is not None:
         raise UnsupportedYamlError(f"line {reader.line.number}: its indentation does not match the lines before it")
     return value
+
+
+def dumps(document: Mapping[str, Any]) -> str:
+    """A mapping in the layout that kubeadm writes."""
+    return "".join(f"{line}\n" for line in _lines(document))
+
+
+def _lines(value: Mapping[str, Any] | list[Any]) -> Iterator[str]:
+    if isinstance(value, list):
+        for item in value:
+            first, *rest = _lines(item) if _is_block(item) else [_written(item)]
+            yield f"- {first}"
+            yield from (f"  {line}" for line in rest)
+        return
+    for key, item in sorted(value.items()):
+        if _is_block(item):
+            yield f"{_written(key)}:"
+            yield from (line if isinstance(item, list) else f"  {line}" for line in _lines(item))
+        else:
+            yield f"{_written(key)}: {_written(item)}"
+
+
+def _is_block(value: Any) -> bool:
+    return isinstance(value, (Mapping, list)) and bool(value)
+
+
+def _written(value: Any) -> str:
+    # Go's parser reads y and n as booleans.
+    is_text = isinstance(value, str) and len(value) > 1 and not _RESERVED.fullmatch(value)
+    is_plain = is_text and (_PLAIN.fullmatch(value) or _NUMERIC.fullmatch(value))
+    return str(value) if is_plain else json.dumps(value, ensure_ascii=False)
 
 
 class _Reader:

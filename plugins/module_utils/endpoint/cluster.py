@@ -47,10 +47,10 @@ def _is_restart_due(config_map: Object | None) -> bool:
 
 
 class ClusterEndpoint:
-    """provider: kube_cni. wait_seconds: how long a rollout may go without updating another pod."""
+    """provider: kube_cni. wait_seconds: how long a rollout may go without updating another pod, or None not to wait."""
 
     def __init__(
-        self, api: KubeApi, provider: str, wait_seconds: float, sleep: Callable[[float], None] = time.sleep
+        self, api: KubeApi, provider: str, wait_seconds: float | None, sleep: Callable[[float], None] = time.sleep
     ) -> None:
         self._api, self._provider, self._wait_seconds, self._sleep = api, provider, wait_seconds, sleep
 
@@ -92,8 +92,9 @@ class ClusterEndpoint:
         def configuration(text: str) -> str:
             return edits.with_endpoint(text, server, edits.changed_names(edits.stored_names(text), add, drop))
 
-        stored = self._edit(KUBEADM_CONFIG, "ClusterConfiguration", configuration)
-        return self._edit(CLUSTER_INFO, "kubeconfig", self._server_edit(server, CLUSTER_INFO)) or stored
+        # kubeadm-config comes last, because it tells a repeated reconcile whether the endpoint is outdated.
+        published = self._edit(CLUSTER_INFO, "kubeconfig", self._server_edit(server, CLUSTER_INFO))
+        return self._edit(KUBEADM_CONFIG, "ClusterConfiguration", configuration) or published
 
     def switch_kube_proxy(self, server: str) -> bool:
         if not self._api.find(PROXY_CONFIG) or not self._api.find(WORKLOADS[KUBE_PROXY]):
@@ -164,7 +165,9 @@ class ClusterEndpoint:
         return True
 
     def _wait(self, path: str) -> None:
-        if not self._api.dry_run and (stalled := wait_for_rollout(self._api, path, self._wait_seconds, self._sleep)):
+        if self._api.dry_run or self._wait_seconds is None:
+            return
+        if stalled := wait_for_rollout(self._api, path, self._wait_seconds, self._sleep):
             raise KubeadmError(
                 "A rollout with the new endpoint has stalled. Both endpoints still work",
                 where=_name(path),

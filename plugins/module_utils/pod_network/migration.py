@@ -42,11 +42,10 @@ NODE_CONFIG: dict[str, Any] = {
     },
 }
 
+CILIUM_FILE, FLANNEL_FILE = "/etc/cni/net.d/05-cilium.conflist", "/etc/cni/net.d/10-flannel.conflist"
+RENAMED_FLANNEL_FILE = f"{FLANNEL_FILE}.cilium_bak"
 # The CNI files that the removed provider leaves behind, by target provider. The runtime uses the first file it finds.
-LEFTOVERS = {
-    CILIUM: ["/etc/cni/net.d/10-flannel.conflist", "/etc/cni/net.d/10-flannel.conflist.cilium_bak"],
-    FLANNEL: ["/etc/cni/net.d/05-cilium.conflist", "/etc/cni/net.d/10-flannel.conflist.cilium_bak"],
-}
+LEFTOVERS = {CILIUM: [FLANNEL_FILE, RENAMED_FLANNEL_FILE], FLANNEL: [CILIUM_FILE, RENAMED_FLANNEL_FILE]}
 
 
 @dataclass(frozen=True)

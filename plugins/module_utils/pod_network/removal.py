@@ -81,9 +81,12 @@ def _remove_taint(api: RemovalApi, name: str) -> None:
             return
 
 
-def remove_network(api: RemovalApi, provider: str, objects: Sequence[Object]) -> list[str]:
-    """Delete the provider's objects in reverse order of application, and return the steps."""
-    refuse_used(parse_networks(read_networks(api, nodes=True)), provider)
+def remove_network(api: RemovalApi, provider: str, objects: Sequence[Object], *, restored: bool = False) -> list[str]:
+    """Delete the provider's objects in reverse order of application, and return the steps.
+
+    restored: the pods have the addresses that a snapshot recorded, which no node uses.
+    """
+    refuse_used(parse_networks(read_networks(api, nodes=not restored)), provider)
     steps = [f"delete {title(obj)}" for obj in (NODE_CONFIG, *reversed(objects)) if _delete(api, obj)]
     for node in api.list(node_path()):
         name = node["metadata"]["name"]

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from ..common.next_steps import THEN_RERUN, NextStep, Playbook, Rerun, fix_first
 from ..common.version import known_version
 from ..errors import RefusedError
+from ..host.operations import CA_ROTATION
 from .data_dir_plan import initial_cluster
 from .keys import HostKeys, KeyPlan, plan_keys
 from .restore_facts import RestoreHost, find_progress, is_readable, usable_progress
@@ -23,6 +24,10 @@ from .summary import OLD_TOKENS
 ARCHIVE = "the PKI archive"
 FIND_IN_BACKUPS = "Use the PKI archive that a control plane made at the time of the snapshot"
 NOT_RESTORED = "The cluster cannot be restored; nothing was changed"
+RESUMED = (
+    "This snapshot has already been restored, so this run only finishes the restore. To discard what was written since, "
+    "use restore_etcd."
+)
 DURING_ROTATION = (
     "The PKI archive was taken during a CA rotation. The restored control planes trust only the keys that were signing "
     "then, and the rotation does not continue. Other nodes keep their files: remove and rejoin each of them, because "
@@ -62,8 +67,8 @@ class ClusterRestorePlan:
     prepare: tuple[str, ...] = ()  # members that have not restored the snapshot yet
     retired_keys: tuple[str, ...] = ()  # keys to add to the archive's encryption configuration
     warnings: tuple[str, ...] = ()
-    rotated: bool = False  # the snapshot may publish other CAs than the restored control planes have
-    ends_rotation: bool = False
+    resumes: bool = False  # an earlier run has restored this snapshot and started the first control plane
+    ends_rotation: bool = True  # the first control plane has no record of a CA rotation, so none can continue
 
 
 def etcd_machines(hosts: Sequence[RestoreHost]) -> list[RestoreHost]:
@@ -163,12 +168,14 @@ def plan_cluster_restore(
     foreign = "The snapshot contains a different CA than the PKI archive. Check that both belong to the same cluster."
     rotated = backup.is_rotated or backup.is_rotating
     rotation_warnings = [*([DURING_ROTATION] if backup.is_rotating else []), *([OLD_TOKENS] if rotated else [])]
+    first = next(host for host in hosts if host.name == request.first)
+    resumes = progress.complete and first.can_run_api and "join" not in first.unfinished
     return ClusterRestorePlan(
         token=progress.token,
         members=urls,
         prepare=tuple(name for name in urls if name not in progress.restored),
         retired_keys=tuple(one.name for one in keys.additions.get(ARCHIVE, ())),
-        warnings=(*version_warnings, *keys.report, *([] if backup.is_same_ca else [foreign]), *rotation_warnings),
-        rotated=rotated,
-        ends_rotation=backup.is_rotating,
+        warnings=(*([RESUMED] if resumes else []), *version_warnings, *keys.report, *([] if backup.is_same_ca else [foreign]), *rotation_warnings),
+        resumes=resumes,
+        ends_rotation=CA_ROTATION.name not in first.unfinished,
     )

@@ -22,6 +22,7 @@ from ..etcd.service import accepts_connections
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.manifest_flags import flag
+from ..host.operations import read_unfinished
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.static_pod_host import StaticPodHost
@@ -138,4 +139,5 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
         "encryption": asdict(read_host_keys({**pods.saved_manifests, **pods.manifests}.get(API, ""))),
         "revision": member_revision(io.data),
         "clock": time.time(),
+        "unfinished": sorted(read_unfinished(Host())),
     }

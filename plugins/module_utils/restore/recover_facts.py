@@ -13,6 +13,8 @@ from ..common.times import in_utc
 from ..etcd.quorum import quorum
 from .data_dir_plan import ACTIVATED, NONE, PREPARED
 
+RECONCILE_STEP = "the cluster: make the stored settings, the published CAs and the pod network match the hosts"
+
 
 @dataclass(frozen=True)
 class EtcdHost:
@@ -137,7 +139,7 @@ def plan_steps(chosen: EtcdHost, fence: Sequence[str], request: RecoverRequest) 
     source = request.snapshot or f"the data of {chosen.name}"
     stop = [f"{name}: stop etcd and everything that uses it, and prevent them from starting again" for name in fence]
     if chosen.phase == ACTIVATED:
-        return [*stop, f"{chosen.name}: start etcd on the restored data, then the API server and the other components"]
+        return [*stop, f"{chosen.name}: start etcd on the restored data, then the API server and the other components", RECONCILE_STEP]
     return [
         *stop,
         f"{chosen.name}: stop the API server, the controller manager, the scheduler and etcd",
@@ -145,4 +147,5 @@ def plan_steps(chosen: EtcdHost, fence: Sequence[str], request: RecoverRequest) 
         f"{chosen.name}: restore {source} as a cluster of one member; the old data is renamed, not deleted",
         f"{chosen.name}: start etcd",
         f"{chosen.name}: start the API server, the controller manager and the scheduler",
+        RECONCILE_STEP,
     ]

@@ -13,6 +13,7 @@ from typing import Any
 from ..backup.manifest import parse_name
 from ..common.version import Version, parse_version
 from ..errors import InputError
+from ..host.operations import RESTORE
 from ..kubeadm.static_pods import API, ETCD
 from ..snapshot.file import required_space
 from .data_dir_plan import ACTIVATED, NONE, PREPARED, snapshot_identity
@@ -35,6 +36,7 @@ class RestoreHost(EtcdHost):
     components: tuple[str, ...] = ()  # static pods with a manifest, including stopped ones
     stopped: tuple[str, ...] = ()  # static pods whose manifest has been moved aside
     outsiders: tuple[str, ...] = ()  # peer URLs of running members that are not in the inventory
+    unfinished: tuple[str, ...] = ()  # names in the table of operations
 
     @property
     def can_run_etcd(self) -> bool:
@@ -109,9 +111,9 @@ def usable_progress(
 
 
 def is_finished(hosts: Sequence[RestoreHost], members: Sequence[RestoreHost]) -> bool:
-    """Whether etcd is serving and all components have been started again."""
+    """Whether etcd is serving, all components have been started again, and no record of the restore is left."""
     serving = any(host.has_quorum for host in members) and all(host.etcd.get("runs") for host in members)
-    return serving and not any(host.stopped for host in hosts)
+    return serving and not any(host.stopped or RESTORE.name in host.unfinished for host in hosts)
 
 
 def replaced_clusters(hosts: Sequence[RestoreHost], progress: RestoreProgress) -> list[str]:

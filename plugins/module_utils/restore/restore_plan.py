@@ -15,6 +15,7 @@ from typing import Any
 
 from ..common.next_steps import NextStep, Playbook, Rerun
 from .data_dir_plan import initial_cluster
+from .recover_facts import RECONCILE_STEP
 from .recover_plan import unfenced_problems
 from .restore_facts import (
     RestoreHost,
@@ -122,6 +123,7 @@ def _steps(plan: RestorePlan) -> list[str]:
         *activate,
         f"{members}: start etcd on all members together; compare their cluster ID and hashes",
         f"{', '.join(plan.serve) or 'no host'}: start the API server, the controller manager and the scheduler",
+        RECONCILE_STEP,
     ]
 
 

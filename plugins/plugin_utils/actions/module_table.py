@@ -55,6 +55,7 @@ CHANGES = {
     "node_reset",
     "node_settled",
     "pki_restore",
+    "reconcile_step",
     "static_pods",
     "static_pods_hold",
 }

@@ -97,8 +97,8 @@ RENEWAL_CLUSTER = "__renewal_cluster"
 # The defaults of data_register and etcd_register in the plans of restore_etcd, restore_cluster and recover_quorum.
 RESTORE_HOST = "__recover_data"
 RESTORE_ETCD = "__recover_etcd"
-RESTORE_PUBLISHED_CAS = "__restore_published_cas"
 ETCD_MAINTENANCE = "__etcd_space"
+RECONCILE_NODE = "__reconcile_node"
 
 DRILL_MACHINE = "__drill_machine"
 DRILL_COMPONENTS = "__drill_components"

@@ -94,6 +94,7 @@ def restore_host(
         has_etcd_service=bool(data.get("service")),
         components=tuple(pods.get("known") or ()),
         stopped=tuple(pods.get("held") or ()),
+        unfinished=tuple(data.get("unfinished") or ()),
         outsiders=outsiders(etcd_result(options, variables), set(addresses.values())),
     )
 

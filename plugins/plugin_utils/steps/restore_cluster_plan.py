@@ -29,7 +29,9 @@ Options:
 Results:
     plan: `members`, name to peer URL, and `token` of the new etcd cluster; `prepare`, the members that have not
         restored the snapshot yet; `sha256` of the snapshot. `ca_pem`, the certificate of the cluster's CA;
-        `retired_keys`, names of the retired encryption keys that the snapshot needs; `warnings`.
+        `retired_keys`, names of the retired encryption keys that the snapshot needs; `warnings`. `resumes`, whether an
+        earlier run has already started the first control plane on this snapshot. `ends_rotation`, whether the records
+        of a CA rotation are deleted.
 """
 
 from __future__ import annotations

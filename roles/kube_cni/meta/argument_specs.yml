@@ -140,3 +140,6 @@ argument_specs:
         type: str
         required: true
         choices: [flannel, cilium]
+      kube_cni_restored:
+        description: Ignore the addresses of the pods, because they come from a snapshot that was just restored.
+        type: bool

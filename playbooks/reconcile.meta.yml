@@ -1,0 +1,21 @@
+---
+short_description: Make the settings in etcd match the hosts
+description: >-
+  Runs the last step of every restore again. It stores the settings that a control plane runs, so that a machine that
+  joins gets the same ones. It works while machines are down, and restarts no control plane.
+argument_specs:
+  reconcile:
+    short_description: Options of the reconcile playbook
+    topic: Backup and recovery
+    position: 6
+    changes: >-
+      kubeadm-config, kubelet-config, the published CAs and the state of their rotation. After the restore of a snapshot
+      from before C(change_endpoint) or C(migrate_cni), also kube-proxy and the pod network.
+    check_mode: Show what would be stored.
+    one_stage: one plan, and then one module call that compares each object
+    examples: ansible-playbook quorum.kubeadm.reconcile -i INVENTORY
+    options:
+      nodes:
+        description: The control plane whose settings are stored.
+        default_text: the first one with the newest version
+        metavar: cp1
