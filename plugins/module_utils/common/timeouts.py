@@ -70,6 +70,7 @@ WAITS: dict[str, dict[str, int]] = {
     "pod_network_info": KUBE_API,
     "pod_network_node": {**KUBE_API, "seconds": 900},
     "pod_network_removal": KUBE_API,
+    "reconcile_step": {"timeout": 30},
     "static_pods": {"timeout": 120},
     "static_pods_hold": {"timeout": 120},
 }

@@ -38,6 +38,7 @@ _QUOTED = r"""(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"""
 _COMMENTED = re.compile(rf"""((?:(?<![^ \[{{,]){_QUOTED}|(?<=[^ \[{{,])['"]|(?<! )#|[^'"#])*) #.*""")
 _FLOW_WORD = re.compile(rf""" *([\[\]{{}},]|:(?= )|{_QUOTED}|(?![ :])(?:[^\[\]{{}},:?'"]|:(?=[^ \[\]{{}},]))+)""")
 _ODD = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029\\ufeff]")
+_UNPRINTABLE = re.compile(rf"{_ODD.pattern}|[\ufffe\uffff]")
 _RESERVED = re.compile(r"null|true|false|yes|no|on|off", re.IGNORECASE)
 _WORDS: dict[str, Any] = {"null": None, "~": None, "true": True, "false": False}
 
@@ -111,7 +112,10 @@ def _written(value: Any) -> str:
     # Go's parser reads y and n as booleans.
     is_text = isinstance(value, str) and len(value) > 1 and not _RESERVED.fullmatch(value)
     is_plain = is_text and (_PLAIN.fullmatch(value) or _NUMERIC.fullmatch(value))
-    return str(value) if is_plain else json.dumps(value, ensure_ascii=False)
+    if is_plain:
+        return str(value)
+    # YAML has no surrogate pairs, so only the characters that it cannot have in a file are escaped.
+    return _UNPRINTABLE.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False))
 
 
 class _Reader:

@@ -218,6 +218,7 @@ class Rehearsal:
             "control_plane_info": {name: {"control_plane": {"name": name, "api": name != sick}} for name in planes},
             "kube_drain": {"*": {"blocked": []}},
             "node_reset": {"*": {"leftovers": []}},
+            "reconcile_step": {"*": {"node": {"is_started": True, "networks": {}}, "steps": [], "notes": []}},
             "host_config": {"*": {"stale_units": [], "steps": []}},
             "lb_backend": {"*": {"answered": True, "servers": {name: {"up": True} for name in planes}}},
             "bootstrap_token": {"*": {"token": "abcdef.0123456789abcdef", "token_id": "abcdef"}},

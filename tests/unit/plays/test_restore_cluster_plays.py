@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 from collections.abc import Mapping
 from pathlib import Path
@@ -13,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.plays.rehearsal import Rehearsal
-from tests.unit.preflight_world import MACHINES, PLANES, World
+from tests.unit.preflight_world import MACHINES, PLANES, VIP, World
 from tests.unit.released_backup import PKI, RETIRED, ROTATED, without, write_archive, write_snapshot
 
 # Ansible's own modules would write to the machine that runs the tests.
@@ -94,6 +95,29 @@ def test_stacked_etcd_is_restored_with_the_token_of_the_plan(tmp_path: Path) -> 
     assert prepared.arguments["token"].startswith("quorum-")
     assert prepared.arguments["snapshot"] in [call.arguments["dest"] for call in plays.of("copy", "cp1")]
     assert [call.arguments["etcd_ca"] for call in plays.of("pki_restore")] == [True]
+
+
+def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -> None:
+    world = World()
+    for name in ("cp1", "w1"):
+        world.node_of(name, ca_pem=PKI["pki/ca.crt"])
+    world.answers(VIP, world.hosts["cp1"]["ansible_host"])
+    world.etcd_runs("cp1", members=[world.member("cp1")])
+    plays = fresh(tmp_path, world, ("cp1",))
+    source = f"snapshot:{hashlib.sha256(write_snapshot(plays.folder).read_bytes()).hexdigest()}"
+    record = {"source": source, "members": f"cp1=https://{world.hosts['cp1']['ansible_host']}:2380", "token": "quorum-1-a"}
+    plays.answers["etcd_restore"]["cp1"] = {"etcd": {"data": True, "record": record}, "pods": {"known": ["kube-apiserver"]}}
+    plays.answers["kubeadm"] = {}
+    plays.answers["etcd_gate"] = {"*": {"failed": True, "msg": "the rehearsal stops at the first join"}}
+    restore(plays, PKI)
+    assert "the rehearsal stops at the first join" in plays.output, plays.output[-3000:]
+    assert "only finishes the restore" in " ".join(plays.output.split())
+    assert {call.arguments["state"] for call in plays.of("etcd_restore")} == {"examined"}
+    assert not plays.of("copy")
+    states = [call.arguments.get("state", call.module) for call in plays.calls]
+    assert states.index("reconciled") < states.index("node_info"), "site would refuse what the snapshot brought back"
+    assert len(plays.of("systemctl")) == 1, "only w1 has a kubelet that remembers the lost cluster"
+    assert {call.arguments["path"] for call in plays.of("file", "w1")} == {"/etc/kubernetes/ca-rotation.json"}
 
 
 def test_kubeconfig_of_another_cluster_is_refused_before_any_change(plays: Rehearsal) -> None:

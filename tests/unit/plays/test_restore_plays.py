@@ -182,9 +182,35 @@ def test_restore_ends_with_a_summary(plays: Rehearsal) -> None:
     assert "quorum.kubeadm.verify" in plays.output
 
 
-def test_snapshot_from_before_a_ca_rotation_is_restored_and_the_current_cas_are_published(plays: Rehearsal) -> None:
+def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsal) -> None:
+    """The snapshot is from before a CA rotation and a migration to Cilium, which had reached only w1."""
     plays.answers["etcd_restore"]["*"] |= {"ca": "b", "other_cas": ["a"], "rotated": True}
-    plays.answers["ca_rotation_host"] = {"*": {}}
-    plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS)
-    assert [call.arguments["step"] for call in plays.of("ca_rotation_host")] == ["publish"], plays.output[-3000:]
+    node = {"is_started": True, "cni": "flannel", "networks": {"versions": {"flannel": ""}}}
+    plays.answers["reconcile_step"] = {
+        "*": {"node": node, "steps": [], "notes": ["a note"]},
+        "w1": {"node": {"cni": "cilium"}},
+        "w2": {"failed": True, "unreachable": True, "msg": "no route to host"},
+    }
+    assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) == 0, plays.output[-3000:]
+    states = [call.arguments["state"] for call in plays.calls if call.module in ("reconcile_step", "static_pods_hold")]
+    assert list(dict.fromkeys(states)) == ["recorded", "stopped", "started", "queried", "reconciled", "finished"]
+    calls = {(call.arguments["state"], call.host): call.arguments for call in plays.of("reconcile_step")}
+    assert calls["recorded", "cp3"]["playbook_options"]["snapshot"] == SNAPSHOT
+    assert [host for state, host in calls if state == "reconciled"] == ["cp1"]
+    assert calls["finished", "w1"]["network"] == "flannel"
+    assert "a note" in plays.output
     assert CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"])
+
+
+def test_reconcile_replaces_the_flannel_of_a_snapshot_while_a_control_plane_is_dead(plays: Rehearsal) -> None:
+    """Cilium has been applied, as restore_cluster does."""
+    node = {"is_started": True, "cni": "cilium", "networks": {"versions": {"flannel": "", "cilium": ""}}}
+    plays.variables["kube_cni"] = "cilium"
+    plays.answers["reconcile_step"] = {
+        "*": {"node": node, "steps": [], "notes": []},
+        "cp1": {"failed": True, "unreachable": True, "msg": "no route to host"},
+    }
+    assert plays.play("reconcile", "-e", "nodes=cp3") == 0, plays.output[-3000:]
+    (removal,) = plays.of("pod_network_removal")
+    assert (removal.host, removal.arguments["provider"], removal.arguments["restored"]) == ("cp3", "flannel", True)
+    assert removal.arguments["kubeconfig"] == "/etc/kubernetes/admin.conf"

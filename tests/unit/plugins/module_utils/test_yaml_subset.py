@@ -10,7 +10,7 @@ import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_subset import UnsupportedYamlError, loads
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_subset import UnsupportedYamlError, dumps, loads
 
 KEYS = st.text("abNo-_.y1/", min_size=1, max_size=6)
 PLAIN = st.one_of(
@@ -36,6 +36,11 @@ EDGES = r"""a b 1 0 1.5 ~ : :: - ' " # | > % @ ` ? , [ { null yes {} [] --- x/y 
     --a=*,b -v=2 --a --- -- -a: 100Mi 10% 0.5Gi 1G 1E 1.0 -0 -0.0 -.5 1. .5 10.0.0.1:6443 3.6.16-0 1.2.3 1.2.3+a
     a<b a{b} a[b] a?b a!b a&b a|b a;b $x a'b a"b a\\b (a) a~"""
 PIECES = st.sampled_from([*EDGES.split(), ": ", "- ", " #", "\n---\n", "\n", "\n  ", " ", "\t", "\r", "\x85", "\u2028"])
+
+
+@given(st.dictionaries(KEYS, st.lists(PIECES, max_size=3).map("".join), min_size=1) | TREES.filter(bool))
+def test_what_is_written_is_read_back_by_pyyaml(tree: dict[str, object]) -> None:
+    assert yaml.safe_load(dumps(tree)) == tree
 
 
 @given(TREES)
