@@ -111,9 +111,10 @@ def cluster(tmp_path: Path) -> Cluster:
 
 
 def test_a_cluster_that_matches_is_not_changed_whatever_the_inventory_says(cluster: Cluster) -> None:
-    cluster.api.read_only()
+    before = copy.deepcopy(cluster.api.objects)
     pending = {"api_server_args": {"v": 4}, "kubelet": {"maxPods": 9}, "cert_sans": ["new.example.org"], "audit": {}}
     assert cluster.reconcile("10.0.0.101:6443", **pending) == {"changed": False, "steps": [], "notes": []}
+    assert cluster.api.objects == before
 
 
 def test_flags_and_volumes_from_after_the_snapshot_are_stored_even_if_the_inventory_lacks_them(cluster: Cluster) -> None:
