@@ -62,6 +62,15 @@ CARRIED = Path.home() / ".ansible" / "quorum-kubeadm"
 WRITES = 8.0
 # Both methods are measured again, alternating, because the speed of a shared machine varies.
 AGAIN = ("the second time", "the third time")
+API_MANIFEST, ADMISSION_FLAG = "/etc/kubernetes/manifests/kube-apiserver.yaml", "--admission-control-config-file"
+POD_SECURITY = json.dumps(
+    {
+        "kube_control_plane_pod_security": {
+            "defaults": {"enforce": "baseline"},
+            "exemptions": {"namespaces": ["kube-flannel"]},
+        }
+    }
+)
 POINTS = (
     Point("the snapshot is brought to the members", r"TASK .*copy_snapshot \| Copy the snapshot to the host", 0.5),
     Point("it is restored beside the data", r"TASK .*restore_prepare \| Restore the snapshot", 1.0),
@@ -267,6 +276,20 @@ class RestoreCampaign:
         name = "all control planes blank: restore_cluster.yml; the workers' pods survive"
         return RestoreResult(name, problem, round(seconds, 1))
 
+    def changed_settings(self) -> RestoreResult:
+        """A control plane that joins after the restore must get a flag that is newer than the snapshot."""
+        began = time.monotonic()
+        self.site.on("cp1", "sh", "-c", SAVE)
+        planes = f"nodes={','.join(PLANES)}"
+        problem = self.play("flag", planes, POD_SECURITY, playbook="playbooks/rolling_restart.yml").problem()
+        problem = problem or self.play("settings", f"snapshot={SNAPSHOT}", self.acknowledgement("settings")).problem()
+        replaced = ("nodes=cp3", "replace_anew=true", POD_SECURITY)
+        problem = problem or self.play("join", *replaced, playbook="playbooks/replace_node.yml").problem()
+        if not problem and ADMISSION_FLAG not in self.site.on("cp3", "cat", API_MANIFEST):
+            problem = f"cp3 runs without {ADMISSION_FLAG}"
+        name = "a snapshot from before a new flag: the next control plane joins with the flag"
+        return RestoreResult(name, problem, round(time.monotonic() - began, 1))
+
     def running(self) -> dict[str, list[str]]:
         """The workload's processes on the workers, with their start times."""
         script = "for p in $(pgrep -f '[n]etexec' || true); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done"
@@ -279,7 +302,13 @@ class RestoreCampaign:
         yield (last := RestoreResult("a cluster with 100 MB in etcd", self.build(), time.monotonic() - began, number=1))
         more = [partial(act, f", {which}") for which in AGAIN for act in (self.by_playbook, self.by_script)]
         first = (self.by_playbook, self.again, self.damaged, self.by_script)
-        works: tuple[Callable[[], RestoreResult], ...] = (*first, *more, self.killed, self.from_nothing)
+        works: tuple[Callable[[], RestoreResult], ...] = (
+            *first,
+            *more,
+            self.killed,
+            self.from_nothing,
+            self.changed_settings,
+        )
         for number, work in enumerate(works, 2):
             if last.problem:
                 return

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses and writes the subset of YAML that Kubernetes tools and ordinary manual edits produce, for hosts without PyYAML.
+"""Reads and writes the subset of YAML that Kubernetes tools and manual edits produce, for hosts without PyYAML.
 
 Supports block mappings and sequences, one-line flow collections, plain and quoted scalars, and comments. The result is
 always the same as PyYAML's; all other syntax is refused.

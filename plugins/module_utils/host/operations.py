@@ -26,6 +26,7 @@ REPAIRS = (
     "backup_etcd",
     "free_etcd_space",
     "monitoring",
+    "reconcile",
     "recover_quorum",
     "remove_addon",
     "remove_node",
@@ -73,7 +74,7 @@ class Operation:
     refuses: tuple[str, ...] = ()
     # These playbooks are refused only if they act on the host that has the record.
     permits_elsewhere: tuple[str, ...] = ()
-    # A ConfigMap in kube-system that the run lock checks. The hosts' records then refuse nothing.
+    # A ConfigMap in kube-system that the run lock checks, in addition to the hosts' records.
     config_map: str = ""
     # Further files of the operation, which reset removes.
     other_paths: tuple[str, ...] = ()
@@ -114,6 +115,16 @@ def _marker(name: str, title: str, resumed_by: tuple[str, ...], stages: tuple[st
     )
 
 
+# An expired or leaked certificate may be the reason that it cannot finish, so those playbooks are permitted.
+RESTORE = Operation(
+    "restore",
+    "a restore or a quorum recovery",
+    paths.RESTORE_RECORD,
+    ("reconcile", "restore_etcd", "recover_quorum", "restore_cluster"),
+    advice="If the control planes have not started yet, that prints the command of the interrupted run",
+    permits=("renew_certificates", "rotate_ca"),
+    stale_if="reconcile has finished since the restore",
+)
 CA_ROTATION = Operation(
     "ca-rotation",
     "a CA rotation",
@@ -130,7 +141,7 @@ CA_ROTATION = Operation(
     ),
     permits=("reboot", "shutdown"),
     config_map="quorum-kubeadm-ca-rotation",
-    stale_if=f"no host has {paths.CA_ROTATION}",
+    stale_if=f"no control plane has {paths.CA_ROTATION}",
 )
 ADOPTION = Operation(
     "adoption",
@@ -167,6 +178,7 @@ RESTARTS = {
 }
 # The order decides between operations that refuse each other: one never refuses a playbook that resumes an earlier one.
 OPERATIONS = (
+    RESTORE,
     CA_ROTATION,
     ADOPTION,
     Operation(

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
+from ..common.next_steps import OR, NextStep
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..errors import RefusedError
@@ -35,7 +35,7 @@ class Unfinished:
         return self.operation.resume_step(next(iter(self.stages)))
 
     def refuses(self, playbook: str, targets: Collection[str]) -> bool:
-        if self.operation.config_map or self.operation.allows(playbook):
+        if self.operation.allows(playbook):
             return False
         return playbook not in self.operation.permits_elsewhere or any(host in targets for host in self.stages)
 
@@ -75,12 +75,13 @@ def require_permitted(playbook: str, unfinished: Sequence[Unfinished], targets: 
 def config_map_refusal(playbook: str, operation: Operation, config_map: Mapping[str, Any]) -> RefusedError:
     data = mapping(config_map.get("data"))
     started, stage = data.get("started", "an unknown time"), data.get("stage", "unknown")
-    delete = Shell(f"kubectl -n kube-system delete configmap {operation.config_map}", CONTROLLER)
     return _refusal(
         playbook,
         f"ConfigMap kube-system/{operation.config_map}",
         f"{operation.title} started at {started}, stage {stage}",
-        NextStep(operation.resume_step(), OR, f". If {operation.stale_if}, the ConfigMap is stale: ", delete),
+        NextStep(
+            operation.resume_step(), OR, f". If {operation.stale_if}, the ConfigMap is stale: ", Playbook("reconcile")
+        ),
     )
 
 

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 
 from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import OR, NextStep, Playbook, SetVariable, UnsetVariable
+from ..common.host_choice import best_host
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import same_ca
@@ -22,6 +23,7 @@ from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.node_address import check_address, settings_before_move
 from ..site.plan import EXISTING, NEW
 from ..site.running_settings import ControlPlaneSettings
+from ..site.stored_settings import stored_differences
 from .context import Check, PreflightContext
 
 # The kubelet puts the name in a label value, which is limited to 63 characters. Linux allows 64.
@@ -93,6 +95,21 @@ def settings(context: PreflightContext) -> Iterator[Finding]:
         yield from live_inputs.find_differences(name, found, playbook)
 
 
+def stored_settings(context: PreflightContext) -> Iterator[Finding]:
+    """A control plane joins with the stored configuration, which at least one of the running ones must match."""
+    joining = [name for name, action in context.plan.hosts.items() if action == JOIN_CONTROL_PLANE]
+    differences = {
+        host.name: list(stored_differences(node.settings))
+        for host, node in context.joined_control_planes()
+        if joining and node.settings and node.settings.running.cluster
+    }
+    if differences and all(differences.values()):
+        source = best_host(differences, [context.plan.seed])
+        found = f"it would not run with the settings of {source}: kubeadm-config has {'; '.join(differences[source])}"
+        step = NextStep("Store the running settings: ", Playbook("reconcile", nodes=source), ", ", THEN_RERUN)
+        yield fatal(joining[0], "stored-settings", found, step)
+
+
 def _address(endpoint: str) -> str:
     return split_endpoint(endpoint)[0].lower()
 
@@ -144,4 +161,13 @@ def local_proxies(context: PreflightContext) -> Iterator[Finding]:
             yield warning(host.name, "endpoint", found, step)
 
 
-CHECKS: tuple[Check, ...] = (identities, addresses, manual_changes, names, settings, join_endpoint, local_proxies)
+CHECKS: tuple[Check, ...] = (
+    identities,
+    addresses,
+    manual_changes,
+    names,
+    settings,
+    stored_settings,
+    join_endpoint,
+    local_proxies,
+)

@@ -79,7 +79,9 @@ class Reconciler:
         if self.api.find(path):
             self.api.patch(path, {"data": data})
         else:
-            self.api.create(CONFIG_MAPS, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data})
+            self.api.create(
+                CONFIG_MAPS, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data}
+            )
 
     def _control_plane(self, cluster: Document, desired: Document) -> RunningControlPlane:
         manifests = read_manifests(self.host)

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derive kubeadm's stored configurations from what a control plane runs. Pure.
 
-The inventory is not the source: it may have changes that no playbook has applied, or lack those that were given with -e.
+The inventory is not the source: it may have changes that no playbook has applied, or lack those that came from -e.
 """
 
 from __future__ import annotations
@@ -108,7 +108,9 @@ def _update_volumes(cluster: Document, plane: RunningControlPlane, component: st
     running = {_mount(volume): volume for volume in _volumes(plane.manifests.get(component))}
     own = {*KUBEADM_VOLUMES, *(volume["name"] for volume in _volumes(plane.defaults.get(component)))}
     kept = [volume for volume in stored if _mount(volume) in running]
-    added = [volume for mount, volume in running.items() if mount not in map(_mount, kept) and volume["name"] not in own]
+    added = [
+        volume for mount, volume in running.items() if mount not in map(_mount, kept) and volume["name"] not in own
+    ]
     if added or len(kept) < len(stored):
         _section(cluster, component)["extraVolumes"] = [*kept, *added]
         yield f"{component}'s volumes"

@@ -76,7 +76,7 @@ def write_record(host: Host, playbook: str, options: Mapping[str, Any], *, effec
 
 
 def finish(host: Host, network: str, *, effects: bool) -> list[str]:
-    """Leave only the CNI configuration of `network`, if one is given. Then delete the snapshot's copy and the record."""
+    """Leave only the CNI configuration of `network`, if one is given. Then delete the snapshot and the record."""
     steps = []
     # flannel writes its file only when it starts.
     if network == FLANNEL and host.exists(RENAMED_FLANNEL_FILE):

@@ -66,8 +66,12 @@ def choose_source(nodes: Mapping[str, RestoredNode], candidates: Sequence[str]) 
         versions = {name: known_version(nodes[name].version) for name in live}
         newest = max(filter(None, versions.values()), default=None)
         return next(name for name in live if versions[name] == newest)
-    problems = {name: nodes[name].problem or "it has no API server" if name in nodes else "not reachable" for name in candidates}
-    start = NextStep("Start the control planes (", Shell("systemctl start containerd kubelet", candidates[0]), "), ", THEN_RERUN)
+    problems = {
+        name: nodes[name].problem or "it has no API server" if name in nodes else "not reachable" for name in candidates
+    }
+    start = NextStep(
+        "Start the control planes (", Shell("systemctl start containerd kubelet", candidates[0]), "), ", THEN_RERUN
+    )
     raise RefusedError(
         "No API server responds, so the cluster's objects cannot be compared with the hosts",
         found="; ".join(f"{name}: {problem}" for name, problem in problems.items()),
@@ -92,7 +96,9 @@ def choose_network(nodes: Mapping[str, RestoredNode], running: RunningNetworks, 
             where="kube_cni",
             found=f"the nodes use Cilium, but the cluster runs flannel, and kube_cni is {provider}",
             next_step=NextStep(
-                SetVariable("kube_cni", CILIUM), ", with the other variables of the migration. Then run: ", Playbook("reconcile")
+                SetVariable("kube_cni", CILIUM),
+                ", with the other variables of the migration. Then run: ",
+                Playbook("reconcile"),
             ),
         )
     return CILIUM if provider == CILIUM and (used or CILIUM in running.versions) else ""

@@ -25,8 +25,8 @@ ARCHIVE = "the PKI archive"
 FIND_IN_BACKUPS = "Use the PKI archive that a control plane made at the time of the snapshot"
 NOT_RESTORED = "The cluster cannot be restored; nothing was changed"
 RESUMED = (
-    "This snapshot has already been restored, so this run only finishes the restore. To discard what was written since, "
-    "use restore_etcd."
+    "This snapshot has already been restored, so this run only finishes the restore. To discard what was written "
+    "since, use restore_etcd."
 )
 DURING_ROTATION = (
     "The PKI archive was taken during a CA rotation. The restored control planes trust only the keys that were signing "
@@ -175,7 +175,13 @@ def plan_cluster_restore(
         members=urls,
         prepare=tuple(name for name in urls if name not in progress.restored),
         retired_keys=tuple(one.name for one in keys.additions.get(ARCHIVE, ())),
-        warnings=(*([RESUMED] if resumes else []), *version_warnings, *keys.report, *([] if backup.is_same_ca else [foreign]), *rotation_warnings),
+        warnings=(
+            *([RESUMED] if resumes else []),
+            *version_warnings,
+            *keys.report,
+            *([] if backup.is_same_ca else [foreign]),
+            *rotation_warnings,
+        ),
         resumes=resumes,
         ends_rotation=CA_ROTATION.name not in first.unfinished,
     )

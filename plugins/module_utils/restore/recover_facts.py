@@ -139,7 +139,11 @@ def plan_steps(chosen: EtcdHost, fence: Sequence[str], request: RecoverRequest) 
     source = request.snapshot or f"the data of {chosen.name}"
     stop = [f"{name}: stop etcd and everything that uses it, and prevent them from starting again" for name in fence]
     if chosen.phase == ACTIVATED:
-        return [*stop, f"{chosen.name}: start etcd on the restored data, then the API server and the other components", RECONCILE_STEP]
+        return [
+            *stop,
+            f"{chosen.name}: start etcd on the restored data, then the API server and the other components",
+            RECONCILE_STEP,
+        ]
     return [
         *stop,
         f"{chosen.name}: stop the API server, the controller manager, the scheduler and etcd",

@@ -16,7 +16,15 @@ from typing import Any
 from ..common.next_steps import NextStep, Rerun, Shell
 from ..etcd.quorum import quorum
 from .data_dir_plan import ACTIVATED, PREPARED
-from .recover_facts import EtcdHost, RecoverRequest, data_loss, describe_host, plan_steps, required_confirmation
+from .recover_facts import (
+    RECONCILE_STEP,
+    EtcdHost,
+    RecoverRequest,
+    data_loss,
+    describe_host,
+    plan_steps,
+    required_confirmation,
+)
 from .revisions import revision_problems
 
 
@@ -174,7 +182,11 @@ def _with_snapshot(hosts: Sequence[EtcdHost], request: RecoverRequest) -> tuple[
 
 
 def resume_plan(
-    hosts: Sequence[EtcdHost], report: tuple[str, ...], stopped: Mapping[str, Sequence[str]]
+    hosts: Sequence[EtcdHost],
+    report: tuple[str, ...],
+    stopped: Mapping[str, Sequence[str]],
+    *,
+    is_recorded: bool = False,
 ) -> RecoverPlan | None:
     """The remaining steps of an interrupted run once etcd is a single-member cluster. Fenced hosts stay stopped."""
     recovered = next((host for host in hosts if host.has_quorum and host.voters == (host.name,)), None)
@@ -187,8 +199,9 @@ def resume_plan(
         for name, components in stopped.items()
         if components and name not in others
     )
-    if not steps:
+    if not steps and not is_recorded:
         return None
+    steps = (*steps, RECONCILE_STEP)
     return RecoverPlan(
         recovered.name, "", (recovered.name,), report, (), steps, fence, others, confirmed=True, finishes=True
     )
@@ -213,11 +226,16 @@ def plan_recovery(
     now: float,
     stopped: Mapping[str, Sequence[str]] | None = None,
     new_token: str = "",
+    *,
+    is_recorded: bool = False,
 ) -> RecoverPlan:
-    """`stopped`: components that an earlier run has stopped, by control plane. `new_token`: an unused cluster token."""
+    """`stopped`: components that an earlier run has stopped, by control plane. `new_token`: an unused cluster token.
+
+    `is_recorded`: a control plane has the record of a run that did not reach its end.
+    """
     voters = find_voters(hosts)
     report = tuple(describe_host(host, now) for host in hosts)
-    interrupted = resume_plan(hosts, report, stopped or {})
+    interrupted = resume_plan(hosts, report, stopped or {}, is_recorded=is_recorded)
     if interrupted:
         return interrupted
     recovered = [host.name for host in hosts if host.has_quorum and host.etcd.get("was_restored")]

@@ -42,6 +42,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import RESTORE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import EtcdHost, RecoverRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import RecoverPlan, plan_recovery
@@ -96,7 +97,8 @@ class Step(InPlacePlanAction):
         results = {name: data_result(options, hostvars[name]) for name in names}
         stopped = {name: (results[name].get("pods") or {}).get("held") or [] for name in inventory.control_planes}
         hosts, now = etcd_hosts(options, hostvars), time.time()
-        plan = plan_recovery(hosts, request, now, stopped, new_token(options, now))
+        is_recorded = any(RESTORE.name in result.get("unfinished", ()) for result in results.values())
+        plan = plan_recovery(hosts, request, now, stopped, new_token(options, now), is_recorded=is_recorded)
         reachable = [name for name, result in results.items() if "etcd" in result]
         snapshot = next((host.snapshot for host in hosts if host.name == plan.survivor and not plan.finishes), {})
         plan, keys = with_keys(plan, snapshot, play_groups.serving(plan, inventory, reachable), options, hostvars)

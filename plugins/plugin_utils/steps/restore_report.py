@@ -21,14 +21,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
-    CONTROLLER,
     NextStep,
-    Shell,
     join_steps,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.summary import (
-    OLD_TOKENS,
     recovery_summary,
     restore_summary,
 )
@@ -37,8 +34,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     ETCD_MAINTENANCE,
     RESTORE_ETCD,
-    RESTORE_HOST,
-    RESTORE_PUBLISHED_CAS,
 )
 
 SPEC: dict[str, Any] = {
@@ -65,21 +60,8 @@ def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> lis
         )
     if not is_restore:
         return [*problems, *recovery_summary(plan, cluster)]
-    published = result_of(hostvars[plan["serve"][0]], [RESTORE_PUBLISHED_CAS])
-    if published.get("failed"):
-        publish = f"ansible {plan['serve'][0]} -i INVENTORY -b -m quorum.kubeadm.ca_rotation_host -a step=publish"
-        raise KubeadmError(
-            "The snapshot is restored, but the cluster may still trust the CAs from before its last rotation",
-            found="; ".join([str(published.get("msg")), *problems]),
-            next_step=NextStep("Run: ", join_steps("; ", [Shell(publish, CONTROLLER), *plan["next"]])),
-        )
     cluster_id = str(result_of(member, [RESTORE_ETCD])["etcd"]["cluster_id"])
-    is_rotated = any(result_of(hostvars[name], [RESTORE_HOST]).get("rotated") for name in plan["serve"])
-    return [
-        *problems,
-        *([OLD_TOKENS] if is_rotated else []),
-        *restore_summary(plan, cluster_id, cluster, options["nodes"]),
-    ]
+    return [*problems, *restore_summary(plan, cluster_id, cluster, options["nodes"])]
 
 
 class Step(PlanAction):

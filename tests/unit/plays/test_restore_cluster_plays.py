@@ -105,8 +105,15 @@ def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -
     world.etcd_runs("cp1", members=[world.member("cp1")])
     plays = fresh(tmp_path, world, ("cp1",))
     source = f"snapshot:{hashlib.sha256(write_snapshot(plays.folder).read_bytes()).hexdigest()}"
-    record = {"source": source, "members": f"cp1=https://{world.hosts['cp1']['ansible_host']}:2380", "token": "quorum-1-a"}
-    plays.answers["etcd_restore"]["cp1"] = {"etcd": {"data": True, "record": record}, "pods": {"known": ["kube-apiserver"]}}
+    record = {
+        "source": source,
+        "members": f"cp1=https://{world.hosts['cp1']['ansible_host']}:2380",
+        "token": "quorum-1-a",
+    }
+    plays.answers["etcd_restore"]["cp1"] = {
+        "etcd": {"data": True, "record": record},
+        "pods": {"known": ["kube-apiserver"]},
+    }
     plays.answers["kubeadm"] = {}
     plays.answers["etcd_gate"] = {"*": {"failed": True, "msg": "the rehearsal stops at the first join"}}
     restore(plays, PKI)

@@ -31,7 +31,11 @@ def planned(tmp_path: Path) -> Plan:
     snapshot = write_snapshot(tmp_path)
 
     def run(
-        pki: Mapping[str, str] = PKI, data: Mapping[str, Any] | None = None, skew: float = 0, cp1: Mapping[str, Any] | None = None, **changed: Any
+        pki: Mapping[str, str] = PKI,
+        data: Mapping[str, Any] | None = None,
+        skew: float = 0,
+        cp1: Mapping[str, Any] | None = None,
+        **changed: Any,
     ) -> dict[str, Any]:
         options = {
             "snapshot": str(snapshot),
@@ -128,12 +132,18 @@ def test_interrupted_run_continues_with_its_token(planned: Plan) -> None:
 
 def test_run_resumes_after_the_first_control_plane_has_started_on_this_snapshot(planned: Plan) -> None:
     first, started = planned(), {"pods": {"known": ["etcd", "kube-apiserver"]}}
-    record = {"source": f"snapshot:{first['sha256']}", "members": initial_cluster(first["members"]), "token": first["token"]}
+    record = {
+        "source": f"snapshot:{first['sha256']}",
+        "members": initial_cluster(first["members"]),
+        "token": first["token"],
+    }
     data = {"cp1": {"data": True, "record": record}}
     assert planned(data=data, cp1=started)["resumes"]
     assert not planned(data=data)["resumes"]
     assert not planned(data=data, cp1={**started, "unfinished": ["join"]})["resumes"]
-    assert not planned(data={"cp1": {"data": True, "record": {**record, "source": "snapshot:other"}}}, cp1=started)["resumes"]
+    assert not planned(data={"cp1": {"data": True, "record": {**record, "source": "snapshot:other"}}}, cp1=started)[
+        "resumes"
+    ]
     assert first["ends_rotation"]
     assert not planned(data=data, cp1={**started, "unfinished": ["ca-rotation"]})["ends_rotation"]
 

@@ -11,8 +11,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     ETCD_MAINTENANCE,
     RESTORE_ETCD,
-    RESTORE_HOST,
-    RESTORE_PUBLISHED_CAS,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.restore_report import report_lines
 
@@ -49,13 +47,3 @@ def test_full_database_is_reported_first() -> None:
 def test_api_that_stays_down_is_an_error_with_the_next_commands() -> None:
     with pytest.raises(KubeadmError, match=r"API does not respond.*connection refused.*COMMAND"):
         report_lines({**OPTIONS, "cluster": {"failed": True, "msg": "connection refused"}}, {"cp1": {}})
-
-
-def test_rotated_cluster_is_told_about_old_token_secrets() -> None:
-    results = {RESTORE_ETCD: {"etcd": {"cluster_id": "feed"}}, RESTORE_HOST: {"rotated": True}}
-    assert "token Secrets are no longer valid and have to be reissued" in report_lines(OPTIONS, {"cp1": results})[0]
-
-
-def test_cas_that_were_not_published_are_an_error_with_the_next_commands() -> None:
-    with pytest.raises(KubeadmError, match=r"may still trust the CAs.*forbidden.*step=publish; COMMAND"):
-        report_lines(OPTIONS, {"cp1": {RESTORE_PUBLISHED_CAS: {"failed": True, "msg": "forbidden"}}})

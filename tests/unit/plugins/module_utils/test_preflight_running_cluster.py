@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, Rerun, alternatives_of
 from tests.unit.preflight_world import ADDRESSES, FOREIGN_CA, MACHINES, PLANES, VIP, World, blank, existing, external
 from tests.unit.running_cluster import desired, running
 
@@ -153,3 +154,40 @@ def test_an_endpoint_that_the_certificate_does_not_name_is_refused_before_a_join
 def test_an_endpoint_with_its_name_in_the_certificate_is_fine() -> None:
     sans = [VIP, "k8s-api.example.com"]
     assert not compared(blank(), join_endpoint=f"{sans[1]}:6443", cert_sans=sans).findings("endpoint")
+
+
+def joining_cp3(**inputs: Any) -> World:
+    return compared(World().running("cp1", "cp2"), **inputs)
+
+
+@pytest.mark.parametrize(
+    ("stored", "expected"),
+    [
+        ({"kubernetesVersion": "v1.35.4"}, "Kubernetes 1.35.4 instead of 1.36.3"),
+        ({"etcd": {"local": {"imageTag": "3.6.5-0"}}}, "an older etcd"),
+        ({"apiServer": {}}, "--audit-policy-file, --encryption-provider-config"),
+        (
+            {"scheduler": {"extraArgs": [{"name": "v", "value": "4"}]}},
+            "other flags for kube-scheduler (--profiling, --v)",
+        ),
+    ],
+)
+def test_no_control_plane_joins_with_the_configuration_of_an_older_snapshot(
+    stored: dict[str, Any], expected: str
+) -> None:
+    world, complete = joining_cp3(), compared(existing())
+    for name in ("cp1", "cp2"):
+        assert not world.findings("stored-settings"), "one control plane that matches is enough"
+        for cluster in (world, complete):
+            cluster.nodes[name]["running"]["stored"]["cluster"] |= stored
+    finding = world.only_finding("stored-settings")
+    assert (finding.host, expected in finding.found) == ("cp3", True)
+    assert alternatives_of(finding.next_step) == ((Playbook("reconcile", nodes="cp1"), Rerun()),)
+    assert not complete.findings("stored-settings")
+
+
+def test_pending_settings_and_manual_flags_do_not_stop_a_join() -> None:
+    world = joining_cp3(api_server_args={"v": 2, "authorization-mode": "RBAC"}, audit={})
+    for name in ("cp1", "cp2"):
+        world.nodes[name]["running"]["static_pods"]["kube-apiserver"]["args"].append("--goaway-chance=0.001")
+    assert not world.findings("stored-settings")

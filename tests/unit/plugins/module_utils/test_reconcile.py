@@ -21,14 +21,23 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.tokens import key_id
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, SetVariable, alternatives_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    Playbook,
+    SetVariable,
+    alternatives_of,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.core_addons.plan import CONFIG_MAPS, WORKLOADS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import Endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network import migration
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile import host as node
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster import CLUSTER, KUBELET, Reconciler, reconcile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster import (
+    CLUSTER,
+    KUBELET,
+    Reconciler,
+    reconcile,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import API, SCHEDULER, extra_args
 from tests.unit import running_cluster
@@ -103,7 +112,9 @@ def cluster(tmp_path: Path) -> Cluster:
     files |= {f"/etc/kubernetes/pki/{name}.crt": CA for name in ("ca", "front-proxy-ca")}
     for path, text in {**files, "/etc/kubernetes/pki/sa.pub": SIGNING_KEY}.items():
         host.write(path, text)
-    objects = {f"{CONFIG_MAPS}/{name}": config_map(**{key: (FOLDER / name).read_text()}) for name, key in (CLUSTER, KUBELET)}
+    objects = {
+        f"{CONFIG_MAPS}/{name}": config_map(**{key: (FOLDER / name).read_text()}) for name, key in (CLUSTER, KUBELET)
+    }
     objects[CLUSTER_INFO] = config_map(kubeconfig=kubeconfig(SERVER))
     objects[EXTENSION] = config_map(**{"client-ca-file": CA, "requestheader-client-ca-file": CA})
     objects[WORKLOADS["kube-proxy"]] = daemon_set("kube-proxy", image="registry.k8s.io/kube-proxy:v1.36.3")
@@ -117,12 +128,26 @@ def test_a_cluster_that_matches_is_not_changed_whatever_the_inventory_says(clust
     assert cluster.api.objects == before
 
 
-def test_flags_and_volumes_from_after_the_snapshot_are_stored_even_if_the_inventory_lacks_them(cluster: Cluster) -> None:
+def test_flags_and_volumes_from_after_the_snapshot_are_stored_even_if_the_inventory_lacks_them(
+    cluster: Cluster,
+) -> None:
     added = {"admission-control-config-file": f"{FILES_DIRECTORY}/admission.yaml", "authorization-mode": "RBAC,Webhook"}
     before = extra_args(cluster.stored(), API)
-    cluster.run_with(*(f"--{name}={value}" for name, value in added.items()), "--oidc-required-claim=a=1", "--oidc-required-claim=b=2")
-    cluster.edit(MANIFEST, "    volumeMounts:\n", f"    volumeMounts:\n    - mountPath: {FILES_DIRECTORY}\n      name: component-files\n")
-    cluster.edit(MANIFEST, "  volumes:\n", f"  volumes:\n  - hostPath:\n      path: {FILES_DIRECTORY}\n    name: component-files\n")
+    cluster.run_with(
+        *(f"--{name}={value}" for name, value in added.items()),
+        "--oidc-required-claim=a=1",
+        "--oidc-required-claim=b=2",
+    )
+    cluster.edit(
+        MANIFEST,
+        "    volumeMounts:\n",
+        f"    volumeMounts:\n    - mountPath: {FILES_DIRECTORY}\n      name: component-files\n",
+    )
+    cluster.edit(
+        MANIFEST,
+        "  volumes:\n",
+        f"  volumes:\n  - hostPath:\n      path: {FILES_DIRECTORY}\n    name: component-files\n",
+    )
     assert "Webhook" not in json.dumps(cluster.reconcile()), "a value may be secret"
     assert extra_args(cluster.stored(), API) == {**before, **added, "oidc-required-claim": "a=1 b=2"}
     assert {"name": "oidc-required-claim", "value": "b=2"} in cluster.stored()["apiServer"]["extraArgs"]
@@ -143,7 +168,9 @@ def test_flags_and_volumes_from_after_the_snapshot_are_stored_even_if_the_invent
         ("  - localhost\n", "  - retired.example.org\n"),
     ],
 )
-def test_an_older_configuration_becomes_the_text_that_kubeadm_wrote(cluster: Cluster, running: str, snapshot: str) -> None:
+def test_an_older_configuration_becomes_the_text_that_kubeadm_wrote(
+    cluster: Cluster, running: str, snapshot: str
+) -> None:
     cluster.rewind(running, snapshot)
     assert cluster.reconcile()["changed"]
     assert cluster.api.objects[f"{CONFIG_MAPS}/{CLUSTER[0]}"]["data"][CLUSTER[1]] == (FOLDER / CLUSTER[0]).read_text()
@@ -152,7 +179,9 @@ def test_an_older_configuration_becomes_the_text_that_kubeadm_wrote(cluster: Clu
 def test_flags_of_one_host_and_those_that_adopt_has_stored_are_left_alone(cluster: Cluster) -> None:
     cluster.run_with("--bind-address=10.0.0.21", "--some-password=hush")
     cluster.edit(MANIFEST, "    - --profiling=false\n", "")
-    cluster.edit(f"{paths.STATIC_PODS}/kube-controller-manager.yaml", "cert-file=/etc/kubernetes/pki/ca", "cert-file=/signer")
+    cluster.edit(
+        f"{paths.STATIC_PODS}/kube-controller-manager.yaml", "cert-file=/etc/kubernetes/pki/ca", "cert-file=/signer"
+    )
     cluster.rewind("imageTag: 3.6.16-0", "imageTag: 3.6.17-0")
     assert not cluster.reconcile()["changed"]
 
@@ -179,7 +208,9 @@ def test_missing_config_maps_are_created(cluster: Cluster) -> None:
 def test_the_kubelet_configuration_is_stored_without_the_fields_of_one_node(cluster: Cluster) -> None:
     before = cluster.stored(*KUBELET)
     cluster.rewind("kind:", "podPidsLimit: 100\nkind:", *KUBELET)
-    cluster.edit("/var/lib/kubelet/config.yaml", "kind:", "maxPods: 200\nresolvConf: /run/systemd/resolve/resolv.conf\nkind:")
+    cluster.edit(
+        "/var/lib/kubelet/config.yaml", "kind:", "maxPods: 200\nresolvConf: /run/systemd/resolve/resolv.conf\nkind:"
+    )
     assert cluster.reconcile()["steps"] == ["store in kubelet-config: maxPods, podPidsLimit"]
     assert cluster.stored(*KUBELET) == {**before, "maxPods": 200}
 
@@ -224,7 +255,10 @@ def test_tokens_of_a_former_key_and_an_older_kube_proxy_are_reported(cluster: Cl
 
 def test_the_old_endpoint_is_replaced_everywhere_even_after_an_interruption(cluster: Cluster) -> None:
     old, objects = "10.0.0.99:6443", cluster.api.objects
-    variables = [{"name": "KUBERNETES_SERVICE_HOST", "value": "10.0.0.99"}, {"name": "KUBERNETES_SERVICE_PORT", "value": "6443"}]
+    variables = [
+        {"name": "KUBERNETES_SERVICE_HOST", "value": "10.0.0.99"},
+        {"name": "KUBERNETES_SERVICE_PORT", "value": "6443"},
+    ]
     cluster.rewind("10.0.0.100", "10.0.0.99")
     objects[CLUSTER_INFO] = config_map(kubeconfig=kubeconfig(old))
     objects[f"{CONFIG_MAPS}/kube-proxy"] = config_map(**{"kubeconfig.conf": kubeconfig(old)})
@@ -250,7 +284,12 @@ def refused_step(nodes: dict[str, RestoredNode]) -> tuple[Any, ...]:
 
 
 def test_the_source_is_the_first_running_control_plane_of_the_newest_version() -> None:
-    nodes = {"cp2": RestoredNode(is_started=True, version="1.37.3"), "cp3": live(version="1.35.4"), "cp4": live(), "cp5": live()}
+    nodes = {
+        "cp2": RestoredNode(is_started=True, version="1.37.3"),
+        "cp3": live(version="1.35.4"),
+        "cp4": live(),
+        "cp5": live(),
+    }
     assert plan_reconcile(nodes, ["cp1", *nodes], "flannel").source == "cp4"
     assert plan_reconcile(nodes, ["cp3"], "flannel").source == "cp3"
 
@@ -263,7 +302,10 @@ def test_an_interrupted_restore_is_resumed_with_its_own_options(cluster: Cluster
     cluster.api.down = True
     assert refused_step({"cp1": RestoredNode(**node.read_node(cluster.host, lambda: cluster.api))}) == resume
     Path(cluster.host.real(MANIFEST)).unlink()
-    assert refused_step({"cp1": live(), "cp2": RestoredNode(**node.read_node(cluster.host, lambda: cluster.api))}) == resume
+    assert (
+        refused_step({"cp1": live(), "cp2": RestoredNode(**node.read_node(cluster.host, lambda: cluster.api))})
+        == resume
+    )
 
 
 @pytest.mark.parametrize(
@@ -277,22 +319,37 @@ def test_an_interrupted_restore_is_resumed_with_its_own_options(cluster: Cluster
         (live("flannel"), ["cilium", "cilium", ""], "cilium", ("cilium", True)),
         (live("flannel"), ["cilium", "flannel"], "cilium", ("flannel", False)),
         # restore_cluster has applied Cilium, and the first control plane has the file of the snapshot's flannel.
-        (live("flannel", "cilium", cni="flannel", record={"playbook": "restore_cluster"}), [""], "cilium", ("cilium", False)),
+        (
+            live("flannel", "cilium", cni="flannel", record={"playbook": "restore_cluster"}),
+            [""],
+            "cilium",
+            ("cilium", False),
+        ),
     ],
 )
-def test_the_pod_network_follows_the_nodes(source: RestoredNode, used: list[str], provider: str, expected: tuple[str, bool]) -> None:
+def test_the_pod_network_follows_the_nodes(
+    source: RestoredNode, used: list[str], provider: str, expected: tuple[str, bool]
+) -> None:
     workers = {f"w{number}": RestoredNode(cni=cni) for number, cni in enumerate(used)}
     plan = plan_reconcile({"cp1": source, **workers}, ["cp1"], provider)
     assert (plan.network, plan.installs) == expected
 
 
 def test_cilium_cannot_be_installed_again_without_its_variables() -> None:
-    assert refused_step({"cp1": live("flannel", cni="cilium")}) == (SetVariable("kube_cni", "cilium"), Playbook("reconcile"))
+    assert refused_step({"cp1": live("flannel", cni="cilium")}) == (
+        SetVariable("kube_cni", "cilium"),
+        Playbook("reconcile"),
+    )
 
 
 def test_the_end_returns_a_migrated_node_to_flannel_and_deletes_the_snapshot(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
-    for path in (migration.CILIUM_FILE, migration.RENAMED_FLANNEL_FILE, f"{paths.RESTORE_COPIES}/snapshot.db", paths.RESTORE_RECORD):
+    for path in (
+        migration.CILIUM_FILE,
+        migration.RENAMED_FLANNEL_FILE,
+        f"{paths.RESTORE_COPIES}/snapshot.db",
+        paths.RESTORE_RECORD,
+    ):
         host.write(path, path)
     before = tree(tmp_path)
     assert node.finish(host, "flannel", effects=False)

@@ -51,6 +51,7 @@ def refusal(playbook: str, *names: str, targets: tuple[str, ...] = ()) -> str:
     ("path", "content", "name"),
     [
         ("/etc/kubernetes/ca-rotation.json", {"started": 1, "stage": "sign"}, "ca-rotation"),
+        (f"{LIB}/restore.json", {"playbook": "restore_etcd", "options": {}}, "restore"),
         (f"{LIB}/adopted/unfinished", "", "adoption"),
         (f"{LIB}/endpoint.json", {"stage": "switching"}, "endpoint-switch"),
         (f"{LIB}/endpoint.json", "damaged", "endpoint-switch"),
@@ -82,6 +83,8 @@ def test_each_record_means_one_operation(tmp_path: Path, path: str, content: obj
 @pytest.mark.parametrize(
     ("name", "refused", "permitted"),
     [
+        ("restore", "site replace_node upgrade rolling_restart", "reconcile rotate_ca renew_certificates"),
+        ("ca-rotation", "site upgrade", "reconcile reboot"),
         ("adoption", "site upgrade reboot rotate_ca remove_node", "renew_certificates"),
         (
             "endpoint-switch",

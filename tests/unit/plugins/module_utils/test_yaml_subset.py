@@ -10,7 +10,11 @@ import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_subset import UnsupportedYamlError, dumps, loads
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_subset import (
+    UnsupportedYamlError,
+    dumps,
+    loads,
+)
 
 KEYS = st.text("abNo-_.y1/", min_size=1, max_size=6)
 PLAIN = st.one_of(
