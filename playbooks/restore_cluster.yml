@@ -10,8 +10,7 @@
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
 #   -e restore_acknowledge=TEXT     Old name of confirm
-# It also accepts the options of site. If the run is interrupted, run the same command again to resume. Once the API responds
-# again, resume with site instead.
+# It also accepts the options of site. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from restore_cluster.meta.yml.
 
 - name: Start

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import OR, NextStep
+from ..common.next_steps import OR, NextStep, Playbook
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..errors import RefusedError

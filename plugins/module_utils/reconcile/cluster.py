@@ -140,7 +140,7 @@ class Reconciler:
         keys = [key_id(block) for block in pem.all_blocks(self.host.read_text(AUTHORITIES[SERVICE_ACCOUNT]))]
         if keys and (secrets := foreign_token_secrets(self.api, keys)):
             found = f"A former service account key has signed the tokens in the Secrets {names(secrets)}. "
-            yield NextStep(found, Manual("delete and recreate them"))
+            yield NextStep(found, Manual("Delete and recreate them"))
 
     def _old_addons(self) -> Iterator[NextStep]:
         version = image_version(RunningControlPlane(read_manifests(self.host)).image(API))

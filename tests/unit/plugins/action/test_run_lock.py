@@ -237,7 +237,7 @@ def test_the_table_decides_which_playbook_runs_during_a_ca_rotation(
         server.store.objects[ROTATION_CONFIG_MAP] = {"data": {}}
         status, text = controller.run(lock_of(server, controller.home, playbook=playbook))
     assert status == expected, text
-    assert (f"delete configmap {ROTATION_CONFIG_MAP.rpartition('/')[2]}" in text) is bool(expected)
+    assert ("is stale: ansible-playbook quorum.kubeadm.reconcile" in text) is bool(expected)
 
 
 def test_a_run_passes_the_check_without_a_ca_rotation(controller: Controller) -> None:

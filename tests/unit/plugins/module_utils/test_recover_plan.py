@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import quorum
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import (
+    RECONCILE_STEP,
     EtcdHost,
     RecoverRequest,
     format_age,
@@ -179,7 +180,7 @@ def test_interrupted_recovery_needs_the_same_confirmation() -> None:
         plan = plan_recovery((interrupted, *TWO_GONE[1:]), replace(CONFIRMED, confirmation=confirmation), NOW)
         assert (plan.confirmation, plan.confirmed) == (confirmation, True)
         assert any("interrupted" in line for line in plan.report)
-    assert len(plan.steps) == 1
+    assert plan.steps[1:] == (RECONCILE_STEP,)
     assert "start etcd on the restored data" in plan.steps[0]
 
 
@@ -212,16 +213,23 @@ def test_stopped_control_planes_are_started_without_confirmation() -> None:
     held = {"cp1": ["kube-apiserver", "kube-scheduler"], "cp2": ["etcd"]}
     plan = plan_recovery(hosts, RecoverRequest(), NOW, held)
     assert (plan.confirmed, plan.finishes, plan.survivor) == (True, True, "cp1")
-    assert plan.steps == ("cp1: start kube-apiserver, kube-scheduler: etcd has already been recovered",)
+    assert plan.steps == ("cp1: start kube-apiserver, kube-scheduler: etcd has already been recovered", RECONCILE_STEP)
     assert (plan.fence, plan.others) == (("cp2",), ("cp2", "cp3"))
     plan = plan_recovery(hosts, RecoverRequest(), NOW, {"cp1": [], "cp2": ["etcd"]})
     assert (plan.confirmed, plan.refusals, plan.steps) == (False, (), ()), "who is fenced stays held"
 
 
+def test_recovery_that_was_interrupted_after_the_start_is_finished() -> None:
+    hosts = (EtcdHost("cp1", True, data(5, 9, was_restored=True), has_quorum=True, voters=("cp1",)), *TWO_GONE[1:])
+    assert not plan_recovery(hosts, RecoverRequest(), NOW).confirmed
+    plan = plan_recovery(hosts, RecoverRequest(), NOW, is_recorded=True)
+    assert (plan.confirmed, plan.finishes, plan.steps) == (True, True, (RECONCILE_STEP,))
+
+
 def test_control_planes_of_an_external_etcd_are_started() -> None:
     done = replace(alive("e1", has_quorum=True), voters=("e1",))
     plan = plan_recovery((done, away("e2"), away("e3")), RecoverRequest(), NOW, {"cp1": ["kube-apiserver"], "cp2": []})
-    assert plan.steps == ("cp1: start kube-apiserver: etcd has already been recovered",)
+    assert plan.steps == ("cp1: start kube-apiserver: etcd has already been recovered", RECONCILE_STEP)
 
 
 @pytest.mark.parametrize(

@@ -245,6 +245,11 @@ def test_restoring_the_same_snapshot_again_needs_a_new_confirmation() -> None:
     assert (done.confirmed, done.token, done.prepare) == (True, "fresh", NAMES)
 
 
+def test_restore_that_was_interrupted_after_the_start_is_finished_without_losing_data_again() -> None:
+    plan = plan_for(tuple(cp(name, STAGES["started"], unfinished=("restore",)) for name in NAMES), confirmation=FIRST)
+    assert (plan.confirmed, plan.finishes, plan.prepare, plan.stop, plan.serve) == (True, True, (), (), NAMES)
+
+
 def test_abandoned_preparation_needs_no_confirmation() -> None:
     hosts = tuple(cp(name, STAGES["prepared"]) for name in NAMES)
     assert not plan_for(hosts).confirmed
