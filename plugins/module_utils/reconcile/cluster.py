@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..ca_rotation import leak
 from ..ca_rotation.cluster import CLUSTER_INFO, foreign_token_secrets
 from ..ca_rotation.record import SERVICE_ACCOUNT
 from ..ca_rotation.slots import ADMIN_CONF, AUTHORITIES
@@ -27,7 +28,7 @@ from ..errors import KubeadmError
 from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.kubeadm_files import KUBELET_CONFIG, first_container, parse_document
-from ..host.kubeconfig_text import server_of
+from ..host.kubeconfig_text import first_field, server_of
 from ..kube.client import KubeApi
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import API_VERSION, ENCRYPTION_CONFIG
@@ -60,11 +61,30 @@ class Reconciler:
 
     def run(self) -> list[str]:
         """Returns the steps. Each is a comparison, so an interrupted run can be repeated."""
-        return [*self._publish_cas(), *self._store_cluster(), *self._store_kubelet(), *self._switch_endpoint()]
+        return [
+            *self._shut_out(),
+            *self._publish_cas(),
+            *self._store_cluster(),
+            *self._store_kubelet(),
+            *self._switch_endpoint(),
+        ]
+
+    @property
+    def _rotation(self) -> RotationHost:
+        return RotationHost(self.host, StaticPodHost(), ["control_plane"], 0)
+
+    def _shut_out(self) -> Iterator[str]:
+        """A snapshot from before the response to a leak admits the leaked admin.conf again."""
+        group = self._rotation.files.leak_group()
+        certificates = pem.blocks(first_field(self.host.read_text(ADMIN_CONF) or "", "cert"))
+        # An interrupted run may not have given this host's admin.conf the group yet.
+        if group and certificates and group.encode() in pem.der(certificates[0]):
+            is_bound = leak.set_admin_group(self.api, group, bound=True)
+            if leak.shut_out(self.api) or is_bound:
+                yield "shut out the leaked admin.conf again"
 
     def _publish_cas(self) -> Iterator[str]:
-        rotation = RotationHost(self.host, StaticPodHost(), ["control_plane"], 0)
-        if self.api.find(CLUSTER_INFO) and rotation.publish(self.api):
+        if self.api.find(CLUSTER_INFO) and self._rotation.publish(self.api):
             yield "publish the CAs and the state of their rotation"
 
     def _read(self, name: str, key: str) -> Document:

@@ -114,10 +114,8 @@ def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -
         "etcd": {"data": True, "record": record},
         "pods": {"known": ["kube-apiserver"]},
     }
-    plays.answers["kubeadm"] = {}
-    plays.answers["etcd_gate"] = {"*": {"failed": True, "msg": "the rehearsal stops at the first join"}}
     restore(plays, PKI)
-    assert "the rehearsal stops at the first join" in plays.output, plays.output[-3000:]
+    assert [call.arguments["action"] for call in plays.of("kubeadm")] == ["upload_certs"], plays.output[-3000:]
     assert "only finishes the restore" in " ".join(plays.output.split())
     assert {call.arguments["state"] for call in plays.of("etcd_restore")} == {"examined"}
     assert not plays.of("copy")

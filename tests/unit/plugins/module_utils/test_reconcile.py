@@ -17,6 +17,7 @@ import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.cluster import CLUSTER_INFO, EXTENSION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.leak import ADMINS, BINDING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import HostRecord, Rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.tokens import key_id
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
@@ -40,6 +41,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster i
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import API, SCHEDULER, extra_args
+from tests.integration.certificates import Authority
 from tests.unit import running_cluster
 from tests.unit.doubles.api import FakeApi, reply
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree
@@ -240,6 +242,22 @@ def test_the_config_map_of_a_rotation_follows_the_host(cluster: Cluster, *, is_r
         cluster.api.objects[ROTATION_CONFIG_MAP] = config_map(stage="sign")
     assert cluster.reconcile()["changed"]
     assert (ROTATION_CONFIG_MAP in cluster.api.objects) is is_rotating
+
+
+@pytest.mark.parametrize(("own_group", "bound"), [("temporary", "temporary"), (ADMINS, ADMINS)])
+def test_a_leaked_admin_conf_is_shut_out_again_unless_that_locks_out_this_host(
+    cluster: Cluster, tmp_path: Path, own_group: str, bound: str
+) -> None:
+    certificate = Authority(tmp_path / "ca").issue("admin", "admin", organization=own_group).cert_pem
+    user = f"    client-certificate-data: {base64.b64encode(certificate.encode()).decode()}\n"
+    cluster.host.write("/etc/kubernetes/admin.conf", kubeconfig(SERVER) + user)
+    cluster.host.write(paths.LEAK_RECORD, json.dumps({"group": "temporary"}))
+    cluster.api.objects[BINDING] = {
+        "metadata": {"resourceVersion": "1"},
+        "subjects": [{"kind": "Group", "name": ADMINS}],
+    }
+    cluster.reconcile()
+    assert [subject["name"] for subject in cluster.api.objects[BINDING]["subjects"]] == [bound]
 
 
 def test_tokens_of_a_former_key_and_an_older_kube_proxy_are_reported(cluster: Cluster) -> None:
