@@ -22,6 +22,6 @@
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
     - name: Reconcile | Update the objects
-      ansible.builtin.import_tasks: tasks/restore/reconcile.yml
+      ansible.builtin.import_tasks: tasks/restore/match_hosts.yml
       vars:
         reconcile_source: "{{ lookup('quorum.kubeadm.option', 'nodes') }}"

@@ -72,7 +72,7 @@
   any_errors_fatal: true
   tasks:
     - name: Reconcile | Update the objects
-      ansible.builtin.include_tasks: tasks/restore/reconcile.yml
+      ansible.builtin.include_tasks: tasks/restore/match_hosts.yml
 
 # The plan of site refuses machines that are not fresh, or that trust another CA, before any key is copied to them.
 - name: Check and prepare the machines

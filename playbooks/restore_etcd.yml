@@ -253,7 +253,7 @@
   any_errors_fatal: true
   tasks:
     - name: Reconcile | Update the objects
-      ansible.builtin.include_tasks: tasks/restore/reconcile.yml
+      ansible.builtin.include_tasks: tasks/restore/match_hosts.yml
 
 - name: Report | Show the next steps
   hosts: "{{ groups['kube_restore_serve'] | default([]) }}"

@@ -56,6 +56,7 @@ EDGE = {
     "load_balancer/reachability",
     "monitoring/client_certificate",
     "move/host",
+    "reconcile/host",
     "reset/run",
     "restore/data_dir",
     "restore/host",

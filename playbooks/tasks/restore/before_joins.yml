@@ -20,4 +20,4 @@
   delegate_to: "{{ kube_api_via }}"
 
 - name: restore | before_joins | Make the cluster's objects match the hosts
-  ansible.builtin.import_tasks: reconcile.yml
+  ansible.builtin.import_tasks: match_hosts.yml

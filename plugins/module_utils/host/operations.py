@@ -115,14 +115,14 @@ def _marker(name: str, title: str, resumed_by: tuple[str, ...], stages: tuple[st
     )
 
 
-# An expired or leaked certificate may be the reason that it cannot finish, so those playbooks are permitted.
+# An expired or leaked certificate may be the reason that it cannot finish, so their playbooks are permitted.
 RESTORE = Operation(
     "restore",
     "a restore or a quorum recovery",
     paths.RESTORE_RECORD,
     ("reconcile", "restore_etcd", "recover_quorum", "restore_cluster"),
     advice="If the control planes have not started yet, that prints the command of the interrupted run",
-    permits=("renew_certificates", "rotate_ca"),
+    permits=("adopt", "renew_certificates", "rotate_ca"),
     stale_if="reconcile has finished since the restore",
 )
 CA_ROTATION = Operation(

@@ -16,5 +16,6 @@ kube_cni_calico_backend: vxlan
 kube_cni_calico_mtu: 0
 kube_cni_client_rate: 4
 kube_cni_client_seconds: 10
+kube_cni_restored: false
 kube_cni_upgrades: false
 kube_cni_workload_image: ""

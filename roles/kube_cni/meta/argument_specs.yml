@@ -79,6 +79,10 @@ argument_specs:
           - A change restarts Calico one node at a time. Running pods keep their MTU until they are recreated.
         type: int
         default: 0
+      kube_cni_restored:
+        description: Remove a pod network although pods have its addresses, because those come from a restored snapshot.
+        type: bool
+        default: false
       kube_cni_upgrades:
         description: Replace a different running release of Cilium or Calico with the collection's release.
         type: bool
@@ -140,6 +144,3 @@ argument_specs:
         type: str
         required: true
         choices: [flannel, cilium]
-      kube_cni_restored:
-        description: Ignore the addresses of the pods, because they come from a snapshot that was just restored.
-        type: bool

@@ -222,6 +222,12 @@ def test_a_network_that_is_used_stays(provider: str, switched: bool, second: boo
     assert cluster.deleted == []
 
 
+def test_the_addresses_in_a_restored_snapshot_keep_no_network_but_a_missing_cilium_does() -> None:
+    assert remove_network(TwoNetworks(second=False), "flannel", FLANNEL, restored=True)
+    with pytest.raises(RefusedError, match="Cilium does not serve all nodes yet"):
+        remove_network(TwoNetworks(second=True), "flannel", FLANNEL, restored=True)
+
+
 def test_the_only_network_is_never_removed() -> None:
     cluster = TwoNetworks(second=False)
     del cluster.objects[daemon_set("flannel")]
@@ -237,6 +243,6 @@ def test_the_modules_pass_on_what_they_are_given(monkeypatch: pytest.MonkeyPatch
     assert pod_network_node.call({**given, "state": "switched"}, check_mode=False)["changed"]
     assert pod_network_node.call({**given, "state": "moved"}, check_mode=False)["steps"] == ["delete logs/log-3"]
     cluster.config["custom-cni-conf"] = "false"
-    assert pod_network_removal.call({"provider": "flannel", "objects": FLANNEL, "timeout": 30}, check_mode=False)[
-        "changed"
-    ]
+    assert pod_network_removal.call(
+        {"provider": "flannel", "objects": FLANNEL, "timeout": 30, "restored": False}, check_mode=False
+    )["changed"]

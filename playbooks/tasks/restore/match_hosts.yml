@@ -1,20 +1,20 @@
 ---
 # The end of every restore: makes what etcd stores about the hosts match them. Run it on all nodes, before any joins.
 #   reconcile_source   optional: the control plane whose settings are stored
-- name: restore | reconcile | Load the control plane settings
+- name: restore | match_hosts | Load the control plane settings
   ansible.builtin.import_role:
     name: quorum.kubeadm.kube_control_plane
     tasks_from: inputs
     rolespec_validate: false
 
-- name: restore | reconcile | Read the record and the pod network
+- name: restore | match_hosts | Read the record and the pod network
   quorum.kubeadm.reconcile_step:
     state: queried
   register: __reconcile_node
   ignore_unreachable: true
   ignore_errors: true # noqa: ignore-errors - a lost machine must not keep the restore from finishing
 
-- name: restore | reconcile | Choose the control plane that the cluster must match
+- name: restore | match_hosts | Choose the control plane that the cluster must match
   quorum.kubeadm.step:
     name: reconcile_plan
     args:
@@ -24,10 +24,10 @@
   register: __reconcile
   run_once: true
 
-- name: restore | reconcile | Update the cluster
+- name: restore | match_hosts | Update the cluster
   when: inventory_hostname == __reconcile.plan.source
   block:
-    - name: restore | reconcile | Store the running settings, the CAs and the endpoint
+    - name: restore | match_hosts | Store the running settings, the CAs and the endpoint
       quorum.kubeadm.reconcile_step:
         state: reconciled
         config: "{{ __kube_control_plane_init_documents }}"
@@ -39,16 +39,16 @@
       vars:
         kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
 
-    - name: restore | reconcile | Show what has changed
+    - name: restore | match_hosts | Show what has changed
       ansible.builtin.debug:
         # One block of text: in a list, Ansible would wrap the commands.
         msg: "{{ (__reconciled.steps + __reconciled.notes) | join('\n') or 'The stored settings match ' ~ inventory_hostname }}"
 
-    - name: restore | reconcile | Replace the snapshot's flannel with Cilium
+    - name: restore | match_hosts | Replace the snapshot's flannel with Cilium
       ansible.builtin.include_tasks: cilium.yml
       when: __reconcile.plan.network == 'cilium'
 
-- name: restore | reconcile | Delete the record and the other pod network's configuration
+- name: restore | match_hosts | Delete the record and the other pod network's configuration
   quorum.kubeadm.reconcile_step:
     state: finished
     network: "{{ __reconcile.plan.network }}"
