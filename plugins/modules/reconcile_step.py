@@ -91,6 +91,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.host impo
     own_api,
     read_node,
     write_record,
+    writer,
 )
 
 SPEC: dict[str, Any] = {
@@ -106,20 +107,20 @@ REQUIRED = [("state", "recorded", ["playbook"]), ("state", "reconciled", ["confi
 
 
 def run(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
-    state, timeout = params["state"], params["timeout"]
+    state, timeout, write = params["state"], params["timeout"], writer(host, effects=effects)
     if state == "recorded":
-        return {"changed": write_record(host, params["playbook"], params["playbook_options"], effects=effects)}
+        return {"changed": write_record(host, write, params["playbook"], params["playbook_options"])}
     if state == "queried":
         return {"changed": False, "node": read_node(host, lambda: own_api(host, timeout, dry_run=True))}
     if state == "finished":
-        steps = finish(host, params["network"], effects=effects)
+        steps = finish(host, write, params["network"])
         return {"changed": bool(steps), "steps": steps}
 
     def generate(documents: list[dict[str, Any]]) -> dict[str, str]:
         return StaticPodHost().generate_manifests("kubeadm", documents, timeout)
 
     api = own_api(host, timeout, dry_run=not effects)
-    return reconcile(Reconciler(host, api, generate, params["config"], Endpoint(**params["endpoint"])))
+    return reconcile(Reconciler(host, write, api, generate, params["config"], Endpoint(**params["endpoint"])))
 
 
 def main() -> None:

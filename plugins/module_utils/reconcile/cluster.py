@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -25,7 +24,6 @@ from ..common.x509 import names_of
 from ..core_addons.plan import CONFIG_MAPS, KUBE_PROXY, WORKLOADS
 from ..endpoint.cluster import ClusterEndpoint
 from ..errors import KubeadmError
-from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.kubeadm_files import KUBELET_CONFIG, first_container, parse_document
 from ..host.kubeconfig_text import first_field, server_of
@@ -41,7 +39,7 @@ from ..site.input_differences import ENCRYPTION_FLAG
 from ..site.running_host import API_CERTIFICATE
 from ..site.running_settings import extra_args
 from .configuration import Document, RunningControlPlane, running_cluster, running_kubelet, without_custom_settings
-from .host import read_manifests
+from .host import Write, read_manifests
 
 CLUSTER, KUBELET = ("kubeadm-config", "ClusterConfiguration"), ("kubelet-config", "kubelet")
 # Runs kubeadm's dry run on these documents, and returns the manifests by component.
@@ -50,9 +48,10 @@ Generate = Callable[[list[Document]], Mapping[str, str]]
 
 @dataclass(frozen=True)
 class Reconciler:
-    """Runs on a control plane. With an API client for dry runs, it changes nothing."""
+    """Runs on a control plane."""
 
     host: Host
+    write: Write
     api: KubeApi
     generate: Generate
     # The inventory's documents for `kubeadm init`, and its endpoint.
@@ -94,7 +93,7 @@ class Reconciler:
         except ValueError:
             return {}
 
-    def _write(self, name: str, key: str, document: Document) -> None:
+    def _store(self, name: str, key: str, document: Document) -> None:
         path, data = f"{CONFIG_MAPS}/{name}", {key: yaml_subset.dumps(document)}
         if self.api.find(path):
             self.api.patch(path, {"data": data})
@@ -122,22 +121,16 @@ class Reconciler:
         was_encrypted = ENCRYPTION_FLAG in extra_args(stored, API)
         # Once the flag is stored, only this marker shows that the snapshot's Secrets are plaintext.
         if not was_encrypted and extra_args(cluster, API).get(ENCRYPTION_FLAG) == ENCRYPTION_CONFIG:
-            self._mark_plaintext()
+            self.write(paths.ENCRYPTION_MARKER, "etcd has data from before encryption at rest was enabled.\n")
         if changes or not is_usable:
-            self._write(*CLUSTER, cluster)
+            self._store(*CLUSTER, cluster)
             yield f"store in kubeadm-config: {'; '.join(changes) if is_usable else 'the whole configuration'}"
-
-    def _mark_plaintext(self) -> None:
-        if not self.api.dry_run:
-            marker = self.host.real(paths.ENCRYPTION_MARKER)
-            os.makedirs(os.path.dirname(marker), mode=0o700, exist_ok=True)
-            write_file(marker, "etcd has data from before encryption at rest was enabled.\n")
 
     def _store_kubelet(self) -> Iterator[str]:
         running = parse_document(self.host.read_text(KUBELET_CONFIG))
         kubelet, changes = running_kubelet(self._read(*KUBELET), running or {})
         if running and changes:
-            self._write(*KUBELET, kubelet)
+            self._store(*KUBELET, kubelet)
             yield f"store in kubelet-config: {', '.join(changes)}"
 
     def _switch_endpoint(self) -> Iterator[str]:

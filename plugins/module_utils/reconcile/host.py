@@ -17,7 +17,7 @@ from ..common import paths
 from ..common.urls import https_url
 from ..common.version import image_version
 from ..errors import KubeadmError
-from ..host.atomic_write import move, write_file
+from ..host.atomic_write import write_file
 from ..host.file_cache import json_object
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
@@ -29,6 +29,23 @@ from ..pod_network.migration import CILIUM_FILE, FLANNEL_FILE, LEFTOVERS, RENAME
 from ..pod_network.running import read_networks
 from ..pod_network.settings import CILIUM, FLANNEL
 from .plan import RestoredNode
+
+# Writes a file. None deletes the file or the directory.
+Write = Callable[[str, "str | None"], None]
+
+
+def writer(host: Host, *, effects: bool) -> Write:
+    def write(path: str, text: str | None) -> None:
+        real = host.real(path)
+        if text is not None:
+            os.makedirs(os.path.dirname(real), exist_ok=True)
+            write_file(real, text)
+        elif os.path.isdir(real):
+            shutil.rmtree(real)
+        else:
+            os.unlink(real)
+
+    return write if effects else lambda _path, _text: None
 
 
 def read_manifests(host: Host) -> dict[str, str]:
@@ -64,27 +81,24 @@ def read_node(host: Host, connect: Callable[[], KubeApi]) -> dict[str, Any]:
     return asdict(node)
 
 
-def write_record(host: Host, playbook: str, options: Mapping[str, Any], *, effects: bool) -> bool:
+def write_record(host: Host, write: Write, playbook: str, options: Mapping[str, Any]) -> bool:
     """The record has the command that resumes the restore."""
     given = {name: value for name, value in options.items() if value}
     text = json.dumps({"playbook": playbook, "options": given}, sort_keys=True) + "\n"
     changed = host.read_text(paths.RESTORE_RECORD) != text
-    if changed and effects:
-        os.makedirs(os.path.dirname(host.real(paths.RESTORE_RECORD)), mode=0o700, exist_ok=True)
-        write_file(host.real(paths.RESTORE_RECORD), text)
+    if changed:
+        write(paths.RESTORE_RECORD, text)
     return changed
 
 
-def finish(host: Host, network: str, *, effects: bool) -> list[str]:
+def finish(host: Host, write: Write, network: str) -> list[str]:
     """Leave only the CNI configuration of `network`, if one is given. Then delete the snapshot and the record."""
     steps = []
     # flannel writes its file only when it starts.
-    if network == FLANNEL and host.exists(RENAMED_FLANNEL_FILE):
+    if network == FLANNEL and (renamed := host.read_text(RENAMED_FLANNEL_FILE)):
         steps.append(f"restore {FLANNEL_FILE}")
-        if effects:
-            move(host.real(RENAMED_FLANNEL_FILE), host.real(FLANNEL_FILE))
+        write(FLANNEL_FILE, renamed)
     for path in filter(host.exists, (*LEFTOVERS.get(network, ()), paths.RESTORE_COPIES, paths.RESTORE_RECORD)):
         steps.append(f"delete {path}")
-        if effects:
-            (shutil.rmtree if path == paths.RESTORE_COPIES else os.unlink)(host.real(path))
+        write(path, None)
     return steps

@@ -41,6 +41,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster i
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import API, SCHEDULER, extra_args
+from ansible_collections.quorum.kubeadm.plugins.modules import reconcile_step
 from tests.integration.certificates import Authority
 from tests.unit import running_cluster
 from tests.unit.doubles.api import FakeApi, reply
@@ -86,7 +87,8 @@ class Cluster:
 
     def reconcile(self, server: str = SERVER, **inventory: Any) -> dict[str, Any]:
         documents, endpoint = running_cluster.desired(**inventory)["documents"], Endpoint(server[:-5], 6443, server)
-        return reconcile(Reconciler(self.host, self.api, self.generate, documents, endpoint))
+        write = node.writer(self.host, effects=not self.api.dry_run)
+        return reconcile(Reconciler(self.host, write, self.api, self.generate, documents, endpoint))
 
     def stored(self, name: str = CLUSTER[0], key: str = CLUSTER[1]) -> Any:
         return yaml.safe_load(self.api.objects[f"{CONFIG_MAPS}/{name}"]["data"][key])
@@ -290,6 +292,10 @@ def test_the_old_endpoint_is_replaced_everywhere_even_after_an_interruption(clus
     assert "10.0.0.100" in cluster.stored()["apiServer"]["certSANs"]
 
 
+def step(host: FakeHost, *, effects: bool = True, **params: Any) -> bool:
+    return bool(reconcile_step.run(host, {"timeout": 0, **params}, effects=effects)["changed"])
+
+
 def live(*providers: str, is_second: bool = False, **fields: Any) -> RestoredNode:
     networks = {"versions": dict.fromkeys(providers, ""), "is_second": is_second}
     return RestoredNode(**{"is_started": True, "version": "1.36.3", "networks": networks, **fields})
@@ -314,7 +320,7 @@ def test_the_source_is_the_first_running_control_plane_of_the_newest_version() -
 
 def test_an_interrupted_restore_is_resumed_with_its_own_options(cluster: Cluster) -> None:
     options = {"snapshot": "/srv/one.db", "confirm": "give-up", "lost_nodes": ""}
-    assert node.write_record(cluster.host, "restore_etcd", options, effects=True)
+    assert step(cluster.host, state="recorded", playbook="restore_etcd", playbook_options=options)
     assert list(read_unfinished(cluster.host)) == ["restore"]
     resume = (Playbook("restore_etcd", confirm="give-up", snapshot="/srv/one.db"),)
     cluster.api.down = True
@@ -370,8 +376,8 @@ def test_the_end_returns_a_migrated_node_to_flannel_and_deletes_the_snapshot(tmp
     ):
         host.write(path, path)
     before = tree(tmp_path)
-    assert node.finish(host, "flannel", effects=False)
+    assert step(host, effects=False, state="finished", network="flannel")
     assert tree(tmp_path) == before
-    node.finish(host, "flannel", effects=True)
+    assert step(host, state="finished", network="flannel")
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == [Path(host.real(migration.FLANNEL_FILE))]
     assert host.read_text(migration.FLANNEL_FILE) == migration.RENAMED_FLANNEL_FILE
