@@ -26,6 +26,7 @@ OPERATIONS: dict[str, tuple[Action, ...]] = {
     "recover": (Wipe("cp2"), Wipe("cp3"), Play("recover_quorum", confirm=PREVIEWED)),
     "recover-snapshot": (Wipe("cp2"), Wipe("cp3"), Play("recover_quorum", snapshot=MANUAL, confirm=PREVIEWED)),
     "restore-cluster": (*map(Wipe, CONTROL_PLANES), Play("restore_cluster", snapshot=LATEST, confirm=PREVIEWED)),
+    "reconcile": (Play("reconcile"),),
     "rotate-ca": (Play("rotate_ca"),),
     "rotate-etcd-ca": (Play("rotate_ca", rotate="etcd"),),
     "drop-ca": (Play("rotate_ca", rotate_drop=True),),

@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest_flags import flag
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_hold import read_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
@@ -29,10 +30,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.wal import 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
 from tests.model import modules
-from tests.model.drivers import service, site
+from tests.model.drivers import reconcile, service, site
 from tests.model.drivers.backup import ETC
 from tests.model.drivers.encryption import write_keys
-from tests.model.drivers.rotate_ca import ModelRotationHost
 from tests.model.drivers.verify import verify
 from tests.model.etcd import Backup, DataDir, Log, Member, Store
 from tests.model.inventory import ADDRESSES, ENCRYPTION, VERSION
@@ -107,6 +107,7 @@ def _examine(run: Run) -> dict[str, Any]:
             "etcdutl": component(machine.version, "etcd") if machine.version else "",
             "free_bytes": 1 << 40,
             "revision": REVISION,
+            "unfinished": sorted(read_unfinished(machine)),
         }
         run.register(registers.RESTORE_HOST, {machine.name: result})
         run.register(registers.RESTORE_ETCD, {machine.name: modules.etcd_info(run.world, [machine.name])})
@@ -171,7 +172,13 @@ def _add_keys(run: Run, machines: Sequence[Machine], plan: Mapping[str, Any]) ->
 
 
 def _fence(run: Run, prefix: str) -> None:
-    for machine in run.play(f"{prefix}_stop"):
+    machines = run.play(f"{prefix}_stop")
+    for machine in machines:
+        if machine.name in run.scheduled[f"{prefix}_serve"]:
+            reconcile.record(run, machine)
+        elif prefix == "kube_recover":
+            reconcile.finish(machine)
+    for machine in machines:
         service.stop_pods(machine)
     for machine in run.reachable(run.hosts(f"{prefix}_kubelet")):
         machine.restart_kubelet()
@@ -205,8 +212,7 @@ def restore_etcd(run: Run) -> None:
     serving = run.play("kube_restore_serve")
     for machine in serving:
         service.start_pods(machine)
-    if serving and run.hostvars[serving[0].name][registers.RESTORE_HOST]["rotated"]:
-        ModelRotationHost(run, serving[0]).publish()
+    reconcile.match_hosts(run, run.hosts("kube_restore_kubelet"))
     if serving:
         _report(run, plan)
 
@@ -221,6 +227,7 @@ def recover_quorum(run: Run) -> None:
     serving = run.play("kube_recover_serve")
     for machine in serving:
         service.start_pods(machine)
+    reconcile.match_hosts(run, run.hosts("kube_recover_kubelet"))
     if serving:
         _report(run, plan)
 
@@ -248,6 +255,15 @@ def _plan_cluster(run: Run, backup: Backup, first: str) -> Any:
     return plan_cluster_restore(restore_hosts(options, run.hostvars), files, request, now, token)
 
 
+def _before_joins(run: Run) -> None:
+    joining = run.scheduled.get("kube_site_join_worker", [])
+    for machine in run.reachable(name for name in run.layout.workers if name not in joining):
+        machine.restart_kubelet()
+    for name in run.scheduled.get("kube_site_stale_node", []):
+        run.world.delete_node(name)
+    reconcile.match_hosts(run, run.layout.nodes)
+
+
 def restore_cluster(run: Run) -> None:
     backup, first = run.world.backups[run.option("snapshot")], run.layout.control_planes[0]
     if VERSION not in {**run.world.inventory.variables, **run.options}:
@@ -255,20 +271,17 @@ def restore_cluster(run: Run) -> None:
     run.take_lock()
     plan = _plan_cluster(run, backup, first)
     archive = pki_archive.with_retired_keys(pki_archive.without_rotation(backup.pki), plan.retired_keys, "the archive")
-    site.prepare(run, run.world.inventory.hosts, restores=first, restore_ca=archive[CA.removeprefix(ETC)])
-    run.scheduled["kube_restore_copy"] = [first]
-    run.scheduled["kube_restore_rotation"] = list(run.world.inventory.hosts) if plan.ends_rotation else []
+    if plan.resumes:
+        reconcile.match_hosts(run, run.layout.nodes)
+    restores = "" if plan.resumes else first
+    site.prepare(run, run.world.inventory.hosts, restores=restores, restore_ca=archive[CA.removeprefix(ETC)])
+    for machine in run.reachable(run.world.inventory.hosts if plan.ends_rotation else ()):
+        machine.remove(CA_ROTATION)
+    run.scheduled["kube_restore_copy"] = [] if plan.resumes else [first]
     for machine in run.play("kube_restore_copy"):
+        reconcile.record(run, machine)
         machine.write(SNAPSHOT_COPY, "snapshot")
         pki_archive.check_archive(archive, machine, "the archive")
         machine.put({f"{ETC}{name}": text for name, text in archive.items()}, "restore the PKI")
-    site.apply(run, lambda machine: _recover_member(machine, plan.token, backup))
+    site.apply(run, lambda machine: _recover_member(machine, plan.token, backup), _before_joins)
     verify(run)
-    for machine in run.reachable(run.layout.workers):
-        machine.restart_kubelet()
-    if plan.rotated:
-        ModelRotationHost(run, run.machine(first)).publish()
-    for machine in run.reachable(run.hosts("kube_restore_rotation")):
-        machine.remove(CA_ROTATION)
-    for machine in run.play("kube_restore_copy"):
-        machine.remove(SNAPSHOT_COPY)

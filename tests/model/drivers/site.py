@@ -179,15 +179,17 @@ def _start_cluster(run: Run, restore: Callable[[Machine], None] | None) -> None:
         run.world.apply(objects.pod_network(run.variables[CNI]), "apply the pod network")
 
 
-def apply(run: Run, restore: Callable[[Machine], None] | None = None) -> None:
-    """The phases of site.yml after the preparation. restore: what restore_cluster adds on the first control plane."""
+def apply(
+    run: Run, restore: Callable[[Machine], None] | None = None, before_joins: Callable[[Run], None] | None = None
+) -> None:
+    """The phases of site.yml after the preparation. restore_cluster adds the two steps."""
     for machine in run.play("kube_site_etcd_guard"):
         guard_member(machine, machine, effects=True)
     for machine in run.play("kube_site_etcd_sweep"):
         _remove_orphans(run, machine)
     _start_cluster(run, restore)
-    for name in run.hosts("kube_site_stale_node"):
-        run.world.delete_node(name)
+    if before_joins:
+        before_joins(run)
     for machine in run.play("kube_site_join_control_plane"):
         _join_control_plane(run, machine)
     for machine in run.play("kube_site_join_worker"):
