@@ -14,7 +14,7 @@ def stopped(operation: str, step: str) -> tuple[Action, ...]:
 
 # The keys are the names in host/operations.py.
 UNFINISHED: dict[str, tuple[Action, ...]] = {
-    "restore": _stopped("restore", "cp2: activate the restored data"),
+    "restore": stopped("restore", "cp2: activate the restored data"),
     "ca-rotation": OPERATIONS["rotate-ca"],
     "adoption": stopped("adopt", "w1: write the record"),
     "endpoint-switch": stopped("change-endpoint", "cp2: write admin.conf"),
