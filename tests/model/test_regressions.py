@@ -25,6 +25,7 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "stopped-etcd-without-quorum": (*UNFINISHED["renewal"], Destroy("cp3")),
     "restore-across-cni-migration": _in_turn("migrate-cni", "restore"),
     "restore-cluster-is-not-resumed": stopped("restore-cluster", "cp2: kubeadm downloads the CAs"),
+    "restore-cluster-is-killed-in-init": stopped("restore-cluster", "cp1: kubeadm starts the kubelet"),
     "restore-across-endpoint-change": _in_turn("change-endpoint", "retire-endpoint", "restore", "add-worker"),
     "join-after-restore-across-upgrade": _in_turn("upgrade", "recover-snapshot"),
     "restore-cluster-across-cni-migration": _in_turn("backup", "migrate-cni", "restore-cluster"),

@@ -42,7 +42,8 @@ def _is_used(facts: KubernetesFacts) -> bool:
 
 
 def _check_api(evidence: Evidence) -> list[Finding]:
-    responding = sorted({*evidence.live, *evidence.not_ready, *([ev.THE_VIP] if evidence.vip_responds else [])})
+    """The API server of an interrupted init may already respond."""
+    responding = sorted(ev.other_responses(evidence))
     if not responding:
         return []
     found = f"the cluster is not completely lost: an API server responds at {', '.join(responding)}"

@@ -132,7 +132,7 @@ def collect(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> Evidence:
     )
 
 
-def _other_responses(evidence: Evidence) -> set[str]:
+def other_responses(evidence: Evidence) -> set[str]:
     """The endpoints that respond, apart from unfinished inits. The VIP may lead to one of them."""
     responding = {*evidence.live, *evidence.not_ready, *([THE_VIP] if evidence.vip_responds else [])}
     unfinished = responding & set(evidence.unfinished_inits)
@@ -145,7 +145,7 @@ def is_unfinished_init(evidence: Evidence, nodes: Mapping[str, NodeInfo]) -> boo
     Hosts that have joined its cluster belong to it, too, while its API server responds. So does data in an external
     etcd if init itself was started: it would have been refused if there had been data before.
     """
-    if not evidence.unfinished_inits or _other_responses(evidence):
+    if not evidence.unfinished_inits or other_responses(evidence):
         return False
     if not evidence.live:
         started = any(nodes[name].kubernetes.marker == INIT for name in evidence.unfinished_inits)
