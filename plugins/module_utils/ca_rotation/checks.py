@@ -10,8 +10,9 @@ from collections.abc import Collection, Iterator
 from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common import pem, x509
 from ..common.findings import Finding, fatal
-from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, RemoveHost, Rerun
+from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextAction, NextStep, Playbook, RemoveHost, Rerun
 from ..common.x509 import expiry_of
+from ..host.operations import RESTARTS
 from .facts import RotationFacts, RotationMachine, RotationRequest
 from .record import (
     CAS,
@@ -40,17 +41,22 @@ def _refusal(found: str, next_step: str, host: str = "") -> Finding:
 
 def check_options(facts: RotationFacts, request: RotationRequest) -> Iterator[Finding]:
     if unknown := [name for name in request.subjects if name not in SUBJECTS]:
-        yield _refusal(f"rotate has the unknown name {', '.join(unknown)}", f"Choose from {', '.join(SUBJECTS)}")
+        yield _refusal(
+            f"rotate has the unknown name {', '.join(unknown)}", NextStep(Manual(f"Choose from {', '.join(SUBJECTS)}"))
+        )
     if request.drop and request.rollback:
         yield _refusal("rotate_drop and rotate_rollback are both set", "Set only one of them")
     if request.mode == EXTEND and SERVICE_ACCOUNT in request.subjects:
         yield _refusal("the service account key does not expire", "Remove service-account from rotate")
     if request.mode == LEAK and request.subjects and CLUSTER_CA not in request.subjects:
-        yield _refusal("a leaked certificate works until the cluster CA is replaced", "Add ca to rotate")
+        yield _refusal(
+            "a leaked certificate works until the cluster CA is replaced",
+            NextStep("Add ca: ", Rerun(rotate=[*request.subjects, CLUSTER_CA])),
+        )
     # An earlier release could start such a rotation, and it must remain possible to finish it.
     if request.mode == LEAK and request.subjects and SERVICE_ACCOUNT not in request.subjects and not facts.rotation:
         found = "the tokens that an intruder has created work until the service account key is replaced"
-        yield _refusal(found, "Add service-account to rotate")
+        yield _refusal(found, NextStep("Add service-account: ", Rerun(rotate=[*request.subjects, SERVICE_ACCOUNT])))
     if (request.drop or request.rollback) and request.mode not in ("", ROTATE):
         yield _refusal(f"rotate_mode={request.mode} finishes in one run", "Remove rotate_drop and rotate_rollback")
 
@@ -82,7 +88,7 @@ def _how_to_leave_out(lead: str, facts: RotationFacts, machines: Collection[Rota
     """No machine can join during a rotation, so a lost one leaves the cluster until the rotation is over."""
     names = [machine.name for machine in machines]
     members = [machine.name for machine in machines if _is_member(facts, machine)]
-    parts = ["run ", Playbook("remove_node", nodes=members), " and "] if members else []
+    parts: list[str | NextAction] = ["run ", Playbook("remove_node", nodes=members), " and "] if members else []
     for name in names:
         parts += [RemoveHost(name), ", "]
     rerun = NextStep("then run it again with ", Rerun(allow_downtime=True))
@@ -134,7 +140,9 @@ def check_keys(facts: RotationFacts, subjects: Collection[str]) -> Iterator[Find
     for machine in facts.machines:
         for subject in sorted(set(machine.missing_keys).intersection(subjects)) if machine.files else ():
             found = f"the private key of {AUTHORITIES[subject]} is missing"
-            yield _refusal(found, "Copy it from another host with the same role", machine.name)
+            yield _refusal(
+                found, NextStep(Manual("Copy it from another host with the same role", machine.name)), machine.name
+            )
     if unheld := [subject for subject in subjects if not facts.holders(subject)]:
         step = NextStep(Manual("Start a host that has it"), ", ", THEN_RERUN, OR, ", or leave it out of rotate")
         yield _refusal(f"no host that could be read has the key of {', '.join(unheld)}", step)
@@ -147,7 +155,9 @@ def check_manifests(facts: RotationFacts) -> Iterator[Finding]:
             continue
         if machine.stopped and machine.marker != MARKER_ACTION:
             found = f"an interrupted {machine.marker or 'recovery'} has stopped its static pods"
-            yield _refusal(found, "Run its playbook again", machine.name)
+            operation = RESTARTS.get(machine.marker)
+            step = operation.resume_step() if operation else NextStep(Manual("Run its playbook again"))
+            yield _refusal(found, step, machine.name)
         for flag in machine.custom_flags:
             step = NextStep(Manual("Remove that flag"), ", then run ", Playbook("rolling_restart"))
             yield _refusal(f"a file other than kubeadm's would not be replaced: {flag}", step, machine.name)

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ..certificates.inventory import CONTROL_PLANE
 from ..common import pem, x509
 from ..common.findings import Finding, warning
-from ..common.next_steps import NextStep, Playbook
+from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.times import format_time
 from .checks import CHECK
 from .facts import RotationFacts, RotationRequest
@@ -66,7 +66,7 @@ def _tokens(facts: RotationFacts, request: RotationRequest, key_id: str) -> Iter
     if pods := [pod for one in facts.machines for pod, signer in one.pod_tokens.items() if signer == key_id]:
         yield f"the pods {_names(pods)} still have a token of the old key", "Restart these pods"
     if stale := _stale_tokens(facts):
-        step = "Restart these pods. To ignore their earlier requests, lower rotate_watch_minutes"
+        step = NextStep(Manual("Restart these pods. To ignore their earlier requests, lower rotate_watch_minutes"))
         yield f"the pods of {_names(stale)} do not reload their token", step
     yield from issued_kubeconfigs(facts, 0, signed_at(facts))
 

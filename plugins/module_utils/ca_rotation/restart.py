@@ -14,6 +14,7 @@ from functools import partial
 from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, ETCD, LOAD_BALANCER, MONITOR
 from ..common.polling import wait
 from ..errors import CommandError
+from ..host.file_cache import json_object
 from ..host.host import Host
 from ..host.kubernetes import MARKER
 from ..host.manifest_flags import flag, with_flag
@@ -57,7 +58,11 @@ class PartRunner:
 
     def run(self, record: HostRecord, part: str, texts: Texts) -> None:
         if part == CONTROL_PLANE:
+            # An extension does not wait for an interrupted operation, which must still be resumed afterwards.
+            marker = self._host.read_text(MARKER)
             self._restart_pods(record, texts)
+            if marker and json_object(marker).get("action") != MARKER_ACTION:
+                self._files.write(MARKER, marker, 0o600)
         else:
             self._restart_service(texts, self._restart_kubelet if part == KUBELET else partial(self._systemctl, part))
 

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import count
 
@@ -16,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.action import ca_rotation_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import CAS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, RemoveHost, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import MARKER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of, same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
@@ -163,6 +163,13 @@ def test_an_expired_ca_is_extended_without_a_dead_machine_which_catches_up_later
     assert_finished(world)
 
 
+def test_an_extension_keeps_the_marker_of_an_interrupted_operation(tmp_path):
+    world = World(tmp_path, SMALL, ca_days=-1)
+    world.machines["cp1"].put(MARKER, '{"action": "upgrade"}')
+    world.run(mode="extend")
+    assert list(read_unfinished(world.machines["cp1"])) == ["static-pods"]
+
+
 def test_a_worker_that_died_during_an_extension_returns_with_its_record(tmp_path):
     world = World(tmp_path, SMALL, ca_days=-1)
     interrupt(world, 1, mode="extend")
@@ -216,7 +223,7 @@ def test_an_extension_replaces_a_rotation_whose_keys_no_host_trusts_yet(tmp_path
     with pytest.raises(CommandError):
         world.run()
     files = world.machines["cp1"].steps.files
-    files.write_record(replace(files.record(), stage="prepare"))
+    files.write_record(world.machines["cp1"].steps.record().entering("prepare"))
     days_pass(31)
     assert world.run(mode="extend").values["stages"] == {"drop": "extend"}
     assert_finished(world)
