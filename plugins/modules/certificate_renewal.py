@@ -107,7 +107,7 @@ plan:
     - C(renew), C(carried) and C(expired) name the certificates to renew, to copy from an etcd host, and that have
       expired. C(restarts) lists the static pods to restart, and C(interrupted) says whether an earlier restart was
       interrupted. C(kubelet) is the kubelet action, C(kept) lists directories of replaced files, and C(refusals) lists
-      the reasons to refuse.
+      the reasons to refuse. C(refusal_steps) repeats those that recommend an action, with C(next_actions).
   returned: success
   type: dict
 ca_pem:

@@ -24,6 +24,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     Shell,
     UnsetVariable,
     Wait,
+    fix_first,
+    join_steps,
     steps_of_failure,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
@@ -89,3 +91,16 @@ def test_a_failure_yields_only_the_steps_that_block_it() -> None:
         ("w3", (Wait(),)),
         ("cp1", site.actions),
     ]
+
+
+def test_joined_steps_are_followed_in_order() -> None:
+    first, second = Playbook("upgrade", kube_version="1.36.3"), Playbook("upgrade", kube_version="1.37.3")
+    step = join_steps(", then ", [first, second])
+    assert (step, step.alternatives) == (f"{first}, then {second}", ((first, second),))
+
+
+def test_a_list_of_problems_recommends_the_first_known_fix() -> None:
+    general = NextStep("Fix these problems, ", THEN_RERUN)
+    step = fix_first(["it is odd", NextStep("cp2 is newer: use ", Rerun(survivor="cp2"))], general)
+    assert (step, step.actions) == (general, (Rerun(survivor="cp2"),))
+    assert fix_first(["it is odd"], general).actions == (Manual("Fix these problems"), Rerun())

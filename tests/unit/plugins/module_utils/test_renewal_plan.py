@@ -5,12 +5,16 @@
 
 from __future__ import annotations
 
+import json
 from datetime import timedelta
 from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_plan import KubeletCredentials
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_plan import (
+    CaStatus,
+    KubeletCredentials,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import (
     EXPIRED,
     NOTHING,
@@ -19,6 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewa
     host_roles,
     plan_renewal,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
 from tests.unit.fake_renewal_host import NOW, STACKED, FakeRenewalHost
 
 PLANES = ("cp1", "cp2", "cp3")
@@ -147,3 +152,10 @@ def test_etcd_client_certificate_comes_from_a_reachable_machine() -> None:
 def test_roles_of_a_host() -> None:
     assert host_roles(["cp1"], ["cp1"], ["w1"]) == {"cp1": ["control_plane", "etcd"], "w1": ["worker"]}
     assert host_roles(["cp1"], ["e1"], []) == {"cp1": ["control_plane"], "e1": ["etcd"]}
+
+
+def test_the_refusal_of_a_host_keeps_its_action() -> None:
+    fake = FakeRenewalHost()
+    fake.cas["ca"] = CaStatus(NOW, False)
+    plan = plan_renewal([HostRenewal("cp1", STACKED, json.loads(json.dumps(fake.plan().as_dict())), api_ready=True)])
+    assert alternatives_of(plan.refusals[0]) == ((Playbook("rotate_ca", rotate_mode="extend"),),)
