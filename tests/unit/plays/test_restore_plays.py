@@ -214,3 +214,17 @@ def test_reconcile_replaces_the_flannel_of_a_snapshot_while_a_control_plane_is_d
     (removal,) = plays.of("pod_network_removal")
     assert (removal.host, removal.arguments["provider"], removal.arguments["restored"]) == ("cp3", "flannel", True)
     assert removal.arguments["kubeconfig"] == "/etc/kubernetes/admin.conf"
+
+
+def test_quorum_recovery_is_recorded_on_the_survivor_and_ends_like_a_restore(plays: Rehearsal) -> None:
+    host = plays.answers["etcd_restore"]["*"]
+    wiped = {**host, "etcd": {**DATA, "data": False, "runs": False}, "snapshot": {}}
+    plays.answers["etcd_restore"] = {"*": wiped, "cp1": {**wiped, "snapshot": FILE}}
+    plays.answers["etcd_info"] = {
+        "*": [{"failed": True, "msg": "no leader"}, {"etcd": {"voters": 1, "healthy_voters": 1}}]
+    }
+    options = f"snapshot={SNAPSHOT} confirm=give-up-cp2,cp3-and-all-after-revision-9"
+    assert plays.play("recover_quorum", "-e", options) == 0, plays.output[-3000:]
+    states = [call.arguments["state"] for call in plays.of("reconcile_step", "cp1")]
+    assert states == ["recorded", "queried", "reconciled", "finished"]
+    assert [call.arguments["state"] for call in plays.of("reconcile_step", "cp2")] == ["finished"]
