@@ -26,8 +26,9 @@ ANY_INVENTORY = "-i INVENTORY"
 # The hosts of a shell command that have no inventory name: the controller, and the host that the message is about.
 CONTROLLER = "localhost"
 THIS_HOST = ""
-# In the options of a playbook, a host can call itself this. The controller replaces it too.
-OWN_NAME = "THIS_HOST"
+# In the options of a playbook, a host can call itself this. The controller replaces it in every result, so it must
+# not occur in a user's files.
+OWN_NAME = "QUORUM_KUBEADM_THIS_HOST"
 # `-e name=value` would misparse whitespace, quotes, escapes and templates.
 _NEEDS_JSON = re.compile(r"[\s'\"\\{}]")
 _BEFORE_THEN = re.compile(r"(.+)[,;.] [Tt]hen\b")

@@ -38,6 +38,11 @@ def test_an_error_from_a_host_gets_the_inventory_and_the_name_of_that_host() -> 
     assert [step.actions for _host, step in steps_of_failure(result)] == [(Playbook("replace_node", nodes="cp2"),)]
 
 
+def test_a_users_text_in_a_result_is_not_changed() -> None:
+    result = {"env": [{"name": "THIS_HOST", "value": "INVENTORY"}]}
+    assert RunContext.of(VARIABLES, MagicMock()).complete(result) == result
+
+
 def test_a_table_keeps_a_command_on_one_line() -> None:
     step = NextStep("Make some room, then run ", Playbook("remove_node", nodes="w1"), " again")
     screen = MagicMock()
