@@ -1,7 +1,8 @@
 ---
 # Rebuilds etcd as a single-member cluster from a surviving member or a snapshot, after a majority of members is permanently lost.
 # Without the confirmation, it only reports what it found, how old that data is, and what would be lost.
-# Changes: Nothing without the confirmation. With it, etcd and the control plane on one machine.
+# Changes: Without the confirmation, it only starts static pods that an interrupted restart has stopped. With it, etcd and the
+# control plane on one machine.
 #   --check                         Same as a run without the confirmation
 #   -e survivor=HOST                The member to rebuild from (the member with the newest data)
 #   -e snapshot=PATH                Path of a snapshot on the survivor, to restore instead of the survivor's data
@@ -37,6 +38,14 @@
       ignore_unreachable: true
       failed_when: false # the snapshot is on one host and missing on the others
       ignore_errors: true # noqa: ignore-errors - the plan must also see unreachable hosts
+
+    # This loses nothing, and may bring the quorum back. Pods that a restore or a recovery has fenced stay stopped.
+    - name: Plan | Start the static pods that an interrupted restart has stopped
+      quorum.kubeadm.static_pods_hold:
+        state: recovered
+        timeout: 60
+      register: __recover_pods
+      when: __recover_data.restart_interrupted | default(false)
 
     - name: Plan | Read the state of the etcd member
       quorum.kubeadm.etcd_info:

@@ -39,6 +39,19 @@
     - name: Check | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
+    - name: Check | Find static pods that are stopped
+      quorum.kubeadm.static_pods_hold:
+        state: queried
+      register: __renewal_pods
+      when: inventory_hostname in __cluster.control_planes
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - the plan reports a host that cannot be read
+
+    - name: Check | Start those that an interrupted restart has stopped
+      quorum.kubeadm.static_pods_hold:
+        state: recovered
+      when: __renewal_pods.held | default([]) is truthy
+
     - name: Check | Read the certificates, and plan the renewal
       ansible.builtin.import_tasks: tasks/renewal/plan.yml
 

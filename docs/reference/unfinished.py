@@ -32,6 +32,19 @@ RULES = """\
 - A playbook reads the records of the hosts that it inspects, so a host that is down refuses nothing.
 - A permitted playbook still runs its own checks. It may refuse a node that the operation has left stopped or cordoned.
 
+## A machine is lost
+
+`replace_node` works during most operations. It is refused while the machines must agree on something that is changing.
+The interrupted playbook then prints these steps:
+
+- **An upgrade with control planes at different versions, a change of the API endpoint, a move, or enabling
+  encryption.** Run `remove_node`, take the machine out of the inventory, and resume. Then put a fresh one back, and run
+  `add_nodes`. With stacked etcd and two control planes left, the upgrade needs `-e allow_downtime=true`.
+- **A change of the API endpoint, if the only load balancer is lost.** Start a fresh machine with its name and address,
+  and resume.
+- **An adoption.** Take the machine out of the inventory, delete its Node, and resume. Then put a fresh one back, and
+  run `replace_node`.
+
 ## Stale records
 
 `reset`, `remove_node` and `replace_node` delete the records of the machine that they reset. If an operation cannot be

@@ -174,6 +174,10 @@ service:
   description: Whether this host runs etcd as a service.
   returned: with V(state=examined)
   type: bool
+restart_interrupted:
+  description: Whether a restart of the static pods was interrupted, and nothing has fenced them since.
+  returned: with O(state=examined)
+  type: bool
 pods:
   description: The static pods, as M(quorum.kubeadm.static_pods_hold) returns them (C(known), C(held), C(runs)).
   returned: with V(state=examined)

@@ -144,6 +144,7 @@ node:
     - C(kernel) (features, sysctls), C(units) by name (active, enabled, main_pid, started_at).
     - C(kubernetes) (versions, public certificates, server of kubelet.conf, static pods by name with their image,
       C(marker) of an unfinished operation, C(busy) while it runs, C(etcd_data), C(etcd_servers) of the API server,
+      C(stopped_pods) (C(components) whose manifests are moved aside, the C(cause), and its C(operation)),
       C(ca_rotation) (C(started) and C(stage) of an unfinished one),
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
       C(node_name) by its kubelet's certificate, C(etcd_start) (C(without_data), whether the member then V(refuses),

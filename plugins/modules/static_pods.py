@@ -107,6 +107,7 @@ seconds:
 """
 
 import time
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -135,6 +136,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     COMPONENTS,
     StaticPodPlan,
     StaticPodRunner,
+    marked,
     plan_static_pods,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import Containerd
@@ -199,15 +201,14 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
         # An API server that keeps running would reload its certificate while the chain is missing.
         if renew and read_chain(host):
             renew = API in plan.start
-        write_marker(host, ACTION, time.time())
 
         def while_stopped() -> None:
             files.apply()
             if renew:
                 renew_certificates(host, params["kubeadm"], params["config"])
 
-        runner.run(plan, while_stopped, files.restore)
-        remove_marker(host)
+        with marked(partial(write_marker, host, ACTION, time.time()), partial(remove_marker, host)):
+            runner.run(plan, while_stopped, files.restore)
         seconds = runner.seconds
     components = plan.start
     return {

@@ -12,7 +12,8 @@ short_description: Stop a control plane's static pods until they are started aga
 version_added: 0.1.0
 description:
   - To stop a component, moves its manifest to C(/var/lib/quorum-kubeadm/manifests), where the kubelet does not see it,
-    and waits until its processes have exited. The component stays stopped after a reboot.
+    and waits until its processes have exited.
+    The component stays stopped after a reboot, unless O(temporary) is set.
   - To start it, moves the manifest back and waits until the component is healthy. etcd starts before the API server.
   - Performs no safety check. C(recover_quorum.yml) and C(restore_etcd.yml) use it when the cluster is already down or
     all of its data is being replaced.
@@ -20,9 +21,13 @@ author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 options:
   state:
-    description: Stop the components, start them again, or only report their state (V(queried)).
+    description:
+      - Stop the components, start them again, or only report their state (V(queried)).
+      - V(recovered) ends a restart that was interrupted, whatever O(components) is. It keeps the new manifests if all
+        pods work, and otherwise starts the saved ones, even if etcd has no quorum. It never starts pods that a restore,
+        a move, a drill or V(stopped) without O(temporary) has stopped.
     type: str
-    choices: [queried, stopped, started]
+    choices: [queried, stopped, started, recovered]
     required: true
   components:
     description: Components to stop or start. When stopping, those without a manifest are ignored.
@@ -30,6 +35,10 @@ options:
     elements: str
     choices: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler]
     default: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler]
+  temporary:
+    description: With O(state=stopped), the stop is part of a restart. The next boot, or V(recovered), starts the pods.
+    type: bool
+    default: false
   wait:
     description:
       - Wait until the started components are healthy. Set this to V(false) when starting several etcd members, because
@@ -82,7 +91,10 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import record_hold
+from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import MANIFESTS, StaticPodHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS, StaticPodRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_hold import (
@@ -101,8 +113,13 @@ def execute(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     steps: list[str] = []
     if params["state"] == "stopped":
         steps = stop_steps(status, names)
+        # This also fences the pods that an interrupted restart has already stopped.
+        if effects and (steps or status.saved_manifests):
+            record_hold(Host(), temporary=params["temporary"])
         if effects and steps:
             stop_pods(StaticPodRunner(pods, params["timeout"]), names)
+    elif params["state"] == "recovered":
+        steps = recover(Host(), StaticPodRunner(pods, params["timeout"]), effects=effects)
     elif params["state"] == "started":
         external = "etcd" not in {**status.manifests, **status.saved_manifests}
         names = [name for name in names if not (external and name == "etcd")]
@@ -117,13 +134,14 @@ def execute(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": ["queried", "stopped", "started"], "required": True},
+            "state": {"type": "str", "choices": ["queried", "stopped", "started", "recovered"], "required": True},
             "components": {
                 "type": "list",
                 "elements": "str",
                 "choices": list(COMPONENTS),
                 "default": list(COMPONENTS),
             },
+            "temporary": {"type": "bool", "default": False},
             "wait": {"type": "bool", "default": True},
             "timeout": {"type": "int", "default": 120},
         },

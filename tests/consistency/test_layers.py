@@ -24,7 +24,7 @@ LEVELS = (
     ("certificates", "encryption", "reset", "snapshot", "verify"),
     ("backup", "core_addons", "preflight", "removal", "upgrade"),
     ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
-    ("adoption", "reconcile"),
+    ("adoption", "interrupted", "reconcile"),
 )
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}
 

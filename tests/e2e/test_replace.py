@@ -5,6 +5,11 @@
 
 from __future__ import annotations
 
+import json
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+
 import pytest
 
 from lab import faults, nodes
@@ -16,6 +21,7 @@ from tests.e2e.workload import Workload
 
 REPLACE = "playbooks/replace_node.yml"
 LOST = "cp1"
+HOST_KEY = "/etc/ssh/ssh_host_ed25519_key.pub"
 
 
 @pytest.fixture(scope="session")
@@ -24,16 +30,40 @@ def before(site: Site) -> dict[str, str]:
     return members(site)
 
 
+def trust(site: Site, known_hosts: Path, names: Iterable[str]) -> None:
+    """Add the machines' host keys, which are read without SSH."""
+    with known_hosts.open("a", encoding="utf-8") as stream:
+        for name in names:
+            stream.write(f"{site.settings.node(name).address} {site.on(name, 'cat', HOST_KEY).strip()}\n")
+
+
+def replace_with_host_key_checking(site: Site, known_hosts: Path) -> Run:
+    """The first run must stop at the new host key. The second one follows its advice."""
+    ssh = {"ansible_ssh_common_args": f"-o StrictHostKeyChecking=yes -o UserKnownHostsFile={known_hosts}"}
+    arguments = ("-e", f"nodes={LOST}", "-e", json.dumps(ssh), *GENTLY)
+    trusted, refused = known_hosts.read_bytes(), site.play(REPLACE, *arguments)
+    forget = ["ssh-keygen", "-f", str(known_hosts), "-R", site.settings.node(LOST).address]
+    assert refused.status != 0, refused.end()
+    assert " ".join(forget) in " ".join(refused.text.split()), refused.end()
+    assert (refused.changed(), known_hosts.read_bytes()) == ({}, trusted)
+    subprocess.run(forget, check=True, capture_output=True)
+    trust(site, known_hosts, [LOST])
+    return site.play(REPLACE, *arguments)
+
+
 @pytest.fixture(scope="session")
 def replaced(site: Site, before: dict[str, str]) -> tuple[Run, Watched, Witness]:
     """Kill the node and replace it with one command, while probing the API and the workload."""
     # The workload client must run on a surviving node.
     workload = Workload(site, node="cp2")
     workload.start(release(site.version).test_image)
+    known_hosts = site.work / "known_hosts"
+    known_hosts.unlink(missing_ok=True)
+    trust(site, known_hosts, site.cluster.names)
     with watched(site, workload, "replace", rate=3.0) as seen, witnessed(site, "replace") as witness:
         faults.kill(site.settings, [LOST])
         nodes.recreate(site.settings, [LOST])
-        run = site.play(REPLACE, "-e", f"nodes={LOST}", *GENTLY)
+        run = replace_with_host_key_checking(site, known_hosts)
     return run, seen, witness
 
 

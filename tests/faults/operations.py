@@ -26,6 +26,7 @@ from tests.faults import (
     operations_reboot,
     operations_rolling,
     operations_service,
+    operations_stopped,
     operations_teams,
     operations_vm,
     report_rows,
@@ -96,6 +97,7 @@ def groups(site: Site) -> dict[int, Steps]:
     return {
         1: [("`site` installs the cluster", partial(install, site))],
         2: operations_outage.steps(site),
+        4: operations_stopped.steps(site),
         10: operations_drift.steps(site),
         20: operations_teams.steps(site),
         30: operations_apiserver.steps(site),

@@ -18,10 +18,6 @@ class KnownBug:
 
 
 KNOWN_BUGS: dict[str, KnownBug] = {
-    "worker-joins-during-canary": KnownBug(
-        "a worker joins with a kubelet that is newer than some API servers", "version skew is valid", ("upgrade",)
-    ),
-    "stopped-etcd-without-quorum": KnownBug("nothing starts a stopped etcd pod without quorum", "so nothing is lost"),
     "replaced-control-plane-stays-drained": KnownBug(
         "a control plane that is replaced in place stays drained in HAProxy", "is drained on", ("replace_node",)
     ),

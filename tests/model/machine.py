@@ -8,15 +8,24 @@ from dataclasses import dataclass
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS, STATIC_PODS_KEPT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import config as encryption
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
+from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import find_document
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS, ETCD
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
+    API,
+    COMPONENTS,
+    ETCD,
+    StaticPodRunner,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_recovery import START_SECONDS
 from tests.model import kubeadm
 from tests.model.etcd import DataDir
 from tests.model.inventory import ADDRESSES, UNKNOWN_FLAG
 from tests.model.manifests import Pod, generate, parse_pod
+from tests.unit.doubles.clock import FakeClock
 
 if TYPE_CHECKING:
     from tests.model.world import World
@@ -43,7 +52,8 @@ class Files(Host):
         return self.files[path]
 
     def exists(self, path: str) -> bool:
-        return path in self.files or bool(self.names(path))
+        # A node keeps its manifest directory while that is empty.
+        return path in self.files or bool(self.names(path)) or (path == STATIC_PODS and KUBELET_CONF in self.files)
 
     def names(self, path: str) -> list[str]:
         prefix = f"{path}/"
@@ -144,6 +154,13 @@ class Machine(Files):
     def power_on(self) -> None:
         self.is_on, self.boots = True, self.boots + 1
         self.start_kubelet()
+
+    def recover_pods(self) -> list[str]:
+        """static_pods_hold with `state: recovered`, and the service that does the same at boot."""
+        clock = FakeClock()
+        return recover(
+            self, StaticPodRunner(self, 0, clock.now, lambda _seconds: clock.sleep(START_SECONDS)), effects=True
+        )
 
     def pod(self, component: str) -> Pod | None:
         text = self.files.get(f"{STATIC_PODS}/{component}.yaml")

@@ -73,7 +73,11 @@ def node_info(machine: Machine, api_urls: Sequence[str] = (), desired: Result | 
     world, node = machine.world, blank_node(machine.name, machine.address)
     kubernetes, running, upgrade = _read_files(frozenset(machine.files.items()))
     versions = {"kubelet_version": machine.version, "kubeadm_version": machine.version, "containerd_version": "2.4.2"}
-    probes = {url: {"status": readyz(world, url)} for url in api_urls}
+    probes: Result = {url: {"status": readyz(world, url)} for url in api_urls}
+    for url in () if KUBELET_CONF in machine.files else api_urls:
+        server = world.api_at(endpoint_of(url)[0])
+        if pod := server.pod(API) if server else None:
+            probes[url]["version"] = pod.version
     node["kubernetes"] = {**kubernetes, **(versions if machine.version else {}), "api": probes}
     node["time"]["epoch"] = world.now.timestamp()
     node |= {"units": _units(machine), "upgrade": upgrade}

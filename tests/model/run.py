@@ -177,8 +177,8 @@ class Run:
         self.register(registers.PREFLIGHT_FACTS, results)
         return {name: result["node"] for name, result in results.items() if "node" in result}
 
-    def check_unfinished(self, *, leaving: Sequence[str] = (), targets: Sequence[str] = ()) -> None:
-        self.step("unfinished_check", leaving=list(leaving), targets=list(targets))
+    def check_unfinished(self, *, leaving: Sequence[str] = (), targets: Sequence[str] = ()) -> Result:
+        return self.step("unfinished_check", leaving=list(leaving), targets=list(targets))
 
     def cluster_info(self) -> Result:
         return modules.cluster_info(self.world, self.layout.api_urls)
@@ -192,7 +192,11 @@ class Run:
     def inspect(self, names: Iterable[str], *, leaving: Sequence[str] = (), balancers: bool = True) -> None:
         """tasks/inspect.yml."""
         self.read_hosts(names)
-        self.check_unfinished(leaving=leaving)
+        if interrupted := self.check_unfinished(leaving=leaving)["interrupted_restarts"]:
+            with self.before_the_plan():
+                for machine in self.reachable(interrupted):
+                    machine.recover_pods()
+            self.read_hosts(self.play_hosts)
         self.register_once(registers.INSPECTED_API, self.cluster_info())
         self.register_once(registers.INSPECTED_ETCD, self.etcd_info())
         states = self.balancer_states() if balancers else {}

@@ -140,6 +140,8 @@ def _happen(before: World, action: Action) -> Outcome:
         machine = world.machines[action.host]
         if not (machine.is_on or machine.is_lost):
             machine.power_on()
+            world.settle()
+            machine.recover_pods()
     elif isinstance(action, actions.Wipe):
         world.machines[action.host] = Machine(world, action.host)
     elif isinstance(action, actions.Age):

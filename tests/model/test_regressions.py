@@ -9,7 +9,7 @@ from tests.model.invariants import ViolationError
 from tests.model.known_bugs import KNOWN_BUGS
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
-from tests.model.states import UNFINISHED, stopped
+from tests.model.states import UNFINISHED, WITHOUT_RECORD, stopped
 
 
 def _in_turn(*names: str) -> tuple[Action, ...]:
@@ -23,6 +23,12 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "restore-keeps-rotation-record": _in_turn("rotate-etcd-ca", "backup", "drop-ca", "restore"),
     "recovery-loses-rotation-record": _in_turn("rotate-ca", "recover-snapshot"),
     "stopped-etcd-without-quorum": (*UNFINISHED["renewal"], Destroy("cp3")),
+    "stopped-upgrade-without-quorum": (*UNFINISHED["static-pods"], Destroy("cp3")),
+    "machine-dies-during-canary": (*_in_turn("canary"), Destroy("cp3")),
+    "machine-dies-during-endpoint-switch": (*UNFINISHED["endpoint-switch"], Destroy("cp3")),
+    "balancer-dies-during-canary": (*_in_turn("canary"), Destroy("lb2")),
+    "balancer-dies-while-enabling-encryption": (*UNFINISHED["encryption"], Destroy("lb2")),
+    "machine-dies-during-cni-migration": (*WITHOUT_RECORD["cni-migration"], Destroy("cp3")),
     "restore-across-cni-migration": _in_turn("migrate-cni", "restore"),
     "restore-cluster-is-not-resumed": stopped("restore-cluster", "cp2: kubeadm downloads the CAs"),
     "restore-cluster-is-killed-in-init": stopped("restore-cluster", "cp1: kubeadm starts the kubelet"),

@@ -145,11 +145,14 @@ class UpgradeCase:
     unreachable: Mapping[str, str] = field(default_factory=dict)
     # Workers of the inventory that have not joined.
     missing: tuple[str, ...] = ()
+    # Nodes whose machine is a fresh one.
+    reinstalled: tuple[str, ...] = ()
     allow_downtime: bool = False
 
     def machine(self, node: NodeToUpgrade) -> Machine:
         roles = (node.role, ETCD) if node.is_control_plane and self.target.etcd else (node.role,)
-        return Machine(node.name, roles, self.unreachable.get(node.name, ""), node=ApiNode(node.name, node.ready))
+        report = {} if node.name in self.reinstalled else {"kubernetes": {"kubelet_conf": {"server": "https://vip"}}}
+        return Machine(node.name, roles, self.unreachable.get(node.name, ""), report, ApiNode(node.name, node.ready))
 
 
 def findings_of(case: UpgradeCase) -> list[Finding]:

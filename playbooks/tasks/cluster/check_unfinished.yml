@@ -7,4 +7,5 @@
     args:
       targets: "{{ unfinished_targets | default([]) }}"
       leaving: "{{ unfinished_leaving | default([]) | quorum.kubeadm.as_list }}"
+  register: __unfinished
   run_once: true

@@ -9,3 +9,7 @@
   ansible.builtin.import_tasks: ../cluster/check_origin.yml
   vars:
     origin_operation: "{{ inspect_operation | default('roll') }}"
+
+- name: inspect | hosts | Start the static pods that an interrupted run has stopped
+  ansible.builtin.include_tasks: ../cluster/recover_pods.yml
+  when: __unfinished.interrupted_restarts is truthy

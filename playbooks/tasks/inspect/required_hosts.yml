@@ -17,5 +17,8 @@
     name: message
     args:
       what: "{{ inventory_hostname }} does not respond: {{ __kube_preflight_node.msg | default('no reason given') }}"
-      next: ["Make it reachable, then ", {rerun: {}}]
+      next:
+        - "Make it reachable, then "
+        - rerun: {}
+        - ". If it is lost, remove it and take it out of the inventory until this operation is finished"
   when: __kube_preflight_node.node is not defined

@@ -11,8 +11,10 @@ from typing import Any
 
 from ..common.addresses import first
 from ..common.findings import Finding, fatal
+from ..common.host_keys import host_key_step
 from ..common.input_types import as_dict, as_list
-from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, RemoveHost, Shell
+from ..common.lost_machine import leave_out
+from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, RemoveHost, Shell
 from ..common.version import known_version
 from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
@@ -90,10 +92,22 @@ def _text(value: Any) -> str:
     return str(value).lower() if str(value) in ("True", "False") else str(value)
 
 
+def _unread_step(name: str) -> NextStep:
+    """remove_node and replace_node refuse a cluster that is not adopted yet."""
+    return NextStep(
+        Manual("Make sure that Ansible can log in as root", name),
+        OR,
+        ". If the machine is lost, run ",
+        Shell(f"kubectl delete node {name}", CONTROLLER),
+        "; ",
+        leave_out(name, join="replace_node"),
+    )
+
+
 def _check_hosts(request: AdoptionRequest) -> Iterator[Finding]:
     listed = {*request.groups.get(PLANES, ()), *request.groups.get(WORKERS, ())}
     for name, problem in request.unread.items():
-        yield fatal(name, CHECK, f"it could not be read: {problem}", "Make sure that Ansible can log in as root")
+        yield fatal(name, CHECK, f"it could not be read: {problem}", host_key_step(problem) or _unread_step(name))
     for name, survey in request.surveys.items():
         if survey.state == NOT_A_NODE and name in listed and not request.rollback:
             yield fatal(

@@ -48,6 +48,7 @@ FILES = (
     *("/etc/quorum-kubeadm/etcd-backup.json", "/usr/local/lib/quorum-kubeadm/etcd-backup.pyz"),
     *(BACKUP_TIMER, BACKUP_TIMER.replace(".timer", ".service")),
     *(owned.UNIT_FILES[owned.EVICTION_GUARD], owned.EVICTION_GUARD_PROGRAM),
+    *(owned.UNIT_FILES[owned.STATIC_PODS], owned.STATIC_PODS_PROGRAM),
     *(AUDIT_POLICY, BUNDLE_STATE, *BINARIES),
 )
 # A rollback also removes the files that the collection has added to these directories.
@@ -212,7 +213,7 @@ def restore(host: Host) -> None:
     if missing:
         step = "Restore these files from a backup of the machine, or finish the adoption instead"
         raise RefusedError("Saved files are missing", where=COPIES, found=", ".join(missing[:5]), next_step=step)
-    for unit in (BACKUP_TIMER, owned.UNIT_FILES[owned.EVICTION_GUARD]):
+    for unit in (BACKUP_TIMER, owned.UNIT_FILES[owned.EVICTION_GUARD], owned.UNIT_FILES[owned.STATIC_PODS]):
         if host.exists(unit) and unit not in saved:
             host.run(["systemctl", "disable", "--now", os.path.basename(unit)])
     added = _added_files(host, record)

@@ -20,7 +20,7 @@ from ..host.kubernetes import MARKER
 from ..host.manifest_flags import flag, with_flag
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.run import marker_text, redact
-from ..kubeadm.static_pods import SAVED_MANIFESTS, StaticPodIo, StaticPodRunner, plan_static_pods
+from ..kubeadm.static_pods import SAVED_MANIFESTS, StaticPodIo, StaticPodRunner, marked, plan_static_pods
 from .files import CertificateFiles
 from .record import CLUSTER_CA, RUN_AGAIN, TRUSTED, HostRecord
 from .slots import AUTHORITIES, KUBELET, SIGNER, restarted_pods
@@ -73,10 +73,10 @@ class PartRunner:
         if CLUSTER_CA in subjects:
             signer = os.path.basename(SIGNER if len(TRUSTED[record.stage]) > 1 else AUTHORITIES[CLUSTER_CA])
             desired[CONTROLLER_MANAGER] = with_signing_file(desired[CONTROLLER_MANAGER], signer)
-        self._files.write(MARKER, marker_text(MARKER_ACTION, time.time()), 0o600)
+        write_marker = partial(self._files.write, MARKER, marker_text(MARKER_ACTION, time.time()), 0o600)
         plan = plan_static_pods(current, desired, restarted_pods(subjects))
-        StaticPodRunner(self._pods, self._timeout).run(plan, partial(self._replace, texts), self._restore)
-        self._files.write(MARKER, None)
+        with marked(write_marker, partial(self._files.write, MARKER, None)):
+            StaticPodRunner(self._pods, self._timeout).run(plan, partial(self._replace, texts), self._restore)
 
     def _replace(self, texts: Texts) -> None:
         # The files that an interrupted run saved are known to work, and the current ones are not.

@@ -14,6 +14,7 @@ import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timezone
+from functools import partial
 from typing import Any
 
 from ..common import x509 as pki
@@ -26,7 +27,7 @@ from ..kubeadm.host import KubeadmHost
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.run import format_documents, read_marker, redact, remove_marker, write_marker
 from ..kubeadm.static_pod_host import SCRATCH_DIR, StaticPodHost, processes
-from ..kubeadm.static_pods import COMPONENTS, StaticPodRunner, plan_static_pods
+from ..kubeadm.static_pods import COMPONENTS, StaticPodRunner, marked, plan_static_pods
 from ..kubeadm.static_pods_hold import read_status
 from .chain import append_chain
 from .host_renewal_plan import MARKER_ACTION, CaStatus, InstalledCertificate, KubeletCredentials, RenewalFacts
@@ -225,9 +226,8 @@ class RenewalHost:
         current = pods.manifests()
         # Also start any pods that an interrupted run stopped.
         desired = {**pods.saved_manifests(), **current}
-        write_marker(self._host, MARKER_ACTION, time.time())
-        StaticPodRunner(pods, self._timeout).run(plan_static_pods(current, desired, names))
-        remove_marker(self._host)
+        with marked(partial(write_marker, self._host, MARKER_ACTION, time.time()), partial(remove_marker, self._host)):
+            StaticPodRunner(pods, self._timeout).run(plan_static_pods(current, desired, names))
 
     def wait_until_healthy(self) -> None:
         pods = StaticPodHost()

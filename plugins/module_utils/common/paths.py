@@ -8,6 +8,8 @@ from __future__ import annotations
 # The manifests that the kubelet runs, and our copies of stopped or replaced ones.
 STATIC_PODS = "/etc/kubernetes/manifests"
 STATIC_PODS_KEPT = "/var/lib/quorum-kubeadm/manifests"
+# Exists while static_pods_hold has stopped pods. Stored with the saved manifests, so that one rename discards both.
+STATIC_PODS_HOLD = f"{STATIC_PODS_KEPT}/hold"
 # Every machine has this record until a CA rotation is finished.
 CA_ROTATION = "/etc/kubernetes/ca-rotation.json"
 # The other records of unfinished operations, which host/operations.py describes.

@@ -12,15 +12,23 @@ from collections.abc import Iterator, Sequence
 
 from ..common.addresses import is_address
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import OR, Manual, NextStep, Playbook, RemoveHost, Rerun, SetVariable, Wait
+from ..common.lost_machine import reach_or, remove_first
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, RemoveHost, Rerun, SetVariable, Wait
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
 from ..load_balancer.endpoint_change import EndpointChange
-from .facts import CONTROL_PLANE, LOAD_BALANCER, EndpointFacts, EndpointRequest
+from .facts import CONTROL_PLANE, LOAD_BALANCER, EndpointFacts, EndpointMachine, EndpointRequest
 from .names import COMPONENT_CONFS, OTHER_CA
 
 CHECK = "endpoint"
 REFERENCES_SHOWN = 12
+
+
+def _if_lost(facts: EndpointFacts, machine: EndpointMachine) -> NextStep:
+    """The only load balancer cannot be removed, but this playbook sets up a fresh one."""
+    if not machine.is_node and facts.with_role(LOAD_BALANCER) == [machine]:
+        return NextStep(Manual("start a fresh machine in its place", machine.name), ", ", THEN_RERUN)
+    return remove_first(machine.name)
 
 
 def check_machines(facts: EndpointFacts) -> Iterator[Finding]:
@@ -28,7 +36,7 @@ def check_machines(facts: EndpointFacts) -> Iterator[Finding]:
     remove = Playbook("remove_node", nodes="NAME")
     for machine in facts.machines:
         if machine.problem:
-            step = NextStep("Make it reachable", OR, ", or remove it first: ", remove)
+            step = reach_or(machine.name, machine.problem, _if_lost(facts, machine))
             yield fatal(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
         elif machine.is_node and machine.name not in facts.cluster.nodes:
             step = NextStep(
@@ -54,8 +62,13 @@ def check_health(facts: EndpointFacts) -> Iterator[Finding]:
             yield Finding(name, CHECK, _unless_resuming(facts), found, "Repair or remove it")
     for machine in facts.with_role(CONTROL_PLANE):
         if not machine.certificate_names:
-            yield fatal(machine.name, CHECK, "its API server does not respond", "Repair or remove it")
-        if not machine.has_ca_key:
+            yield fatal(
+                machine.name,
+                CHECK,
+                "its API server does not respond",
+                NextStep("Repair it", OR, ". If it was reinstalled, ", remove_first(machine.name)),
+            )
+        elif not machine.has_ca_key:
             found = "it has no /etc/kubernetes/pki/ca.key to sign a new certificate"
             yield fatal(machine.name, CHECK, found, "Copy the file from another control plane")
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import asdict
 from typing import Any
 
 from ..common import paths
@@ -21,6 +22,7 @@ from .file_cache import FileCache, json_object
 from .host import Host
 from .kubelet_facts import read_kubelet_facts
 from .operations import read_unfinished
+from .stopped_pods import read_stopped_pods
 
 MARKER = paths.MARKER
 BUNDLE_STATE = "/var/lib/quorum-kubeadm/bundle.json"
@@ -183,7 +185,7 @@ def read_ca_rotation(host: Host) -> dict[str, Any] | None:
 def read_kubernetes(host: Host) -> dict[str, Any]:
     etc = "/etc/kubernetes"
     kubelet_conf = host.read_text(f"{etc}/kubelet.conf")
-    marker, initial = read_marker(host), etcd_initial(host)
+    marker, initial, unfinished = read_marker(host), etcd_initial(host), read_unfinished(host)
     return {
         **read_versions(host),
         "ca_pem": only_certificates(host.read_text(f"{etc}/pki/ca.crt")) or None,
@@ -199,7 +201,8 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "marker": marker,
         "endpoint_change": read_endpoint_change(host),
         "ca_rotation": read_ca_rotation(host),
-        "unfinished": read_unfinished(host),
+        "unfinished": unfinished,
+        "stopped_pods": asdict(read_stopped_pods(host, unfinished)),
         "etcd_data": directory_state(host, "/var/lib/etcd"),
         "etcd_initial": initial,
         "etcd_start": read_etcd_start(host, marker["action"] if marker else "", initial),

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ctypes
+import json
 import socket
 import struct
 import threading
@@ -18,6 +19,7 @@ from . import ipv6_packets as ipv6
 
 API_TIMEOUT = scaled(1.0)
 ETCD_TIMEOUT = scaled(2.0)
+VERSION_BYTES = 4096
 ETCD_URL = "https://127.0.0.1:2379"
 ETCD_PKI = "/etc/kubernetes/pki/etcd"
 ETCD_FILES = (f"{ETCD_PKI}/ca.crt", f"{ETCD_PKI}/healthcheck-client.crt", f"{ETCD_PKI}/healthcheck-client.key")
@@ -60,6 +62,18 @@ def probe_api(url: str, timeout: float = API_TIMEOUT) -> dict[str, Any]:
     started = time.monotonic()
     status, error = probe(url, timeout)
     return {"status": status, "error": error, "latency_ms": round((time.monotonic() - started) * 1000)}
+
+
+def probe_version(url: str, timeout: float = API_TIMEOUT) -> str:
+    """The version that an API server reports without credentials, or "". Like probe_api, it must not be trusted."""
+    from ..common import http_client  # noqa: PLC0415 - slow to import and rarely needed
+
+    try:
+        connection = http_client.Connection(http_client.ready_url(url)[:2], timeout, http_client.unverified_context())
+        with http_client.answered(connection, "GET", "/version") as response:
+            return str(json.loads(response.read(VERSION_BYTES))["gitVersion"])[:80]
+    except (OSError, ValueError, KeyError, TypeError):
+        return ""
 
 
 def arp_request(mac: bytes, address: bytes) -> bytes:

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.lost_machine import remove_first
 from ..common.next_steps import OR, NextStep, Playbook
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
@@ -58,8 +59,21 @@ def _refusal(playbook: str, where: str, found: str, next_step: str) -> RefusedEr
     return RefusedError(what, where=where, found=found, next_step=next_step)
 
 
-def require_permitted(playbook: str, unfinished: Sequence[Unfinished], targets: Collection[str] = ()) -> None:
-    """Raise for the first operation that refuses this playbook. targets: the hosts that the playbook acts on."""
+def _way_on(playbook: str, entry: Unfinished, lost: str) -> str:
+    """The operation may need the machine that replace_node was asked to replace."""
+    if playbook != "replace_node" or not lost or not entry.operation.allows("remove_node"):
+        return entry.resume_step()
+    resume = NextStep("resume the operation: ", entry.operation.command(next(iter(entry.stages))))
+    return NextStep("First ", remove_first(lost, resume))
+
+
+def require_permitted(
+    playbook: str, unfinished: Sequence[Unfinished], targets: Collection[str] = (), lost: str = ""
+) -> None:
+    """Raise for the first operation that refuses this playbook.
+
+    targets: the hosts that the playbook acts on. lost: a node that it replaces, and that no longer works.
+    """
     for entry in unfinished:
         operation = entry.operation
         # Otherwise two operations could each refuse the playbook that resumes the other.
@@ -67,7 +81,9 @@ def require_permitted(playbook: str, unfinished: Sequence[Unfinished], targets: 
             return
         if entry.refuses(playbook, targets):
             step = NextStep(
-                entry.resume_step(), OR, f". If {operation.stale_if}, the file is stale, and you can delete it"
+                _way_on(playbook, entry, lost),
+                OR,
+                f". If {operation.stale_if}, the file is stale, and you can delete it",
             )
             raise _refusal(playbook, f"{operation.path} on {names(list(entry.stages))}", entry.found, step)
 

@@ -12,13 +12,16 @@ from __future__ import annotations
 
 import itertools
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Protocol
 
 from ..common import polling
 from ..common.next_steps import OR, OWN_NAME, THEN_RERUN, Manual, NextStep, Playbook, Shell
+from ..common.version import image_version
 from ..errors import CommandError
+from ..host.kubernetes import manifest_image
 
 ETCD, API = "etcd", "kube-apiserver"
 # In start order. They stop in reverse order, so that etcd outlives its clients.
@@ -28,6 +31,10 @@ SAVED_MANIFESTS = "/var/lib/quorum-kubeadm/manifests"
 POLL_SECONDS = 0.2
 # The kubelet gives a static pod 30 s to stop before it kills it. If it is still running later, we stop it ourselves.
 KUBELET_SECONDS, TERMINATE_SECONDS = 45.0, 10.0
+
+
+class RolledBackError(CommandError):
+    """The new manifests did not work, and the previous ones are running again."""
 
 
 class StaticPodIo(Protocol):
@@ -85,6 +92,24 @@ def plan_static_pods(
         name for name in COMPONENTS if name in desired and (current.get(name) != desired[name] or name in restart)
     )
     return StaticPodPlan(tuple(name for name in reversed(start) if name in current), start, desired)
+
+
+@contextmanager
+def marked(write_marker: Callable[[], None], remove_marker: Callable[[], None]) -> Iterator[None]:
+    """Keep the host's marker for as long as a restart is neither finished nor rolled back."""
+    write_marker()
+    try:
+        yield
+    except RolledBackError:
+        remove_marker()
+        raise
+    remove_marker()
+
+
+def upgrades_etcd(saved: Mapping[str, str], current: Mapping[str, str]) -> bool:
+    """Whether the active etcd has a newer minor version than the saved one, which may no longer read its data."""
+    old, new = (image_version(manifest_image(manifests.get(ETCD, "")) or "") for manifests in (saved, current))
+    return bool(old and new and new.minors_after(old) > 0)
 
 
 @dataclass
@@ -175,7 +200,9 @@ class StaticPodRunner:
 
     def _roll_back(self, error: CommandError, undo: Callable[[], None]) -> None:
         """Start the saved manifests. Always raises, because the desired ones did not work."""
-        saved = self.pods.saved_manifests()
+        saved, current = self.pods.saved_manifests(), self.pods.manifests()
+        if upgrades_etcd(saved, current) and not self.pods.health_problem(ETCD, current[ETCD]):
+            del saved[ETCD]
         # These include components that an earlier, interrupted run has stopped.
         names = [name for name in reversed(COMPONENTS) if name in saved]
         for name in names:
@@ -199,7 +226,7 @@ class StaticPodRunner:
                 ),
             ) from error
         self.pods.delete_saved()
-        raise CommandError(
+        raise RolledBackError(
             f"{error.what}; the control plane was rolled back to its previous manifests",
             where=error.where,
             found=error.found,

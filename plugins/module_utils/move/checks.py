@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal, warning
+from ..common.lost_machine import reach_or, remove_first
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..etcd.quorum import check_restart
+from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..site import node_address
 from ..site.facts import NodeInfo
 from .facts import MoveFacts, MoveRequest, MoveStatus
@@ -117,7 +119,12 @@ def check_cluster(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> I
         yield fatal(name, CHECK, "the cluster has no Node with this name", _replace(request))
     for other in dict.fromkeys([*layout.control_planes, *layout.load_balancers]):
         if other not in facts.hosts:
-            yield fatal(other, CHECK, "it does not respond, so it would keep the old address", "Make it reachable")
+            yield fatal(
+                other,
+                CHECK,
+                "it does not respond, so it would keep the old address",
+                reach_or(other, "", remove_first(other)),
+            )
     for other in (one for one in facts.joining if one != name):
         step = "Leave it out of the inventory until the move has finished"
         yield fatal(other, CHECK, "it has not joined the cluster, and this run joins no machine", step)
@@ -163,7 +170,7 @@ def other_moves(request: MoveRequest, facts: MoveFacts) -> list[str]:
 def remaining_preflight(request: MoveRequest, facts: MoveFacts) -> Iterator[Finding]:
     """The run ends with site, so whatever site would still refuse then is refused now."""
     waiting = other_moves(request, facts)
-    resolved = {(request.name, node_address.CHECK), (request.name, "api"), (request.name, "half-joined")}
+    resolved = {(request.name, node_address.CHECK), (request.name, "api"), (request.name, STOPPED_PODS)}
     if facts.nodes is None:
         resolved |= {("", "evidence"), ("", "lb")}
     for one in facts.preflight:

@@ -13,10 +13,12 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
 from ..common.findings import Finding, fatal, warning
+from ..common.lost_machine import reach_or, remove_first, replace_first, replace_or_remove
 from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, Shell, Wait
 from ..common.text_tables import host_list
 from ..etcd.membership_plan import quorum_summary
 from ..etcd.quorum import Cluster, check_restart
+from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..kube import eviction_guard
 from ..kube.drain_findings import blocked
 from ..site.identity import check_identity
@@ -35,16 +37,20 @@ def is_essential(machine: Machine) -> bool:
     return not REDUNDANT.keys().isdisjoint(machine.roles)
 
 
-def unreachable(machine: Machine) -> Finding:
-    found = f"it does not respond: {machine.problem}"
+def unreachable(machine: Machine, if_lost: str = "") -> Finding:
+    name = machine.name
+    if_lost = if_lost or NextStep(replace_first(name), OR, ". Or ", remove_first(name))
     return fatal(
-        machine.name,
-        "unreachable",
-        found,
-        NextStep(
-            NextStep("Make it reachable", OR, ", or run ", Playbook("remove_node", nodes=machine.name)), "; ", AGAIN
-        ),
+        name, "unreachable", f"it does not respond: {machine.problem}", reach_or(name, machine.problem, if_lost)
     )
+
+
+def check_stopped_pods(snapshot: Snapshot) -> Iterator[Finding]:
+    """Pods that the step before the plan has not started. They may be why the API is down."""
+    for machine in snapshot.responding:
+        pods = machine.facts.kubernetes.stopped_pods
+        if pods.components:
+            yield fatal(machine.name, STOPPED_PODS, pods.found, pods.next_step(machine.name))
 
 
 def check_joined(snapshot: Snapshot, machine: Machine) -> Iterator[Finding]:
@@ -61,6 +67,7 @@ def check_identities(snapshot: Snapshot) -> Iterator[Finding]:
 
 def check_api(snapshot: Snapshot) -> Iterator[Finding]:
     if snapshot.api.problem:
+        yield from check_stopped_pods(snapshot)
         found = f"cannot read the cluster: {snapshot.api.problem}"
         yield fatal("", "api", found, NextStep(NextStep(Wait("the API is back"), OR, ", or fix it"), ", ", AGAIN))
 
@@ -112,6 +119,7 @@ def check_balancers(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator
                 ", ",
                 AGAIN,
             )
+            step = NextStep(step, OR, ". If the machine was reinstalled, ", replace_or_remove(balancer.name))
             yield fatal(balancer.name, "haproxy", f"HAProxy does not respond: {balancer.problem}", step)
             continue
         absent = sorted(name for name in control_planes if name not in balancer.backends)

@@ -142,10 +142,38 @@ def new_cluster_version(context: PreflightContext) -> Iterator[Finding]:
         yield fatal("", "version", found, step)
 
 
+def _served(context: PreflightContext) -> dict[str, Version | None]:
+    """What the control planes outside this run have told the joining hosts. None if one has kept it secret."""
+    inputs = context.inputs
+    outside = {
+        (host.node_ip, inputs.bind_port): host.name
+        for host in inputs.members(CONTROL_PLANE)
+        if host.name not in context.nodes
+    }
+    probes = [
+        probe for name, node in context.nodes.items() if context.plan.joins(name) for probe in node.kubernetes.probes
+    ]
+    # Answers with a version come last, so that they count.
+    answers = sorted(
+        (probe for probe in probes if probe.version or probe.status in (401, 403)), key=lambda probe: probe.version
+    )
+    return {
+        outside[probe.host, probe.port]: known_version(probe.version)
+        for probe in answers
+        if (probe.host, probe.port) in outside
+    }
+
+
+def unasked_versions(context: PreflightContext) -> Iterator[Finding]:
+    for name in (name for name, version in _served(context).items() if version is None):
+        found = "its API server does not tell its version without credentials, and this run does not read the host"
+        yield warning(name, "version", found, "Make sure that no upgrade is unfinished")
+
+
 def _running(context: PreflightContext) -> dict[str, Version]:
     """The API server's version by control plane."""
     found = {host.name: image_version(node.kubernetes.api_image) for host, node in context.joined_control_planes()}
-    versions = {name: version for name, version in found.items() if version}
+    versions = {name: version for name, version in {**_served(context), **found}.items() if version}
     reported = known_version(context.inputs.api_version)
     return versions or ({"the API": reported} if reported else {})
 
@@ -278,6 +306,7 @@ CHECKS: tuple[Check, ...] = (
     new_cluster_version,
     site_version,
     unknown_version,
+    unasked_versions,
     kubelet_versions,
     etcd_versions,
     empty_groups,

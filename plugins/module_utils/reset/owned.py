@@ -21,6 +21,8 @@ RENEWAL, RENEWAL_RESUME = "quorum-kubeadm-certificates.timer", "quorum-kubeadm-c
 DRILL, DRILL_TIMER = "quorum-kubeadm-drill.service", "quorum-kubeadm-drill.timer"
 EVICTION_GUARD = "quorum-kubeadm-eviction-guard.service"
 EVICTION_GUARD_PROGRAM = "/usr/local/lib/quorum-kubeadm/eviction-guard.pyz"
+STATIC_PODS = "quorum-kubeadm-static-pods.service"
+STATIC_PODS_PROGRAM = "/usr/local/lib/quorum-kubeadm/static-pods.pyz"
 # A unit was installed by this collection if this file has the marker. The file is removed once the unit has stopped.
 UNIT_FILES = {
     DRILL_TIMER: f"/etc/systemd/system/{DRILL_TIMER}",
@@ -28,6 +30,7 @@ UNIT_FILES = {
     RENEWAL: f"/etc/systemd/system/{RENEWAL}",
     RENEWAL_RESUME: f"/etc/systemd/system/{RENEWAL_RESUME}",
     EVICTION_GUARD: f"/etc/systemd/system/{EVICTION_GUARD}",
+    STATIC_PODS: f"/etc/systemd/system/{STATIC_PODS}",
     KUBELET: "/etc/systemd/system/kubelet.service",
     KEEPALIVED: "/etc/keepalived/keepalived.conf",
     HAPROXY: "/etc/haproxy/haproxy.cfg",
@@ -54,6 +57,7 @@ MARKED = (
     UNIT_FILES[DRILL_TIMER],
     UNIT_FILES[DRILL],
     UNIT_FILES[EVICTION_GUARD],
+    UNIT_FILES[STATIC_PODS],
     "/etc/keepalived/check-haproxy",
     "/usr/libexec/keepalived/check-haproxy",
     UNIT_FILES[KEEPALIVED],
@@ -81,6 +85,7 @@ _UNMARKED_FILES = (
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
     EVICTION_GUARD_PROGRAM,
+    STATIC_PODS_PROGRAM,
     "/etc/haproxy/kube-ca.crt",
     "/etc/etcd/initial.env",
     "/etc/default/kubelet",

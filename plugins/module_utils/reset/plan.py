@@ -39,6 +39,7 @@ def plan(facts: ResetFacts, *, stamp: str, delete_data: bool = False) -> tuple[R
         _stop(facts, owned.RENEWAL),
         _stop(facts, owned.RENEWAL_RESUME),
         _stop(facts, owned.EVICTION_GUARD),
+        _stop(facts, owned.STATIC_PODS),
         *_services(facts),
         _stop(facts, owned.KUBELET),
         ResetStep("trees", "remove the static pods", tuple(path for path in disk.trees if path == owned.MANIFESTS)),

@@ -23,6 +23,7 @@ from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.manifest_flags import flag
 from ..host.operations import read_unfinished
+from ..host.stopped_pods import RESTART, read_stopped_pods
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.static_pod_host import StaticPodHost
@@ -136,6 +137,7 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
         **cluster_facts(),
         "answering": _answering(params["others"]),
         "pods": pods.facts(),
+        "restart_interrupted": read_stopped_pods(Host(), read_unfinished(Host())).cause == RESTART,
         "encryption": asdict(read_host_keys({**pods.saved_manifests, **pods.manifests}.get(API, ""))),
         "revision": member_revision(io.data),
         "clock": time.time(),

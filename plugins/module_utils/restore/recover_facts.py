@@ -31,6 +31,8 @@ class EtcdHost:
     error: str = ""  # why the host or its snapshot could not be examined
     clock: float = 0.0  # its time when it was examined; 0 if unknown
     revision: int = 0  # the latest revision in its etcd data; 0 if unknown
+    is_held: bool = False  # the manifest of its etcd pod is moved aside
+    was_restarted: bool = False  # this run has started the pods that an interrupted restart had stopped
     obstacle: str = ""  # why a recovery would fail on this host after the old cluster has been stopped
 
     @property
@@ -98,7 +100,7 @@ def describe_host(host: EtcdHost, now: float) -> str:
         return f"{host.name}: its data is damaged ({host.etcd['damage']})"
     if not host.etcd.get("data") and host.phase == NONE:
         return f"{host.name}: no data"
-    runs = "etcd is running" if host.etcd.get("runs") else "etcd is not running"
+    runs = "etcd is running" if host.etcd.get("runs") or host.was_restarted else "etcd is not running"
     term, index = host.last_entry
     text = f"{host.name}: {runs}, last entry {index} of term {term}, written {describe_time(host.last_write)}"
     since = f", {format_age(now - host.last_write)} ago" if host.last_write else ""

@@ -13,7 +13,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import NextStep, Rerun, Shell
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell
+from ..common.paths import STATIC_PODS, STATIC_PODS_KEPT
 from ..etcd.quorum import quorum
 from .data_dir_plan import ACTIVATED, PREPARED
 from .recover_facts import (
@@ -74,7 +75,8 @@ def majority_problems(hosts: Sequence[EtcdHost], voters: Sequence[str]) -> list[
     # Prepared data is not activated yet, so every member still has its old data.
     if len(startable) >= need and not any(host.phase == ACTIVATED for host in hosts):
         return [
-            NextStep(
+            _held_problem([host.name for host in hosts if host.is_held and host.name in startable])
+            or NextStep(
                 f"{len(startable)} of {size} voters still have their data ({', '.join(startable)}), and {need} "
                 "are a majority, so nothing is lost. Start etcd on these hosts: ",
                 Shell("systemctl start kubelet"),
@@ -84,6 +86,37 @@ def majority_problems(hosts: Sequence[EtcdHost], voters: Sequence[str]) -> list[
             )
         ]
     return []
+
+
+def _held_problem(names: Sequence[str]) -> NextStep:
+    """The kubelet does not start these, and neither does this playbook, because they were fenced."""
+    if not names:
+        return NextStep()
+    command = f"mv {STATIC_PODS_KEPT}/*.yaml {STATIC_PODS}/ && rm -r {STATIC_PODS_KEPT}"
+    return NextStep(
+        f"a majority of voters still have their data, but the static pods on {', '.join(names)} are stopped. "
+        "If restore_etcd was interrupted, repeat its command",
+        OR,
+        ". After an interrupted restart, run this playbook without --check",
+        OR,
+        ". Otherwise, start them there: ",
+        NextStep.of(command, [[Shell(command, name) for name in names]]),
+    )
+
+
+def restarted_plan(hosts: Sequence[EtcdHost], report: tuple[str, ...]) -> RecoverPlan | None:
+    """There is nothing to recover if the pods that this run has started have brought the quorum back."""
+    restarted = [host.name for host in hosts if host.was_restarted]
+    if not restarted or not any(host.has_quorum for host in hosts):
+        return None
+    lost = tuple(host.name for host in hosts if not host.reachable)
+    lines = [
+        f"Started the static pods that an interrupted run had stopped on {', '.join(restarted)}.",
+        "etcd has its quorum, and nothing is lost.",
+        *(NextStep(f"If {name} is lost, replace it: ", Playbook("replace_node", nodes=name)) for name in lost),
+        NextStep("Find the run to resume: ", Playbook("verify")),
+    ]
+    return RecoverPlan(voters=find_voters(hosts), report=(*report, *lines), others=lost)
 
 
 def _startable(hosts: Sequence[EtcdHost], voters: Sequence[str]) -> list[str]:
@@ -235,7 +268,7 @@ def plan_recovery(
     """
     voters = find_voters(hosts)
     report = tuple(describe_host(host, now) for host in hosts)
-    interrupted = resume_plan(hosts, report, stopped or {}, is_recorded=is_recorded)
+    interrupted = resume_plan(hosts, report, stopped or {}, is_recorded=is_recorded) or restarted_plan(hosts, report)
     if interrupted:
         return interrupted
     recovered = [host.name for host in hosts if host.has_quorum and host.etcd.get("was_restored")]

@@ -16,6 +16,7 @@ from ..common.addresses import Network, is_address
 from ..etcd.cluster_status import EtcdStatus, is_stopped, parse_etcd_status
 from ..firewall.rules import Chain, parse_chains
 from ..host.software_origin import UNKNOWN, SoftwareOrigin, parse_origin
+from ..host.stopped_pods import StoppedPods
 from ..load_balancer.endpoint_change import EndpointChange, latest_change
 from .running_settings import ControlPlaneSettings, parse_settings
 
@@ -66,6 +67,8 @@ class ApiProbe:
     status: int | None
     # Why there was no answer.
     error: str = ""
+    # The API server's version. Only a host that is not a node asks for it.
+    version: str = ""
 
     @property
     def ready(self) -> bool:
@@ -108,6 +111,7 @@ class KubernetesFacts:
     proxied_pods: tuple[str, ...] = ()
     # The kubeadm action that was started here and has not finished, "" if there is none.
     marker: str = ""
+    stopped_pods: StoppedPods = field(default_factory=StoppedPods)
     # Whether an operation of an earlier run is still running on the host.
     busy: bool = False
     etcd_data: str = "absent"
@@ -194,7 +198,12 @@ def endpoint_of(url: str) -> tuple[str, int]:
 def _probes(api: Mapping[str, Any]) -> tuple[ApiProbe, ...]:
     answers = {str(url): read.mapping(answer) for url, answer in sorted(api.items())}
     return tuple(
-        ApiProbe(*endpoint_of(url), read.number(answer.get("status")), read.text(answer.get("error")))
+        ApiProbe(
+            *endpoint_of(url),
+            read.number(answer.get("status")),
+            read.text(answer.get("error")),
+            read.text(answer.get("version")),
+        )
         for url, answer in answers.items()
     )
 
@@ -265,6 +274,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         proxied_pods=tuple(map(read.text, read.items(raw.get("proxied_pods")))),
         # An unreadable marker still marks an unfinished operation.
         marker=(read.text(read.mapping(marker).get("action")) or "unknown") if marker else "",
+        stopped_pods=StoppedPods.of(raw),
         busy=bool(raw.get("busy")),
         etcd_data=read.text(raw.get("etcd_data")) or "absent",
         etcd_initial=read.text(raw.get("etcd_initial")),

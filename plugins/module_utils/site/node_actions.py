@@ -9,6 +9,7 @@ from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, Shell
 from ..common.x509 import same_ca
 from ..host.operations import RESTARTS
+from ..host.stopped_pods import CHECK as STOPPED_PODS
 from . import evidence as ev
 from .facts import KubernetesFacts, NodeInfo
 from .inputs import HostInputs
@@ -44,8 +45,11 @@ def _unfinished(host: HostInputs, facts: KubernetesFacts) -> list[Finding]:
 def control_plane_action(host: HostInputs, node: NodeInfo, live: frozenset[str]) -> tuple[str, list[Finding]]:
     facts = node.kubernetes
     restart = RESTARTS.get(facts.marker)
-    if restart and ev.is_control_plane(facts):
-        return KEEP, [warning(host.name, "unfinished", f"{restart.title} is unfinished", restart.resume_step())]
+    if facts.stopped_pods.components and not facts.runs_api:
+        return KEEP, [fatal(host.name, STOPPED_PODS, facts.stopped_pods.found, facts.stopped_pods.next_step(host.name))]
+    if restart:
+        level = warning if ev.is_control_plane(facts) else fatal
+        return KEEP, [level(host.name, "unfinished", f"{restart.title} is unfinished", restart.resume_step())]
     if facts.marker:
         return JOIN_CONTROL_PLANE, _unfinished(host, facts)
     if ev.is_control_plane(facts):
@@ -72,7 +76,7 @@ def _check_blank(host: HostInputs, facts: KubernetesFacts) -> list[Finding]:
 
 def worker_action(host: HostInputs, node: NodeInfo) -> tuple[str, list[Finding]]:
     facts = node.kubernetes
-    if facts.marker or (facts.bootstrap_conf and not facts.has_kubelet_conf):
+    if (facts.marker and facts.marker not in RESTARTS) or (facts.bootstrap_conf and not facts.has_kubelet_conf):
         return JOIN_WORKER, _unfinished(host, facts)
     if facts.runs_api or "etcd" in facts.manifests:
         found = f"it is in kube_node but runs static pods of a control plane: {', '.join(sorted(facts.manifests))}"

@@ -11,9 +11,11 @@ from typing import Any
 
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
+from ..common.host_keys import host_key_step
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.urls import host_port
 from ..common.x509 import same_ca
+from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..load_balancer.endpoint_change import second_endpoint
 from ..load_balancer.vip import vrid
 from . import evidence as ev
@@ -140,6 +142,7 @@ def _check_unknown_hosts(inputs: SiteInputs, evidence: Evidence) -> list[Finding
         )
         if host.in_play and not host.unreachable:
             why, step = "its facts cannot be read", "Fix that problem first"
+        step = host_key_step(host.problem) or step
         found = f"cannot check this host ({why}), so a cluster may already exist on it"
         findings.append(fatal(name, "evidence", found, step))
     return findings
@@ -246,6 +249,13 @@ def _unknown_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence
 def _dead_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> SitePlan:
     """Never start a second cluster in place of one that does not respond."""
     found = f"a cluster exists, but no API server responds. {_evidence_text(evidence, nodes)}"
+    stopped = [
+        fatal(name, STOPPED_PODS, pods.found, pods.next_step(name))
+        for name, node in sorted(nodes.items())
+        if (pods := node.kubernetes.stopped_pods).components
+    ]
+    if stopped:
+        return _refused(inputs, nodes, stopped)
     step = NextStep(
         "Start it (",
         Shell("systemctl start containerd kubelet"),

@@ -9,13 +9,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..common.findings import Finding, fatal
-from ..common.next_steps import Manual, NextStep, SetVariable, Shell, join_steps
+from ..common.lost_machine import leave_out, remove_first, replace_first
+from ..common.next_steps import OR, Manual, NextStep, Rerun, SetVariable, Shell, join_steps
+from ..common.unchecked import mapping
 from ..common.version import Version, known_version, parse_version
 from ..operation import checks as shared
 from ..operation.checks import AGAIN, Snapshot
-from ..operation.snapshot import CONTROL_PLANE, ETCD
+from ..operation.snapshot import CONTROL_PLANE, ETCD, Machine
 from ..releases import version_skew as skew
 from ..releases.versions import release_for
+from ..site.evidence import traces
 from .order import TODO, NodeToUpgrade, UpgradeTarget, state_of
 
 
@@ -43,8 +46,7 @@ class UpgradeScope:
 def check(cluster: UpgradeScope, noun: str = "upgrade", *, allow_downtime: bool = False) -> list[Finding]:
     """noun: the operation, for the messages."""
     snapshot = cluster.snapshot
-    findings = [shared.unreachable(machine) for machine in snapshot.unreachable]
-    findings += [finding for machine in snapshot.nodes for finding in shared.check_joined(snapshot, machine)]
+    findings = list(_lost_machines(cluster))
     findings += _versions(cluster)
     if cluster.todo:
         findings += _health(cluster, allow_downtime=allow_downtime)
@@ -52,6 +54,47 @@ def check(cluster: UpgradeScope, noun: str = "upgrade", *, allow_downtime: bool 
         roles = (CONTROL_PLANE, ETCD)
         findings += shared.check_downtime(snapshot, cluster.todo, noun, allowed=allow_downtime, roles=roles)
     return findings
+
+
+def _lost_machines(cluster: UpgradeScope) -> Iterator[Finding]:
+    """Machines that do not respond, that were reinstalled, or that have not joined."""
+    snapshot = cluster.snapshot
+    for machine in snapshot.unreachable:
+        yield shared.unreachable(machine, _if_lost(cluster, machine))
+    for machine in (machine for machine in snapshot.nodes if not machine.problem):
+        if machine.node is None and not _join_version(cluster):
+            found = "it is not a node of the cluster, and cannot join before the upgrade is finished"
+            yield fatal(machine.name, "node", found, NextStep("First ", leave_out(machine.name)))
+        elif machine.node and not machine.is_ready and not traces(machine.facts.kubernetes):
+            step = NextStep("If it was reinstalled, ", _if_lost(cluster, machine))
+            yield fatal(machine.name, "node", "a fresh machine responds at the address of this node", step)
+        else:
+            yield from shared.check_joined(snapshot, machine)
+
+
+def _join_version(cluster: UpgradeScope) -> str:
+    """The version with which a machine can join now. Empty while the control planes differ.
+
+    The kubelet of a lost control plane counts too, because its upgrade has changed the stored configuration.
+    """
+    versions = {version for node in cluster.control_planes for version in (node.api, node.kubelet) if version}
+    stored = mapping(cluster.snapshot.api.report.get("cluster_configuration")).get("kubernetesVersion")
+    versions |= {str(stored).removeprefix("v")} if stored else set()
+    return versions.pop() if len(versions) == 1 else ""
+
+
+def _if_lost(cluster: UpgradeScope, machine: Machine) -> NextStep:
+    name, snapshot = machine.name, cluster.snapshot
+    # Two stacked etcd members lose their quorum when one restarts.
+    needed = 3 if cluster.target.etcd else 2
+    has_downtime = CONTROL_PLANE in machine.roles and len(snapshot.names(CONTROL_PLANE)) <= needed
+    accept = NextStep("continue with a short API outage: ", Rerun(allow_downtime=True))
+    remove = remove_first(name, accept if has_downtime else Rerun())
+    version = _join_version(cluster)
+    if not version:
+        return remove
+    options = {} if version == cluster.target.version else {"kube_version": version}
+    return NextStep(replace_first(name, **options), OR, ". Or ", remove)
 
 
 def _health(cluster: UpgradeScope, *, allow_downtime: bool) -> Iterator[Finding]:

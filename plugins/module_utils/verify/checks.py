@@ -13,10 +13,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, Shell, Wait, read_step
+from ..common.host_keys import host_key_step
+from ..common.lost_machine import replace_or_remove
+from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, Shell, Wait, join_steps, read_step
 from ..common.report_rows import Row, names
 from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS
+from ..host.stopped_pods import StoppedPods
 from ..kube import eviction_guard
 
 # Description of the bootstrap tokens that this collection creates.
@@ -140,13 +143,29 @@ def _api_row(response: ReadyzResponse, found: str, step: str) -> Row:
     return Row("api", response.subject, "fail", f"{response.url} {found}", step, SHORT_PATIENCE_SECONDS)
 
 
+def unreachable_row(name: str, problem: str) -> Row:
+    check = Manual(f"Check {name}: power, network, sshd", name)
+    replace = NextStep(
+        Manual("start a fresh machine in its place", name), " and run ", Playbook("replace_node", nodes=name)
+    )
+    return Row(
+        "hosts", name, "fail", problem, host_key_step(problem) or NextStep(check, OR, ". If it is lost, ", replace)
+    )
+
+
+def check_stopped_pods(hosts: HostResults) -> list[Row]:
+    stopped = {name: StoppedPods.of((node or {}).get("kubernetes") or {}) for name, node in hosts.results.items()}
+    return [
+        Row("static pods", name, "fail", pods.found, pods.next_step(name))
+        for name, pods in stopped.items()
+        if pods.components
+    ]
+
+
 def check_hosts(hosts: HostResults) -> list[Row]:
     """Every host must be reachable."""
     unreachable = [name for name, node in hosts.results.items() if node is None]
-    rows = [
-        Row("hosts", name, "fail", hosts.errors.get(name) or "unreachable", f"Check {name}: power, network, sshd")
-        for name in unreachable
-    ]
+    rows = [unreachable_row(name, hosts.errors.get(name) or "unreachable") for name in unreachable]
     reached = [name for name, node in hosts.results.items() if node is not None]
     return rows or [Row("hosts", names(reached), "ok", f"{len(reached)} reachable")]
 
@@ -166,6 +185,10 @@ def check_services(hosts: HostResults) -> list[Row]:
                     ", then ",
                     Shell(f"systemctl start {unit}", name),
                 )
+                if state == "not installed":
+                    step = NextStep(
+                        "If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name)
+                    )
                 rows.append(Row("services", name, "fail", f"{unit} is {state}", step))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
 
@@ -247,7 +270,9 @@ def _member_rows(member: Mapping[str, Any], expected: Sequence[str]) -> list[Row
         alarms = names(member.get("alarms") or [])
         found = f"raises the alarm {alarms}" if alarms else f"unhealthy: {member.get('error') or 'too far behind'}"
         steps = [ALARM_STEPS[alarm] for alarm in member.get("alarms") or [] if alarm in ALARM_STEPS]
-        rows.append(Row("etcd", subject, "fail", found, "; ".join(steps) or f"Check etcd on {name}"))
+        replace = NextStep(". If the machine is lost or was reinstalled, run ", Playbook("replace_node", nodes=name))
+        check = NextStep(Manual(f"Check etcd on {name}", name), OR, replace)
+        rows.append(Row("etcd", subject, "fail", found, join_steps("; ", steps) if steps else check))
     elif member.get("learner"):
         rows.append(
             Row("etcd", subject, "fail", "is a learner and does not vote", NextStep(Wait(), OR, ", or run ", SITE))

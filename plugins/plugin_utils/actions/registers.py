@@ -97,6 +97,7 @@ RENEWAL_CLUSTER = "__renewal_cluster"
 # The defaults of data_register and etcd_register in the plans of restore_etcd, restore_cluster and recover_quorum.
 RESTORE_HOST = "__recover_data"
 RESTORE_ETCD = "__recover_etcd"
+RECOVERED_PODS = "__recover_pods"
 ETCD_MAINTENANCE = "__etcd_space"
 RECONCILE_NODE = "__reconcile_node"
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.lost_machine import remove_first
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import EncryptionKey
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -31,12 +32,11 @@ def key_results(given: Mapping[str, Any], hostvars: Mapping[str, Any], register:
     if problems or not results:
         # A module's own refusal has its cause and its next step, which must not be cut off.
         problems |= {name: str(results[name]["msg"]) for name in problems if results.get(name, {}).get("error")}
+        first = next(iter(problems), "NAME")
         raise RefusedError(
             "The encryption keys of all control planes must be known",
             where=", ".join(problems) or "the group kube_control_plane",
             found="; ".join(f"{name}: {problem}" for name, problem in problems.items()) or "no control plane",
-            next_step=NextStep(
-                "Fix these hosts", OR, ". Remove a permanently lost host with ", Playbook("remove_node", nodes="NAME")
-            ),
+            next_step=NextStep("Fix these hosts", OR, f". If {first} is permanently lost, ", remove_first(first)),
         )
     return results

@@ -215,7 +215,8 @@ class Reporter:
                 shortened = shortened.replace(shown, "(the error above)")
         self._shown_errors.append(message)
         self._first_reports |= {message: first, pattern: first}
-        return f"{shortened}\n{UNREACHABLE_NEXT}" if first.kind is Kind.UNREACHABLE else shortened
+        needs_step = first.kind is Kind.UNREACHABLE and "\nNext: " not in message
+        return f"{shortened}\n{UNREACHABLE_NEXT}" if needs_step else shortened
 
     def _line(self, line: str, kind: Kind) -> None:
         self._last_line = self._now()

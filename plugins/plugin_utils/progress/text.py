@@ -10,6 +10,10 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_keys import (
+    describe_rejected_key,
+    host_key_step,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
 
 HOSTS_SHOWN = 8
@@ -73,6 +77,12 @@ def error_message(result: Result) -> str:
         if output and output not in message:
             lines.append(output)
     return "\n".join(lines) or "The task failed without a message. Use -v to see its full result."
+
+
+def rejected_host_key(result: Result) -> str:
+    """The next step if SSH has rejected the host's key, otherwise ""."""
+    problem = describe_rejected_key(error_message(result))
+    return problem and f"SSH does not connect, because {problem.partition('. ')[0]}.\nNext: {host_key_step(problem)}"
 
 
 def debug_message(result: Result) -> str:

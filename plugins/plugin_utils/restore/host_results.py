@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import EtcdHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreHost
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import RECOVERED_PODS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 
@@ -25,6 +26,13 @@ def data_result(options: Mapping[str, Any], variables: Mapping[str, Any]) -> dic
 def etcd_result(options: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
     """The host's result of etcd_info."""
     return dict((plain(variables.get(options["etcd_register"]) or {})).get("etcd") or {})
+
+
+def held_pods(options: Mapping[str, Any], variables: Mapping[str, Any]) -> list[str]:
+    """The static pods that are stopped. recover_quorum may have started some since it examined the host."""
+    recovered = variables.get(RECOVERED_PODS) or {}
+    pods = recovered if "held" in recovered else data_result(options, variables).get("pods") or {}
+    return [str(name) for name in pods.get("held") or ()]
 
 
 def etcd_host(
@@ -49,6 +57,8 @@ def etcd_host(
         clock=float(data.get("clock") or 0),
         revision=int(data.get("revision") or 0),
         obstacle=_obstacle(data),
+        is_held="etcd" in held_pods(options, variables),
+        was_restarted=bool(variables.get(RECOVERED_PODS, {}).get("steps")) and not held_pods(options, variables),
     )
 
 

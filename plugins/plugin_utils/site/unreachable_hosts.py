@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_keys import describe_rejected_key
+
 # These show that privilege escalation has failed, so the machine is reachable.
 BECOME_WORDS = ("sudo", "become", "password is required", "incorrect password", "privilege")
 
@@ -19,6 +21,8 @@ def problem_of(facts: Mapping[str, Any]) -> tuple[bool, str]:
     text = (
         str(facts.get("msg") or facts.get("module_stderr") or "no reason given").strip().removeprefix("Task failed: ")
     )
+    if facts.get("unreachable") and (rejected := describe_rejected_key(text)):
+        return True, rejected
     tail = str(facts.get("module_stderr") or "").strip().splitlines()
     if tail and tail[-1] not in text:
         text = f"{text} ({tail[-1]})"

@@ -49,6 +49,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_pla
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import (
     data_result,
     etcd_host,
+    held_pods,
     hosts_without_result,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
@@ -95,7 +96,7 @@ class Step(InPlacePlanAction):
         )
         names = (*inventory.control_planes, *inventory.etcd_machines)
         results = {name: data_result(options, hostvars[name]) for name in names}
-        stopped = {name: (results[name].get("pods") or {}).get("held") or [] for name in inventory.control_planes}
+        stopped = {name: held_pods(options, hostvars[name]) for name in inventory.control_planes}
         hosts, now = etcd_hosts(options, hostvars), time.time()
         is_recorded = any(RESTORE.name in result.get("unfinished", ()) for result in results.values())
         plan = plan_recovery(hosts, request, now, stopped, new_token(options, now), is_recorded=is_recorded)

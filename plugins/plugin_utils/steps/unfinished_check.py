@@ -12,6 +12,7 @@ Options:
 
 Results:
     unfinished: The names of the unfinished operations, all of which permit the playbook.
+    interrupted_restarts: The hosts on which a restart of the static pods was interrupted, including those that leave.
 """
 
 from __future__ import annotations
@@ -19,7 +20,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import RESTART, StoppedPods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, require_permitted
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PLAYBOOK_OPTIONS, PREFLIGHT_FACTS
@@ -37,9 +41,17 @@ class Step(PlanAction):
         nodes = {
             str(name): result_of(untemplated(task_vars["hostvars"], name), [PREFLIGHT_FACTS]).get("node")
             for name in task_vars["ansible_play_batch"]
-            if name not in options["leaving"]
         }
-        unfinished = find_unfinished(nodes)
+        unfinished = find_unfinished({name: node for name, node in nodes.items() if name not in options["leaving"]})
         playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
-        require_permitted(playbook, unfinished, options["targets"])
-        return {"unfinished": [entry.operation.name for entry in unfinished]}
+        facts = {name: mapping(mapping(node).get("kubernetes")) for name, node in nodes.items()}
+        # The operation's own playbook knows what to do about a load balancer.
+        balancers = task_vars.get("groups", {}).get(BALANCERS, ())
+        lost = [
+            name for name in options["leaving"] if name not in balancers and not facts.get(name, {}).get("kubelet_conf")
+        ]
+        require_permitted(playbook, unfinished, options["targets"], next(iter(lost), ""))
+        return {
+            "unfinished": [entry.operation.name for entry in unfinished],
+            "interrupted_restarts": [name for name in facts if StoppedPods.of(facts[name]).cause == RESTART],
+        }

@@ -57,6 +57,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     check_eviction_guard,
     check_hosts,
     check_services,
+    check_stopped_pods,
     check_vip,
     has_failed,
 )
@@ -122,7 +123,8 @@ def collect_nodes(
 def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dict[str, Any]], list[str]]:
     """All rows, and notes about what was not checked."""
     cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
-    rows = check_hosts(hosts) + check_services(hosts) + check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
+    rows = check_hosts(hosts) + check_stopped_pods(hosts) + check_services(hosts)
+    rows += check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
     rows += check_backends(args.get("backends") or {}, args["control_planes"])
     if etcd.get("etcd"):
         rows += fail_removed(check_etcd(etcd["etcd"], args["etcd_members"]), args.get("absent") or ())

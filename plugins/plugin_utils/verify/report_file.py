@@ -15,8 +15,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certif
     CertificateStatus,
     parse_certificate,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_keys import describe_rejected_key
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import write_file
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import unreachable_row
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 
@@ -27,7 +29,7 @@ def failure_reason(result: Mapping[str, Any]) -> str:
         return f"{error['what']}: {error.get('found') or 'no reason given'} ({error.get('where')})"
     message = " ".join(str(result.get("msg") or "").split()).removeprefix("Task failed: ")
     if result.get("unreachable"):
-        return f"unreachable: {message}" if message else "unreachable"
+        return f"unreachable: {describe_rejected_key(message) or message}" if message else "unreachable"
     return message or "was not checked: none of the hosts that could be used is reachable"
 
 
@@ -42,7 +44,7 @@ def certificates_of(
         if "certificates" in result:
             found += [parse_certificate(one) for one in result["certificates"]]
         else:
-            rows.append(Row("hosts", name, "fail", failure_reason(result), f"Check {name}: power, network, sshd"))
+            rows.append(unreachable_row(name, failure_reason(result)))
     return found, rows
 
 

@@ -233,7 +233,9 @@ argument_specs:
     options: *options
   eviction_guard:
     short_description: (Internal) Install the service that prevents evictions while the API endpoint is down
-    description: Restarts no Kubernetes component.
+    description:
+      - Also installs the service that starts, at boot, the static pods that an interrupted restart has stopped.
+      - Restarts no Kubernetes component.
   gate:
     short_description: (Internal) Check whether it is safe to stop this control plane
     description:

@@ -11,6 +11,7 @@
 - name: encryption_key | Stop the API server
   quorum.kubeadm.static_pods_hold:
     state: stopped
+    temporary: true
     components: [kube-apiserver]
     timeout: "{{ kube_control_plane_pods_timeout }}"
 

@@ -153,3 +153,4 @@ __kube_control_plane_desired:
   join_endpoint: "{{ kube_control_plane_endpoint | default('') }}"
   vip: "{{ kube_vip | default('') }}"
 __kube_control_plane_guard_program: /usr/local/lib/quorum-kubeadm/eviction-guard.pyz
+__kube_control_plane_recovery_program: /usr/local/lib/quorum-kubeadm/static-pods.pyz

@@ -153,7 +153,7 @@ def enable_encryption(run: Run) -> None:
 def _restart_with_keys(run: Run, group: str, orders: dict[str, list[str]], donor: str) -> None:
     for machine in _out_of_service(run, group):
         source = run.machine(donor or machine.name).files[ENCRYPTION_CONFIG]
-        service.stop_pods(machine, [API])
+        service.stop_pods(machine, [API], temporary=True)
         write_keys(machine, orders[machine.name], source)
         service.start_pods(machine, [API])
 

@@ -81,6 +81,10 @@ def _plan_host(run: Run, machine: Machine) -> renewal.HostRenewalPlan:
 def _plan(run: Run) -> dict[str, Any]:
     layout = run.layout
     run.take_lock()
+    with run.before_the_plan():
+        for machine in run.reachable(layout.control_planes):
+            if read_status(machine).stopped:
+                machine.recover_pods()
     plans = {machine.name: _plan_host(run, machine) for machine in run.reachable(layout.nodes)}
     run.register(registers.RENEWAL_CHECKS[0], dict.fromkeys(layout.nodes, modules.UNREACHABLE))
     for name, plan in plans.items():

@@ -218,7 +218,12 @@ def restore_etcd(run: Run) -> None:
 
 
 def recover_quorum(run: Run) -> None:
+    with run.before_the_plan():
+        for machine in run.reachable(run.layout.control_planes):
+            steps = machine.recover_pods()
+            run.register(registers.RECOVERED_PODS, {machine.name: {"steps": steps, **read_status(machine).facts()}})
     plan = _plan(run, "recover_plan", survivor=run.option("survivor"))
+    run.printed += [line for line in plan["report"] if isinstance(line, NextStep)]
     _add_keys(run, run.play("kube_recover_keys"), plan)
     _fence(run, "kube_recover")
     for machine in run.play("kube_recover_survivor"):

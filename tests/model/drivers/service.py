@@ -6,8 +6,10 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS_HOLD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.control_plane_check import ControlPlane
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.safety_checks import CheckRequest, wait_until_allowed
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import HOLD, RESTART
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import run as kubeadm_run
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import static_pods_hold
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
@@ -27,7 +29,9 @@ def kubeadm(machine: Machine, action: str, documents: list[dict[str, Any]]) -> N
     kubeadm_run.run_plan(machine, plan, documents, kubeadm_run.KubeadmSecrets(), 0)
 
 
-def stop_pods(machine: Machine, names: Sequence[str] = COMPONENTS) -> None:
+def stop_pods(machine: Machine, names: Sequence[str] = COMPONENTS, *, temporary: bool = False) -> None:
+    if (machine.manifests() or machine.saved_manifests()) and not (temporary and machine.exists(STATIC_PODS_HOLD)):
+        machine.write(STATIC_PODS_HOLD, RESTART if temporary else HOLD)
     static_pods_hold.stop_pods(StaticPodRunner(machine, 0), names)
 
 

@@ -48,5 +48,5 @@ def test_checking_a_restart_reads_each_host_once(tmp_path: Path) -> None:
     plays.variables["kube_version"] = OLD
     assert plays.play("rolling_restart", "--check") == 0, plays.output
     assert remote_calls(plays) == {"node_info": 6, "lb_backend": 2, "drift_info": 4, "static_pods": 3}
-    assert sum(tasks_by_host(plays).values()) <= 60
+    assert sum(tasks_by_host(plays).values()) <= 62
     assert plays_with_hosts(plays) <= 4

@@ -539,8 +539,10 @@ def test_site_installs_the_eviction_guard_on_a_running_cluster_and_restarts_noth
     assert plays.play("site") == 0, plays.output
     calls = [call for call in plays.of("host_config") if call.arguments["receipt"]["name"] == "eviction_guard"]
     assert sorted(call.host for call in calls) == sorted(PLANES)
-    (unit,) = calls[0].arguments["units"]
+    unit, at_boot = calls[0].arguments["units"]
     assert (unit["name"], unit["enabled"], unit["state"]) == ("quorum-kubeadm-eviction-guard.service", True, "started")
-    program, service = calls[0].arguments["files"]
-    assert f"ExecStart=/usr/bin/python3 -I {program['path']}\n" in service["content"]
+    assert at_boot == {"name": "quorum-kubeadm-static-pods.service", "enabled": True}
+    files = calls[0].arguments["files"]
+    for program, service in (files[:2], files[2:]):
+        assert f"ExecStart=/usr/bin/python3 -I {program['path']}\n" in service["content"]
     assert not plays.of("static_pods") + plays.of("kubeadm")

@@ -45,3 +45,14 @@ def test_site_runs_during_a_move_and_its_verify_names_the_command(tmp_path: Path
     assert plays.play("site") == 0, plays.output
     assert "a move to a new address is unfinished" in " ".join(plays.output.split())
     assert "-e nodes=w1" in plays.output
+
+
+def test_stopped_static_pods_start_before_the_cluster_is_read(tmp_path: Path) -> None:
+    plays = with_record(serving(tmp_path), "cp2", "static-pods")
+    plays.answers["node_info"]["cp2"]["node"]["kubernetes"]["stopped_pods"] = {"cause": "restart"}
+    plays.answers["cluster_info"] = {"*": {"failed": True, "msg": "the API is still down"}}
+    assert plays.play("rolling_restart") != 0, plays.output
+    (recovery,) = plays.of("static_pods_hold")
+    assert (recovery.host, recovery.arguments["state"]) == ("cp2", "recovered")
+    later = [call.module for call in plays.calls[plays.calls.index(recovery) :]]
+    assert later.index("node_info") < later.index("cluster_info")

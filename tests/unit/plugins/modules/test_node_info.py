@@ -29,7 +29,7 @@ KUBERNETES = {
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
     "front_proxy_ca_pem",
     "bootstrap_conf", "manifests", "marker", "endpoint_change", "etcd_data", "etcd_initial", "etcd_start",
-    "etcd_servers", "pods_dir", "ca_rotation", "unfinished", "api", "busy",
+    "etcd_servers", "pods_dir", "ca_rotation", "unfinished", "stopped_pods", "api", "busy",
     "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet",
 }  # fmt: skip
 
@@ -150,3 +150,13 @@ def test_a_settled_host_does_not_look_for_strangers(
     node = subject.collect(Host(str(tmp_path)), {**params, **given})
     assert sorted(asked) == (["arp", "vrrp"] if listens else [])
     assert (node["arp"], node["vrrp"]) == (None, [])
+
+
+@pytest.mark.parametrize(("is_node", "version"), [(False, "v1.36.3"), (True, None)])
+def test_only_a_host_that_may_join_asks_for_the_version(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_node: bool, version: str | None
+) -> None:
+    monkeypatch.setattr(host_queries, "IN_SERVICE", (str(tmp_path if is_node else tmp_path / "missing"),))
+    monkeypatch.setattr(network_probes, "probe_api", lambda _url: {"status": 200})
+    monkeypatch.setattr(network_probes, "probe_version", lambda _url: "v1.36.3")
+    assert host_queries.query_api("https://127.0.0.1:1").get("version") == version

@@ -185,7 +185,7 @@ def test_no_renewal_without_a_restart(fake_host: FakeHost) -> None:
     assert fake_host.log == ["lock", "mark upgrade", "remove_marker"]
 
 
-def test_failed_renewal_restores_the_certificates_and_leaves_the_marker(fake_host: FakeHost) -> None:
+def test_failed_renewal_is_rolled_back_and_leaves_no_marker(fake_host: FakeHost) -> None:
     fake_host.node.code = 1
     with pytest.raises(
         CommandError,
@@ -194,12 +194,12 @@ def test_failed_renewal_restores_the_certificates_and_leaves_the_marker(fake_hos
     ):
         fake_host.run()
     assert fake_host.pods.files == OLD
-    assert MARKER in fake_host.node.files
+    assert MARKER not in fake_host.node.files
 
 
-def test_marker_stays_until_a_call_succeeds(fake_host: FakeHost) -> None:
-    fake_host.pods.ill = {NEW[API]}
-    with pytest.raises(CommandError, match="did not become healthy"):
+def test_marker_stays_after_a_failed_rollback_until_a_call_succeeds(fake_host: FakeHost) -> None:
+    fake_host.pods.ill = {NEW[API], OLD[API]}
+    with pytest.raises(CommandError, match="the rollback also failed"):
         fake_host.run()
     assert json.loads(fake_host.node.files[MARKER])["action"] == "upgrade"
     fake_host.pods.ill = set()
