@@ -67,6 +67,11 @@
     kube_control_plane_resumes: "{{ __site.resumes_join }}"
     kube_control_plane_schedulable: "{{ __site.schedulable }}"
   tasks:
+    # A removal drains the API server, and HAProxy keeps that state for a machine that returns under the same name.
+    - name: Control planes | Undo a removal's drain in HAProxy
+      ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
+      when: __site.ca_pem is truthy
+
     - name: Control planes | Join
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane

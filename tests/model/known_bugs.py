@@ -18,9 +18,6 @@ class KnownBug:
 
 
 KNOWN_BUGS: dict[str, KnownBug] = {
-    "replaced-control-plane-stays-drained": KnownBug(
-        "a control plane that is replaced in place stays drained in HAProxy", "is drained on", ("replace_node",)
-    ),
 }
 
 

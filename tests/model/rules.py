@@ -7,36 +7,23 @@ from tests.model.drivers.backup import LATEST, MANUAL
 from tests.model.inventory import API_FLAGS, CNI, ENCRYPTION, NEW_VERSION, OTHER_VIP, UNKNOWN_FLAG, VIP_VARIABLE
 
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
-# What an operator does for one purpose: the edits of the inventory, if any, and then a playbook.
-OPERATIONS: dict[str, tuple[Action, ...]] = {
+# An operation is a playbook, after the edits or faults that call for it. These have one operation for each playbook.
+BASIC_OPERATIONS: dict[str, tuple[Action, ...]] = {
     "site": (Play("site"),),
     "add-worker": (Enlist("w2"), Play("add_nodes", nodes="w2")),
-    "replace-control-plane": (Play("replace_node", nodes="cp2", replace_anew=True),),
     "replace-wiped-control-plane": (Wipe("cp3"), Play("replace_node", nodes="cp3")),
-    "replace-wiped-worker": (Wipe("w1"), Play("replace_node", nodes="w1")),
     "remove-worker": (Play("remove_node", nodes="w1"),),
-    "remove-control-plane": (Play("remove_node", nodes="cp3", remove_confirm_no_tolerance=True),),
     "restart": (Play("rolling_restart"),),
-    "change-flags": (Set(API_FLAGS, {"max-requests-inflight": 500}), Play("rolling_restart")),
-    "break-flags": (Set(API_FLAGS, {UNKNOWN_FLAG: True}), Play("rolling_restart")),
     "upgrade": (Play("upgrade", kube_version=NEW_VERSION),),
-    "canary": (Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1"),),
     "backup": (Play("backup_etcd"),),
     "restore": (Play("restore_etcd", snapshot=MANUAL, confirm=PREVIEWED),),
     "recover": (Wipe("cp2"), Wipe("cp3"), Play("recover_quorum", confirm=PREVIEWED)),
-    "recover-snapshot": (Wipe("cp2"), Wipe("cp3"), Play("recover_quorum", snapshot=MANUAL, confirm=PREVIEWED)),
     "restore-cluster": (*map(Wipe, CONTROL_PLANES), Play("restore_cluster", snapshot=LATEST, confirm=PREVIEWED)),
     "reconcile": (Play("reconcile"),),
-    "rotate-ca": (Play("rotate_ca"),),
     "rotate-etcd-ca": (Play("rotate_ca", rotate="etcd"),),
-    "drop-ca": (Play("rotate_ca", rotate_drop=True),),
-    "roll-back-ca": (Play("rotate_ca", rotate_rollback=True),),
-    "extend-ca": (Play("rotate_ca", rotate_mode="extend"),),
-    "leak": (Play("rotate_ca", rotate_mode="leak"),),
     "reboot": (Play("reboot"),),
     "renew": (Play("renew_certificates", renew_all=True),),
     "change-endpoint": (Set(VIP_VARIABLE, OTHER_VIP), Play("change_endpoint")),
-    "retire-endpoint": (Play("change_endpoint", endpoint_retire=True),),
     "enable-encryption": (Set(ENCRYPTION, True), Play("enable_encryption")),
     "rotate-key": (Play("rotate_encryption_key"),),
     "migrate-cni": (Set(CNI, "cilium"), Play("migrate_cni")),
@@ -46,6 +33,22 @@ OPERATIONS: dict[str, tuple[Action, ...]] = {
     "adopt": (Play("adopt"),),
     "drill": (Play("drill"),),
 }
+VARIANTS: dict[str, tuple[Action, ...]] = {
+    "replace-control-plane": (Play("replace_node", nodes="cp2", replace_anew=True),),
+    "replace-wiped-worker": (Wipe("w1"), Play("replace_node", nodes="w1")),
+    "remove-control-plane": (Play("remove_node", nodes="cp3", remove_confirm_no_tolerance=True),),
+    "change-flags": (Set(API_FLAGS, {"max-requests-inflight": 500}), Play("rolling_restart")),
+    "break-flags": (Set(API_FLAGS, {UNKNOWN_FLAG: True}), Play("rolling_restart")),
+    "canary": (Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1"),),
+    "recover-snapshot": (Wipe("cp2"), Wipe("cp3"), Play("recover_quorum", snapshot=MANUAL, confirm=PREVIEWED)),
+    "rotate-ca": (Play("rotate_ca"),),
+    "drop-ca": (Play("rotate_ca", rotate_drop=True),),
+    "roll-back-ca": (Play("rotate_ca", rotate_rollback=True),),
+    "extend-ca": (Play("rotate_ca", rotate_mode="extend"),),
+    "leak": (Play("rotate_ca", rotate_mode="leak"),),
+    "retire-endpoint": (Play("change_endpoint", endpoint_retire=True),),
+}
+OPERATIONS = BASIC_OPERATIONS | VARIANTS
 # lb2 and w2 would behave like lb1 and w1.
 VICTIMS = (*CONTROL_PLANES, "w1", "lb1")
 # After these many days, the certificates have expired, or also the CAs.

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
@@ -81,6 +82,12 @@ def _mode_of(facts: RotationFacts, request: RotationRequest) -> str:
     if facts.rotation:
         return facts.rotation.mode
     return LEAK if facts.leak_group and not (request.drop or request.rollback) else ROTATE
+
+
+def _check_options(facts: RotationFacts, request: RotationRequest) -> list[Finding]:
+    """A run that continues an unfinished mode must meet that mode's conditions too."""
+    mode = request.mode if request.drop or request.rollback else _mode_of(facts, request)
+    return list(checks.check_options(facts, replace(request, mode=mode)))
 
 
 def _skipped(facts: RotationFacts, request: RotationRequest) -> list[str]:
@@ -323,7 +330,7 @@ def plan_shut_out(facts: RotationFacts, request: RotationRequest, new_group: str
     is_over = facts.stage == FINISH and facts.rotation is not None and facts.rotation.mode == LEAK
     if _mode_of(facts, request) != LEAK or is_over:
         return OperationPlan()
-    if refusals := [*checks.check_options(facts, request), *checks.check_connections(facts)]:
+    if refusals := [*_check_options(facts, request), *checks.check_connections(facts)]:
         return OperationPlan(refusals)
     planes = [
         plane
@@ -341,7 +348,7 @@ def plan_shut_out(facts: RotationFacts, request: RotationRequest, new_group: str
 
 
 def plan_rotation(facts: RotationFacts, request: RotationRequest) -> OperationPlan:
-    if refusals := list(checks.check_options(facts, request)):
+    if refusals := _check_options(facts, request):
         return OperationPlan(refusals)
     planner = _Planner(facts, request)
     if not facts.stage and (request.drop or request.rollback):

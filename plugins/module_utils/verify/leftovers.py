@@ -13,6 +13,8 @@ from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row, names
 from .checks import SHORT_PATIENCE_SECONDS, SITE
 
+RELOAD_HAPROXY = "systemctl reload haproxy"
+
 EXTRA_PREFIX = "extra:"
 
 
@@ -52,12 +54,17 @@ def check_backends(results: Mapping[str, Mapping[str, Any]], control_planes: Seq
     for balancer, servers in backends.items():
         extra, missing = sorted(set(servers) - set(control_planes)), sorted(set(control_planes) - set(servers))
         down = sorted(name for name, server in servers.items() if name in control_planes and not server.get("up"))
+        drained = sorted(name for name, server in servers.items() if server.get("admin") == "drain")
+        undrain = NextStep(
+            "Unless an operation is in progress, run ", Shell(RELOAD_HAPROXY, balancer), " there"
+        )
         rows += [
             Row("backends", balancer, status, found, step)
             for found_names, status, found, step in (
                 (extra, "fail", f"HAProxy still sends to {names(extra)}", NextStep("Run ", SITE)),
                 (missing, "fail", f"HAProxy has no backend for {names(missing)}", NextStep("Run ", SITE)),
                 (down, "warn", f"HAProxy has {names(down)} out of service", "Check the result of its health check"),
+                (drained, "warn", f"{names(drained)} is drained in HAProxy", undrain),
             )
             if found_names
         ]

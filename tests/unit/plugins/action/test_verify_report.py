@@ -131,6 +131,14 @@ def test_load_balancers_must_send_to_the_control_planes(monkeypatch: pytest.Monk
     assert "HAProxy still sends to cp9" in printed
 
 
+def test_a_drained_api_server_is_a_warning(monkeypatch: pytest.MonkeyPatch) -> None:
+    hosts = registered()
+    hosts["lb1"]["__kube_verify_balancer"] = {"servers": {"cp1": {"up": True, "admin": "drain"}}}
+    result, printed = run(monkeypatch, args(), hosts)
+    assert not result.get("failed")
+    assert "cp1 is drained in HAProxy" in printed
+
+
 def test_the_four_parts_of_an_error_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     error = {"what": "The kubeconfig cannot be read", "where": "/x", "found": "no such file", "next": "Copy it"}
     _result, printed = run(monkeypatch, args(cluster={"failed": True, "error": error}, output="json"), registered())
