@@ -95,6 +95,11 @@ class Wipe(Action):
 
 
 @dataclass(frozen=True)
+class ReloadHaproxy(Action):
+    host: str
+
+
+@dataclass(frozen=True)
 class Age(Action):
     """Let time pass."""
 

@@ -12,9 +12,9 @@ from tests.model.scenario import Scenario
 @dataclass(frozen=True)
 class KnownBug:
     reason: str
-    # A violation is this bug if its text has the symptom, and the sequence has run all of these playbooks.
+    # A violation is this bug if it has the symptom, and its sequence has these playbooks and kinds of action.
     symptom: str
-    playbooks: tuple[str, ...] = ()
+    needs: tuple[str, ...] = ()
 
 
 KNOWN_BUGS: dict[str, KnownBug] = {
@@ -23,6 +23,6 @@ KNOWN_BUGS: dict[str, KnownBug] = {
 
 def explain(scenario: Scenario, violation: ViolationError) -> str:
     """The name of the known bug that causes this violation, if any."""
-    played = {action.playbook for action in scenario.actions if isinstance(action, Play)}
-    matches = (name for name, bug in KNOWN_BUGS.items() if bug.symptom in str(violation) and played >= {*bug.playbooks})
+    played = {action.playbook if isinstance(action, Play) else type(action).__name__ for action in scenario.actions}
+    matches = (name for name, bug in KNOWN_BUGS.items() if bug.symptom in str(violation) and played >= {*bug.needs})
     return next(matches, "")

@@ -18,6 +18,7 @@ from dataclasses import dataclass, field
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import next_steps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextAction, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import RELOAD_HAPROXY
 from tests.model import actions, invariants
 from tests.model.actions import PREVIEWED, Action, Play
 from tests.model.drivers.backup import LATEST
@@ -70,6 +71,8 @@ def _translate(world: World, action: NextAction, last: Play) -> Action | next_st
         return None if action.check else _filled_in(world, Play(action.name, "", **action.options))
     if isinstance(action, next_steps.Rerun):
         return _filled_in(world, last.with_options(**action.options))
+    if isinstance(action, next_steps.Shell) and action.command == RELOAD_HAPROXY:
+        return actions.ReloadHaproxy(action.host)
     if isinstance(action, (next_steps.Manual, next_steps.Shell, next_steps.Wait)):
         return next_steps.Manual("repair")
     return _inventory_edit(action)

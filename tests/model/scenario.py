@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from tests.model import recovery
-from tests.model.actions import Action, Create, Play
+from tests.model.actions import Action, Create, Play, Set
+from tests.model.invariants import ViolationError
 from tests.model.simulation import FAILED, KILLED, REFUSED, Outcome, apply
 from tests.model.world import World
 
@@ -40,15 +41,22 @@ class Scenario:
         if status in (FAILED, KILLED):
             self.unfinished.insert(0, play.stopped_at(""))
 
+    def attempt(self, operation: Sequence[Action]) -> None:
+        """Do these actions. If the last one is refused, take back the variables that were set for it."""
+        before = self.world.inventory.variables
+        if self.do(*operation).status == REFUSED:
+            self.do(*(Set(edit.variable, before.get(edit.variable)) for edit in operation if isinstance(edit, Set)))
+
     def interrupt(self, operation: Sequence[Action], choose: Callable[[Sequence[str]], str]) -> None:
         """Do these actions, and stop the last one at the chosen step, if it changes anything."""
         *edits, play = operation
         assert isinstance(play, Play)
-        self.do(*edits)
-        self.actions.append(play)
-        steps = apply(self.world, play).steps
-        self.actions.pop()
-        self.do(play.stopped_at(choose(steps)) if steps else play)
+        trial = Scenario(*self.actions)
+        try:
+            steps = trial.do(*operation).steps
+        except ViolationError:
+            steps = ()
+        self.attempt((*edits, play.stopped_at(choose(steps)) if steps else play))
 
     def recovery(self) -> list[Action]:
         """The printed next steps that make the cluster healthy. They are not applied."""

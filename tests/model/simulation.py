@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, tzinfo
 from importlib import import_module
 from typing import Self
@@ -144,6 +144,9 @@ def _happen(before: World, action: Action) -> Outcome:
             machine.recover_pods()
     elif isinstance(action, actions.Wipe):
         world.machines[action.host] = Machine(world, action.host)
+    elif isinstance(action, actions.ReloadHaproxy):
+        machine = world.machines[action.host]
+        machine.balancer = machine.balancer and replace(machine.balancer, drained=frozenset())
     elif isinstance(action, actions.Age):
         world.pass_time(action.days)
     else:

@@ -61,7 +61,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @rule(name=st.sampled_from(list(OPERATIONS)))
     def operate(self, name: str) -> None:
-        self._checked(lambda: self.scenario.do(*OPERATIONS[name]))
+        self._checked(lambda: self.scenario.attempt(OPERATIONS[name]))
 
     @rule(name=st.sampled_from(list(OPERATIONS)), position=st.integers(0, 999))
     def interrupt(self, name: str, position: int) -> None:

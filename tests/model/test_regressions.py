@@ -36,6 +36,7 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "join-after-restore-across-upgrade": _in_turn("upgrade", "recover-snapshot"),
     "restore-cluster-across-cni-migration": _in_turn("backup", "migrate-cni", "restore-cluster"),
     "replaced-control-plane-stays-drained": _in_turn("replace-control-plane"),
+    "site-on-a-wiped-control-plane": (Destroy("cp2"),),
     "leak-continues-without-the-ca": (*UNFINISHED["leak"], *_in_turn("rotate-etcd-ca")),
 }
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from ..common import polling
-from ..common.next_steps import THEN_RERUN, NextStep, Rerun
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun
 from ..errors import RefusedError
 from .client import to_int
 from .control_plane_check import ControlPlane, check_take_down
@@ -118,4 +118,10 @@ def wait_until_allowed(
 def _next_step(samples: Sequence[Sample], request: CheckRequest) -> NextStep:
     if samples[-1].linearizable and check_step(samples, replace(request, allow_downtime=True)).allowed:
         return NextStep("The cluster is too small to stay available. To accept that, add ", Rerun(allow_downtime=True))
-    return NextStep("Fix the problems listed above, ", THEN_RERUN)
+    step = NextStep("Fix the problems listed above, ", THEN_RERUN)
+    if request.action == "add_learner" and any(
+        m.name == request.name and not m.healthy for m in samples[-1].cluster.members
+    ):
+        replace_it = Playbook("replace_node", nodes=request.name)
+        return NextStep(step, OR, f". If {request.name} has lost its data, replace it instead: ", replace_it)
+    return step
