@@ -67,9 +67,12 @@
     kube_control_plane_resumes: "{{ __site.resumes_join }}"
     kube_control_plane_schedulable: "{{ __site.schedulable }}"
   tasks:
-    # A removal drains the API server, and HAProxy keeps that state for a machine that returns under the same name.
-    - name: Control planes | Undo a removal's drain in HAProxy
+    # HAProxy keeps a drain for a machine that returns under the same name, and through a restore. The join needs the endpoint.
+    - name: Control planes | Undo earlier drains in HAProxy
       ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
+      loop: "{{ [inventory_hostname, __site.seed] }}"
+      loop_control:
+        loop_var: service_undo_server
       when: __site.ca_pem is truthy
 
     - name: Control planes | Join

@@ -42,9 +42,10 @@ class Scenario:
             self.unfinished.insert(0, play.stopped_at(""))
 
     def attempt(self, operation: Sequence[Action]) -> None:
-        """Do these actions. If the last one is refused, take back the variables that were set for it."""
+        """Do these actions. If the last one stops before any change, take back the variables that were set for it."""
         before = self.world.inventory.variables
-        if self.do(*operation).status == REFUSED:
+        outcome = self.do(*operation)
+        if outcome.status in (REFUSED, FAILED) and not outcome.steps:
             self.do(*(Set(edit.variable, before.get(edit.variable)) for edit in operation if isinstance(edit, Set)))
 
     def interrupt(self, operation: Sequence[Action], choose: Callable[[Sequence[str]], str]) -> None:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from tests.model import known_bugs
 from tests.model.actions import Action, Create, Play
+from tests.model.invariants import ViolationError
 from tests.model.rules import OPERATIONS
+from tests.model.scenario import Scenario
 
 
 def stopped(operation: str, step: str) -> tuple[Action, ...]:
@@ -38,3 +41,14 @@ WITHOUT_RECORD: dict[str, tuple[Action, ...]] = {
     "key-rotation": stopped("rotate-key", "cp1: stop kube-apiserver"),
     "cni-migration": stopped("migrate-cni", "cp1: uncordon"),
 }
+
+
+def try_pair(state: str, operation: str) -> None:
+    """Raises ViolationError if the operation breaks an invariant in this state, unless that is a known bug."""
+    scenario = Scenario(*(UNFINISHED | WITHOUT_RECORD)[state])
+    try:
+        scenario.attempt(OPERATIONS[operation])
+        scenario.recovery()
+    except ViolationError as violation:
+        if not known_bugs.explain(scenario, violation):
+            raise

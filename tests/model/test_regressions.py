@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import Action, Destroy
+from tests.model.actions import Action, Age, Destroy, Wipe
 from tests.model.invariants import ViolationError
 from tests.model.known_bugs import KNOWN_BUGS
 from tests.model.rules import OPERATIONS
@@ -36,6 +36,14 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "join-after-restore-across-upgrade": _in_turn("upgrade", "recover-snapshot"),
     "restore-cluster-across-cni-migration": _in_turn("backup", "migrate-cni", "restore-cluster"),
     "replaced-control-plane-stays-drained": _in_turn("replace-control-plane"),
+    "survivor-stays-drained": (*UNFINISHED["renewal"], *_in_turn("recover")),
+    "site-joins-stopped-control-plane": (*UNFINISHED["static-pods"], *_in_turn("add-worker")),
+    "control-plane-lost-during-endpoint-switch": (*UNFINISHED["endpoint-switch"], Wipe("cp3")),
+    "restore-with-half-joined-control-plane": (*UNFINISHED["join"], *_in_turn("restore")),
+    "worker-is-newer-than-the-restored-ca": _in_turn("rotate-ca", "restore-cluster"),
+    "cni-migration-with-a-broken-node": (*UNFINISHED["static-pods"], *_in_turn("migrate-cni")),
+    "control-plane-lost-with-expired-certificates": (Age(400), *_in_turn("replace-wiped-control-plane")),
+    "restore-with-expired-certificates": (Age(400), *_in_turn("recover-snapshot")),
     "site-on-a-wiped-control-plane": (Destroy("cp2"),),
     "leak-continues-without-the-ca": (*UNFINISHED["leak"], *_in_turn("rotate-etcd-ca")),
 }

@@ -149,7 +149,7 @@ def _join(run: Run, machine: Machine, *, control_plane: bool) -> None:
 def _join_control_plane(run: Run, machine: Machine) -> None:
     inputs = run.inputs[machine.name]
     seed = run.machine(inputs["seed"])
-    service.undo_drain(run, [machine.name])
+    service.undo_drain(run, [machine.name, seed.name])
     if run.variables[ENCRYPTION]:
         store_encryption_settings(run)
     service.etcd_gate(
