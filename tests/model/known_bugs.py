@@ -18,9 +18,6 @@ class KnownBug:
 
 
 KNOWN_BUGS: dict[str, KnownBug] = {
-    "site-joins-stopped-control-plane": KnownBug(
-        "site tries to join a control plane whose API server is only stopped", "add learner cp1", ("rolling_restart",)
-    ),
     "control-plane-lost-during-endpoint-switch": KnownBug(
         "change_endpoint needs the lost control plane, and every join waits for change_endpoint",
         "a change of the API endpoint is unfinished",

@@ -55,9 +55,7 @@ def check_backends(results: Mapping[str, Mapping[str, Any]], control_planes: Seq
         extra, missing = sorted(set(servers) - set(control_planes)), sorted(set(control_planes) - set(servers))
         down = sorted(name for name, server in servers.items() if name in control_planes and not server.get("up"))
         drained = sorted(name for name, server in servers.items() if server.get("admin") == "drain")
-        undrain = NextStep(
-            "Unless an operation is in progress, run ", Shell(RELOAD_HAPROXY, balancer), " there"
-        )
+        undrain = NextStep("Unless an operation is in progress, run ", Shell(RELOAD_HAPROXY, balancer), " there")
         rows += [
             Row("backends", balancer, status, found, step)
             for found_names, status, found, step in (
