@@ -18,11 +18,6 @@ class KnownBug:
 
 
 KNOWN_BUGS: dict[str, KnownBug] = {
-    "control-plane-lost-during-endpoint-switch": KnownBug(
-        "change_endpoint needs the lost control plane, and every join waits for change_endpoint",
-        "a change of the API endpoint is unfinished",
-        ("change_endpoint", "Wipe"),
-    ),
     "restore-with-half-joined-control-plane": KnownBug(
         "restore_etcd notices too late that a control plane has no manifest for etcd",
         "There is no manifest for etcd",
@@ -32,11 +27,6 @@ KNOWN_BUGS: dict[str, KnownBug] = {
         "after restore_cluster, no next step rejoins a worker whose certificate is from a newer CA",
         "w1: not Ready",
         ("rotate_ca", "restore_cluster"),
-    ),
-    "cni-migration-with-a-broken-node": KnownBug(
-        "the migration stops at the node, and the playbook that repairs it refuses the new kube_cni",
-        "kube_cni is cilium, but the running cluster has flannel",
-        ("migrate_cni",),
     ),
     "control-plane-lost-with-expired-certificates": KnownBug(
         "with a member missing, the renewal stops the etcd member that it has just revived",
