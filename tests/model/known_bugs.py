@@ -18,6 +18,11 @@ class KnownBug:
 
 
 KNOWN_BUGS: dict[str, KnownBug] = {
+    "cluster-lost-during-endpoint-switch": KnownBug(
+        "restore_cluster does not get past the new endpoint, and change_endpoint needs the API",
+        "a change of the API endpoint is unfinished",
+        ("change_endpoint", "restore_cluster"),
+    ),
     "restore-with-half-joined-control-plane": KnownBug(
         "restore_etcd notices too late that a control plane has no manifest for etcd",
         "There is no manifest for etcd",

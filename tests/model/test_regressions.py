@@ -39,6 +39,7 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "survivor-stays-drained": (*UNFINISHED["renewal"], *_in_turn("recover")),
     "site-joins-stopped-control-plane": (*UNFINISHED["static-pods"], *_in_turn("add-worker")),
     "control-plane-lost-during-endpoint-switch": (*UNFINISHED["endpoint-switch"], Wipe("cp3")),
+    "cluster-lost-during-endpoint-switch": (*UNFINISHED["endpoint-switch"], *_in_turn("restore-cluster")),
     "restore-with-half-joined-control-plane": (*UNFINISHED["join"], *_in_turn("restore")),
     "worker-is-newer-than-the-restored-ca": _in_turn("rotate-ca", "restore-cluster"),
     "cni-migration-with-a-broken-node": (*UNFINISHED["static-pods"], *_in_turn("migrate-cni")),
