@@ -146,7 +146,7 @@ def test_the_processor_time_of_a_part_is_its_own(capsys: pytest.CaptureFixture[s
 def test_a_selection_includes_its_prerequisites() -> None:
     ids = [part.id for part in select(["integration"])]
     assert ids == ["setup:deps", "setup:artifacts", "integration:pytest", "integration:slow"]
-    assert [part.id for part in select(["unit"])] == ["unit:pytest"]
+    assert [part.id for part in select(["unit"])] == ["unit:pytest", "unit:model"]
 
 
 def test_by_hand_parts_run_only_when_named() -> None:
