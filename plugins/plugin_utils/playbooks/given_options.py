@@ -100,6 +100,10 @@ class GivenOptions:
             # A template may refer to role defaults or facts, which this play has not loaded.
             with suppress(AnsibleError):
                 value = plain(self.render(scope[spelling]) if scope is self.task.variables else scope[spelling])
+                # An inventory may declare roll_only with an empty value, which has always meant no restriction.
+                is_blank = options[spelling].get("selects") == "groups" and value in ("", [])
+                if is_blank and OptionVariables(scope, self.task.extra).origin(spelling) is Origin.INVENTORY:
+                    return
                 text = json.dumps(normalized(spelling, options[spelling], value), default=str)
                 given.setdefault(spelling, {}).setdefault(text, []).extend(on_hosts)
 

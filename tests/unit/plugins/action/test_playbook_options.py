@@ -12,7 +12,9 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import check_values
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import GivenOptions, check_values
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import OptionVariables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import playbook_options as action
 
 
@@ -65,6 +67,18 @@ def test_an_invalid_value_is_refused_with_the_fix(playbook: str, name: str, valu
     assert error.value.where == f"playbook quorum.kubeadm.{playbook}"
     assert error.value.found == f"{name} is {'a mapping' if isinstance(value, dict) else repr(value)}"
     assert error.value.next_step.startswith(f"Set {name} to {fix}")
+
+
+@pytest.mark.parametrize("empty", ["", []])
+def test_an_empty_selection_is_refused_as_an_extra_variable_but_not_in_the_inventory(empty: object) -> None:
+    def given(extra: dict[str, object]) -> dict[str, Any]:
+        hostvars = {name: {"inventory_hostname": name, "roll_only": empty} for name in ("cp1", "w1")}
+        task = OptionVariables({**hostvars["cp1"], "hostvars": hostvars}, ExtraVariables(extra, frozenset(extra)))
+        return GivenOptions("reboot", task, lambda value: value).values(list(hostvars))
+
+    assert given({}) == {}
+    with pytest.raises(InputError, match="at least one inventory group"):
+        check_values("reboot", given({"roll_only": empty}), 2)
 
 
 def test_one_error_lists_every_invalid_value_and_its_hosts() -> None:
