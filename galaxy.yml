@@ -61,6 +61,7 @@ build_ignore:
   - lab/test-images
   - lab/vm-files
   - tests/[!f]*
+  - tests/*.py
   - tests/faults/*.py
   - tests/faults/*.sh
   - tests/faults/*.yml

@@ -121,7 +121,9 @@
 
     - name: Verify | Stop here unless there are add-ons or backups, or etcd must be read
       ansible.builtin.meta: end_play
-      when: __verify.etcd is truthy and not (__verify.backup_hosts or kube_addons or __kube_verify_cluster.has_addons | default(false))
+      when:
+        - __verify.etcd is truthy and __verify.backup_hosts is falsy
+        - not (kube_addons | quorum.kubeadm.as_list or __kube_verify_cluster.has_addons | default(false))
 
     - name: Verify | Check the add-ons, and run their proofs
       quorum.kubeadm.addon_verify:

@@ -38,7 +38,7 @@
 
     - name: Cluster | Stop here if the remaining tasks have nothing to do
       ansible.builtin.meta: end_play
-      when: not (__outcome.changed_hosts or kube_kubelet_serving_certificates | bool or kube_addons)
+      when: not (__outcome.changed_hosts or kube_kubelet_serving_certificates | bool or kube_addons | quorum.kubeadm.as_list)
 
     - name: Cluster | Group the hosts that have changed
       ansible.builtin.add_host:

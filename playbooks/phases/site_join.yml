@@ -72,7 +72,9 @@
       ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
       loop: "{{ [inventory_hostname, __site.seed] }}"
       loop_control:
-        loop_var: service_undo_server
+        loop_var: __drained_server
+      vars:
+        service_undo_server: "{{ __drained_server }}"
       when: __site.ca_pem is truthy
 
     - name: Control planes | Join
