@@ -117,6 +117,10 @@ plugin_routing:
       deprecation:
         removal_version: 1.0.0
         warning_text: Use quorum.kubeadm.step with the step upgrade_etcd_plan instead.
+    fixed_differences:
+      deprecation:
+        removal_version: 1.0.0
+        warning_text: Use quorum.kubeadm.step with the step settings_check instead.
     foreign_refusal:
       deprecation:
         removal_version: 1.0.0

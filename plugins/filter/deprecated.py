@@ -10,15 +10,17 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import layout, scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import layout, live_inputs, scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import (
     SoftwareDelivery,
     is_changed,
     run_groups,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
@@ -144,6 +146,13 @@ def monitored_hosts(
     return monitoring.monitored_hosts(cluster, hostvars, monitors)
 
 
+def fixed_differences(node: Mapping[str, Any], playbook: str = "") -> list[str]:
+    """Settings of a control plane that this playbook cannot change, but that differ in the inventory."""
+    settings = parse_settings(plain(node))
+    found = live_inputs.find_differences("", settings, playbook) if settings else ()
+    return [f"{finding.found}. Next: {finding.next_step}" for finding in found if finding.level == FATAL]
+
+
 class FilterModule:
     def filters(self) -> dict[str, Any]:
         return {
@@ -154,6 +163,7 @@ class FilterModule:
             "control_plane_schedulable": control_plane_schedulable,
             "etcd_from_plan": etcd_from_plan,
             "etcd_upgrade_refusal": etcd_upgrade_refusal,
+            "fixed_differences": fixed_differences,
             "foreign_refusal": foreign_refusal,
             "monitored_hosts": monitored_hosts,
             "node_settings": node_settings,

@@ -9,6 +9,10 @@ DOCUMENTATION:
   version_added: 0.1.0
   positional: playbook
   short_description: (Internal) Find changed settings that a running cluster cannot change
+  deprecated:
+    removed_in: 1.0.0
+    why: The playbooks no longer use this filter.
+    alternative: Use the step C(settings_check).
   description:
     - The pod CIDR is one example. C(site), C(upgrade) and C(rolling_restart) check these settings in their plans.
   options:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.filter.cluster import fixed_differences
+from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import fixed_differences
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import check_inventory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
     KubernetesUpgrade,

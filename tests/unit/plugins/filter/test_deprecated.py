@@ -33,6 +33,7 @@ CALLS = {
     "control_plane_schedulable": "'cp1' | quorum.kubeadm.control_plane_schedulable({'cp1': {}}, {}) is false",
     "etcd_from_plan": "[] | quorum.kubeadm.etcd_from_plan({}, {}) == {}",
     "etcd_upgrade_refusal": f"{{'members': []}} | quorum.kubeadm.etcd_upgrade_refusal('{DEFAULT_VERSION}') == ''",
+    "fixed_differences": "{} | quorum.kubeadm.fixed_differences == []",
     "foreign_refusal": "[] | quorum.kubeadm.foreign_refusal({}, {}, 'site') == ''",
     "monitored_hosts": "cluster | quorum.kubeadm.monitored_hosts({}, []) == {}",
     "node_settings": "[] | quorum.kubeadm.node_settings({}) == {}",
