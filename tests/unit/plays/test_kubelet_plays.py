@@ -62,12 +62,11 @@ def test_a_new_cluster_gets_the_defaults(tmp_path: Path) -> None:
 
 def test_an_upgrade_updates_the_drop_ins_of_a_node_that_has_some(tmp_path: Path) -> None:
     plays = running(tmp_path, OLD)
-    # The kubeadm calls of the other control planes still fail, so the run ends before the add-ons.
-    plays.answers["kubeadm"] |= {"cp2": {}, "w1": {}}
+    plays.answers["kubeadm"] = {"*": {}}
     plays.answers["node_info"]["cp2"]["node"]["kubernetes"]["kubelet"] = {"drop_ins": ["10-defaults.conf"]}
-    plays.play("upgrade", "-e", f"kube_version={NEW}")
+    plays.play("upgrade", "-e", f"kube_version={NEW} roll_until=cp3")
     calls = [f"{call.module} {call.host}" for call in plays.calls if call.module in ("host_config", "node_settled")]
-    assert calls == ["host_config cp2", "node_settled cp2", "node_settled w1"], plays.output
+    assert calls == ["host_config cp2", "node_settled cp2", "node_settled cp3"], plays.output
 
 
 def test_a_setting_that_a_kubelet_rejects_stops_the_restart_before_the_first_drain(tmp_path: Path) -> None:

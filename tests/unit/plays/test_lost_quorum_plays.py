@@ -64,6 +64,7 @@ def lost(folder: Path, *, external: bool) -> Rehearsal:
     seen = {"members": rows, "voters": 3, "healthy_voters": 0, "tolerance": 1, "findings": []}
     plays.answers["etcd_info"] = {"*": {"etcd": seen}}
     plays.answers["machine_info"] = {name: {"machine": machine_state(name)} for name in world.hosts}
+    plays.answers["reconcile_step"] = {"*": {"node": {"is_started": True, "problem": NOBODY}}}
     readers = ("cluster_info", "endpoint_cluster", "pod_network_info")
     plays.answers |= {name: {"*": {"failed": True, "msg": NOBODY}} for name in readers}
     return plays
