@@ -10,7 +10,7 @@ def unreachable(output: str) -> dict[str, object]:
     return {"unreachable": True, "msg": f"Task failed: Failed to connect to the host via ssh: {output}"}
 
 
-def changed_key(name: str, file: str = "/home/operator/.ssh/known_hosts") -> dict[str, object]:
+def changed_key(name: str, file: str = "/srv/operator/.ssh/known_hosts") -> dict[str, object]:
     """The name and the file come after a long warning."""
     lines = (
         "@" * 400,

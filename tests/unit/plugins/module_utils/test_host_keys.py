@@ -28,8 +28,8 @@ def commands(result: dict[str, object]) -> list[str]:
     [
         (
             "192.0.2.21",
-            "/home/operator/.ssh/known_hosts",
-            ["ssh-keygen -f /home/operator/.ssh/known_hosts -R 192.0.2.21", "ssh 192.0.2.21 true"],
+            "/srv/operator/.ssh/known_hosts",
+            ["ssh-keygen -f /srv/operator/.ssh/known_hosts -R 192.0.2.21", "ssh 192.0.2.21 true"],
         ),
         ("[cp1]:2222", "/my keys/sudo", ["ssh-keygen -f '/my keys/sudo' -R '[cp1]:2222'", "ssh -p 2222 cp1 true"]),
         ("2001:db8::1", "/k", ["ssh-keygen -f /k -R 2001:db8::1", "ssh 2001:db8::1 true"]),
