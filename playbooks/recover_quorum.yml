@@ -243,4 +243,5 @@
 
     - name: Report | Show the next steps
       ansible.builtin.debug:
-        msg: "{{ __recover_report.lines }}"
+        # One block of text: in a list, Ansible would wrap the commands.
+        msg: "{{ __recover_report.lines | join('\n') }}"

@@ -272,4 +272,5 @@
 
     - name: Report | Show the next steps
       ansible.builtin.debug:
-        msg: "{{ __restore_report.lines }}"
+        # One block of text: in a list, Ansible would wrap the commands.
+        msg: "{{ __restore_report.lines | join('\n') }}"

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import os
 import shutil
@@ -56,7 +57,9 @@ def read_manifests(host: Host) -> dict[str, str]:
 def own_api(host: Host, timeout: float, *, dry_run: bool) -> KubeApi:
     """This control plane's API server, which works without the load balancers."""
     manifest = read_manifests(host).get(API, "")
-    url = https_url(flag(manifest, "advertise-address"), int(flag(manifest, "secure-port") or 6443))
+    bound = flag(manifest, "bind-address")
+    address = bound if bound and not ipaddress.ip_address(bound).is_unspecified else flag(manifest, "advertise-address")
+    url = https_url(address, int(flag(manifest, "secure-port") or 6443))
     return open_api({"kubeconfig": host.real(ADMIN_CONF), "endpoints": [url], "timeout": timeout}, dry_run)
 
 
