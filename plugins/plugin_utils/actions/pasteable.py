@@ -43,7 +43,7 @@ class RunContext:
             if isinstance(value, NextStep) or ANY_INVENTORY in value or OWN_NAME in value:
                 return str(value).replace(ANY_INVENTORY, self.inventory).replace(OWN_NAME, self.host)
         # Ansible's own containers are left alone, because reading them would render their templates.
-        elif type(value) is dict:
+        elif type(value) is dict:  # pylint: disable=unidiomatic-typecheck # - see above
             return {key: self.complete(entry) for key, entry in value.items()}
         elif type(value) in (list, tuple):
             return type(value)(map(self.complete, value))

@@ -97,7 +97,7 @@ SPEC: dict[str, Any] = {
 class Step(OperationStep):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         roles = {CONTROL_PLANE: "control_planes", WORKER: "workers", LOAD_BALANCER: "balancers"}
         hosts = {role: options[name] for role, name in roles.items()}
         hosts[NODE] = list(dict.fromkeys([*hosts[CONTROL_PLANE], *hosts[WORKER]]))
@@ -109,9 +109,9 @@ class Step(OperationStep):
             return {"worker": worker, "machines": [*options["control_planes"], *options["balancers"], worker]}
         chosen = (options[name] for name in ("host", "seconds", "confirm", "cluster", "allowed"))
         request = replace(DrillRequest(drill, *chosen), rate=rate, service=options["service"])
-        facts, settings = collect(options, variables["hostvars"])
+        facts, settings = collect(options, task_vars["hostvars"])
         plan = plan_drill(request, hosts, facts, settings, options["via"])
-        result = self.present(operation_plan(request, plan), variables)
+        result = self.present(operation_plan(request, plan), task_vars)
         # A refused plan has no members, and neither has one in check mode.
         if result["members"] and not request.confirmation:
             raise RefusedError(
