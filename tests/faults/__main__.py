@@ -64,6 +64,7 @@ from tests.faults import (
     rotate_key,
     secret_search,
     snapshot_flips,
+    soak,
     untested_addons,
     upgrades,
     vm,
@@ -143,6 +144,11 @@ def damaged_snapshots(
 def modeled(_settings: lab_settings.Settings, _work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Search the model for dead ends."""
     yield from map(asdict, model.rows(args.seed))
+
+
+def soaked(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Replay the model's operations and faults on one cluster."""
+    yield from map(asdict, soak.rows(settings, work, args.seed, args.points or (), reuse=kept(settings, args)))
 
 
 def upgraded(part: Callable[[upgrades.UpgradeCampaign], Iterator[FaultCase]], *, compared: bool = True) -> Campaign:
@@ -300,6 +306,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "etcd-truth": etcd_rows,
     "snapshot-flips": damaged_snapshots,
     "model": modeled,
+    "soak": soaked,
     "restore": in_parts(restore.MACHINES, restore.CPUS, lambda site, only: restore.RestoreCampaign(site, only).steps()),
     "retired-key": on_lab(
         recovery_paths.ROTATED, recovery_paths.CPUS, lambda site: recovery_paths.RetiredKeyCampaign(site).steps()
@@ -407,12 +414,15 @@ def main() -> int:
         help="run only these rows, where rows have numbers; the results of the others stay",
     )
     parser.add_argument(
-        "--seed", type=int, default=anywhere.SEED, help="anywhere-*, model: the random seed (default: %(default)s)"
+        "--seed",
+        type=int,
+        default=anywhere.SEED,
+        help="anywhere-*, model, soak: the random seed (default: %(default)s)",
     )
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="keep the lab; addons, alerts, anywhere-*, conformance, drills, operations and vm also reuse a kept one",
+        help="keep the lab; addons, alerts, anywhere-*, conformance, drills, operations, soak and vm reuse a kept one",
     )
     parser.add_argument(
         "--focus",

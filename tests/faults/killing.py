@@ -35,15 +35,18 @@ class KilledRun:
 
     reached: bool
     text: str
+    status: int = 0
 
 
-def kill_at(site: Site, playbook: str, point: Point, *arguments: str) -> KilledRun:
+def kill_at(site: Site, playbook: str, point: Point, *arguments: str, **environment: str) -> KilledRun:
     """Start the playbook and kill its process group at the point."""
     env = {**os.environ, "PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "default"}
+    env |= environment
+    version = ["-e", f"kube_version={site.version}"] if site.version else []
     with tempfile.TemporaryDirectory() as sockets:
         env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = sockets
         process = subprocess.Popen(
-            [str(PLAYBOOK), playbook, "-i", str(site.inventory), "-e", f"kube_version={site.version}", *arguments],
+            [str(PLAYBOOK), playbook, "-i", str(site.inventory), *version, *arguments],
             cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             encoding="utf-8", start_new_session=True,
         )  # fmt: skip
@@ -60,7 +63,7 @@ def kill_at(site: Site, playbook: str, point: Point, *arguments: str) -> KilledR
                     timer.start()
         process.wait()
         timer.cancel()
-    return KilledRun(process.returncode == -signal.SIGKILL, "".join(lines))
+    return KilledRun(process.returncode == -signal.SIGKILL, "".join(lines), process.returncode)
 
 
 def kill_when(site: Site, playbook: str, reached: Callable[[], bool]) -> KilledRun:

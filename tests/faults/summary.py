@@ -31,6 +31,7 @@ SUBJECTS = {
     "etcd-truth": "Quorum checks against real etcd clusters with failed members",
     "snapshot-flips": "Detection of corrupt snapshots",
     "model": "Random sequences of operations and faults, on a simulated cluster",
+    "soak": "Random sequences on one real cluster, compared with the simulated one",
     "restore": "`restore_etcd` and `restore_cluster` under write load",
     "retired-key": "Restore of a snapshot from before a key rotation",
     "rollback": "Upgrade rollback with an external etcd",

@@ -1,16 +1,20 @@
-"""The state of a cluster as the collection's modules report it, so that the model can be compared with a real one."""
+"""The part of a cluster's state that can be read from both the model and a real cluster."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import image_version
-from tests.model import modules
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_manifests
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import KUBEADM_CONFIG
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import read_node
+from tests.model import kubeadm
 from tests.model.world import World
-
-Result = Mapping[str, Any]
 
 
 @dataclass(frozen=True)
@@ -21,6 +25,8 @@ class HostState:
     # The version of each static pod that has a manifest, and the stage of each unfinished operation.
     static_pods: tuple[tuple[str, str], ...] = ()
     unfinished: tuple[tuple[str, str], ...] = ()
+    # The API servers that the host's HAProxy has taken out of service.
+    drained: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -34,37 +40,35 @@ class NodeState:
 @dataclass(frozen=True)
 class Observation:
     hosts: tuple[HostState, ...]
-    # The name of each etcd member, whether it votes, and whether it is healthy. Empty without quorum.
+    # The host of each etcd member, whether it votes, and whether it serves clients. Empty without quorum.
     members: tuple[tuple[str, bool, bool], ...]
     # These are empty while the API is down.
-    nodes: tuple[NodeState, ...]
-    stored_version: str
-    stored_endpoint: str
+    nodes: tuple[NodeState, ...] = ()
+    stored_version: str = ""
 
 
-def _host_state(name: str, result: Result) -> HostState:
-    if "node" not in result:
-        return HostState(name)
-    facts = result["node"]["kubernetes"]
-    pods = tuple(sorted((pod, str(image_version(image))) for pod, image in facts["manifests"].items()))
-    return HostState(name, True, bool(facts["kubelet_conf"]), pods, tuple(sorted(facts["unfinished"].items())))
+def host_state(name: str, files: Host, drained: Iterable[str]) -> HostState:
+    """The state of a host that responds."""
+    pods = tuple(sorted((pod, str(image_version(image))) for pod, image in read_manifests(files).items()))
+    unfinished = tuple(sorted(read_unfinished(files).items()))
+    return HostState(name, True, files.exists(KUBELET_CONF), pods, unfinished, tuple(sorted(drained)))
 
 
-def from_results(node_info: Mapping[str, Result], etcd_info: Result, cluster_info: Result) -> Observation:
-    """The arguments are the results of these modules, failed or not. node_info: by host."""
-    etcd, cluster = etcd_info.get("etcd") or {}, cluster_info.get("cluster") or {}
-    members = etcd["members"] if etcd.get("linearizable") else ()
-    nodes = sorted(cluster.get("nodes", ()), key=lambda node: node["name"])
-    stored = cluster.get("cluster_configuration") or {}
-    return Observation(
-        tuple(_host_state(name, result) for name, result in sorted(node_info.items())),
-        tuple(sorted((member["name"], not member["learner"], member["healthy"]) for member in members)),
-        tuple(NodeState(node["name"], node["ready"], node["kubelet_version"], node["unschedulable"]) for node in nodes),
-        stored.get("kubernetesVersion", ""),
-        stored.get("controlPlaneEndpoint", ""),
-    )
+def node_states(objects: Iterable[dict[str, Any]]) -> tuple[NodeState, ...]:
+    nodes = sorted(map(read_node, objects), key=lambda node: node.name)
+    return tuple(NodeState(node.name, node.ready, node.version.lstrip("v"), node.cordoned) for node in nodes)
 
 
 def observe(world: World) -> Observation:
-    hosts = {name: modules.node_info(world.machines[name]) for name in world.inventory.hosts}
-    return from_results(hosts, modules.etcd_info(world, world.machines), modules.cluster_info(world, ()))
+    hosts = tuple(
+        host_state(machine.name, machine, machine.balancer.drained if machine.balancer else ())
+        if machine.is_on
+        else HostState(machine.name)
+        for machine in (world.machines[name] for name in world.inventory.hosts)
+    )
+    members = world.log.members if world.log else ()
+    states = tuple(sorted((one.host, not one.is_learner, one.host in world.serving_members) for one in members))
+    if not world.ready_apis:
+        return Observation(hosts, states)
+    stored = kubeadm.stored_configuration(world) if KUBEADM_CONFIG in world.store.objects else {}
+    return Observation(hosts, states, node_states(world.node_objects()), stored.get("kubernetesVersion", ""))

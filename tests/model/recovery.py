@@ -36,7 +36,7 @@ VERIFY = Play("verify")
 Way = tuple[Action | next_steps.Manual, ...]
 
 
-def _repairs(world: World) -> list[Action]:
+def repairs(world: World) -> list[Action]:
     down = [world.machines[name] for name in world.inventory.hosts if not world.machines[name].is_on]
     repairs = [actions.Wipe(machine.name) if machine.is_lost else actions.PowerOn(machine.name) for machine in down]
     return [*repairs, *([actions.Set(API_FLAGS, {})] if UNKNOWN_FLAG in world.inventory.variables[API_FLAGS] else [])]
@@ -119,7 +119,7 @@ class Operator:
     def search(self, world: World, printed: Sequence[Way], runs_left: int, path: list[Action]) -> list[Action] | None:
         """The actions that lead from `path` to a healthy cluster."""
         verified = apply(world, VERIFY)
-        problems = [verified.message] if verified.status != PASSED else list(_remaining_work(world))
+        problems = [verified.message] if verified.status != PASSED else list(remaining_work(world))
         if not problems:
             return path
         if self._is_new(world, "", runs_left):
@@ -136,7 +136,7 @@ class Operator:
             return self.search(world, (), runs_left, path)
         action, rest = way[0], way[1:]
         if isinstance(action, next_steps.Manual):
-            return self._follow(world, (*_repairs(world), *rest), runs_left, path)
+            return self._follow(world, (*repairs(world), *rest), runs_left, path)
         if self.tries >= MAX_TRIES or not self._is_new(world, repr(action), runs_left):
             return None
         self.tries += isinstance(action, Play)
@@ -155,19 +155,22 @@ class Operator:
         return self.search(outcome.world, ways_of(outcome.world, outcome.next_steps, last), runs_left, path)
 
 
-def _remaining_work(world: World) -> Iterator[str]:
+def remaining_work(world: World) -> Iterator[str]:
     for name in world.inventory.hosts:
         yield from (f"{operation} is unfinished on {name}" for operation in read_unfinished(world.machines[name]))
     yield from invariants.leftovers(world)
 
 
+def allowed_runs(world: World) -> int:
+    machines = (world.machines[name] for name in world.inventory.hosts)
+    return MAX_RUNS + sum(machine.is_lost or not machine.files for machine in machines)
+
+
 def recover(world: World, printed: Sequence[Way], unfinished: Sequence[Play]) -> list[Action]:
     """The actions that make the cluster healthy. Raises ViolationError if there are none."""
-    machines = (world.machines[name] for name in world.inventory.hosts)
-    without_disk = sum(machine.is_lost or not machine.files for machine in machines)
     operator = Operator(unfinished)
     try:
-        path = operator.search(world, printed, MAX_RUNS + without_disk, [])
+        path = operator.search(world, printed, allowed_runs(world), [])
     except invariants.ViolationError as error:
         error.add_note("\n".join(["While the operator followed the next steps:", *operator.log]))
         raise

@@ -1,0 +1,78 @@
+"""The soak's logic, with a second model in place of the lab."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import dataclass, field
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import AcknowledgedWrite
+from lab.errors import LabError
+from tests.faults.soak_backups import Discarded, lost_writes
+from tests.faults.soak_rounds import Round, RunResult
+from tests.faults.soak_tracker import Tracker, facts_of
+from tests.model.actions import Destroy, Play, PowerOff
+from tests.model.observation import observe
+from tests.model.rules import OPERATIONS
+from tests.model.scenario import Scenario
+from tests.model.simulation import FAILED, REFUSED, apply
+
+
+@dataclass
+class SimulatedCluster:
+    scenario: Scenario = field(default_factory=Scenario)
+
+    def change(self, action, world):
+        self.scenario.do(action)
+
+    def play(self, play, world, kill_after):
+        steps = apply(self.scenario.world, play).steps
+        outcome = self.scenario.do(play.stopped_at(steps[kill_after - 1]) if 0 < kill_after <= len(steps) else play)
+        return RunResult(FAILED if outcome.status == REFUSED else outcome.status, outcome.next_steps)
+
+    def observe(self, is_expected):
+        return facts_of(observe(self.scenario.world))
+
+
+def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired():
+    cluster = SimulatedCluster()
+    current = Round(cluster, Tracker())
+    current.operate(OPERATIONS["change-flags"], progress=0.15)
+    current.change([Destroy("w1")])
+    current.recover()
+    assert (current.divergences, current.faults) == ([], 1)
+    assert cluster.scenario.recovery() == []
+
+
+def test_a_seed_determines_the_round():
+    rounds = [Round(SimulatedCluster(), Tracker()) for _ in range(2)]
+    for current in rounds:
+        current.disturb(random.Random(1))
+    assert rounds[0].story == rounds[1].story != []
+
+
+def test_a_cluster_that_differs_from_the_model_is_reported():
+    current = Round(SimulatedCluster(Scenario(PowerOff("w1"))), Tracker())
+    current.play(Play("verify"))
+    status, state = current.divergences
+    assert "has failed, but passed in the model" in status
+    assert "Node w1 is {'name': 'w1', 'is_ready': False" in state
+
+
+def test_a_cluster_that_prints_no_next_step_is_a_dead_end():
+    class SilentCluster(SimulatedCluster):
+        def play(self, play, world, kill_after):
+            return RunResult(super().play(play, world, kill_after).status)
+
+    current = Round(SilentCluster(), Tracker())
+    current.change([Destroy("w1")])
+    with pytest.raises(LabError, match="do not lead to a healthy cluster"):
+        current.recover()
+
+
+def test_only_writes_between_a_snapshot_and_its_restore_may_be_missing():
+    acks = [AcknowledgedWrite("new", seq, version, 0, 0) for seq, version in enumerate((10, 20, 30, 900, 901), 1)]
+    assert lost_writes(acks, {"new": "1,4-5"}, [Discarded(10, 100)]) == (2, 0)
+    assert lost_writes(acks, {"new": "4"}, [Discarded(10, 100)]) == (2, 2)
+    assert lost_writes(acks, {}, []) == (0, 5)
