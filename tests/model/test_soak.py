@@ -45,6 +45,19 @@ def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired():
     assert cluster.scenario.recovery() == []
 
 
+@pytest.mark.parametrize(
+    "operations",
+    [("upgrade", "restore-cluster"), ("shutdown",), ("recover-snapshot", "replace-wiped-worker")],
+    ids="-".join,
+)
+def test_the_recommended_steps_work_without_going_back(operations):
+    current = Round(SimulatedCluster(), Tracker())
+    for name in operations:
+        current.operate(OPERATIONS[name])
+    current.recover()
+    assert current.cluster.scenario.recovery() == []
+
+
 def test_a_seed_determines_the_round():
     rounds = [Round(SimulatedCluster(), Tracker()) for _ in range(2)]
     for current in rounds:

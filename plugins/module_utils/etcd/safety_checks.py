@@ -123,5 +123,7 @@ def _next_step(samples: Sequence[Sample], request: CheckRequest) -> NextStep:
         m.name == request.name and not m.healthy for m in samples[-1].cluster.members
     ):
         replace_it = Playbook("replace_node", nodes=request.name)
-        return NextStep(step, OR, f". If {request.name} has lost its data, replace it instead: ", replace_it)
+        if request.resumes:
+            return NextStep(step, OR, f". If {request.name} has lost its data, replace it instead: ", replace_it)
+        return NextStep(f"{request.name} is still a member but has lost its data. Replace it: ", replace_it)
     return step

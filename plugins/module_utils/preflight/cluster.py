@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
+from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.version import Version, image_version, known_version
 from ..common.x509 import has_intermediate
 from ..releases import version_skew as skew
@@ -208,6 +208,12 @@ def site_version(context: PreflightContext) -> Iterator[Finding]:
         yield fatal("", "version", verdict.reason, verdict.path[0])
 
 
+def _keep_or_roll_back(running: Version) -> NextStep:
+    keep = SetVariable("kube_version", str(running)).saying(f"set kube_version: {running} in the inventory")
+    roll_back = '. To return to the older version, follow "Rollback" in docs/upgrade.md'
+    return NextStep(f"To stay on {running}, ", keep, ", ", THEN_RERUN, OR, roll_back)
+
+
 def kubelet_versions(context: PreflightContext) -> Iterator[Finding]:
     """Compare the kubelets with the API servers, and with the version that `site` would install."""
     desired, running = context.inputs.version, _running(context)
@@ -220,6 +226,9 @@ def kubelet_versions(context: PreflightContext) -> Iterator[Finding]:
         step = NextStep(skew.upgrade_command(str(desired)))
         if not verdict.allowed:
             yield fatal(host.name, "version", verdict.reason, step)
+        elif kubelet > desired and oldest is None:
+            found = f"its kubelet runs {kubelet}, which is newer than kube_version {desired}"
+            yield fatal(host.name, "version", found, _keep_or_roll_back(kubelet))
         elif kubelet != desired and oldest in (None, desired):
             found = f"its kubelet runs {kubelet}, but kube_version is {desired}, and site never upgrades"
             yield fatal(host.name, "version", found, step if oldest else skew.keep_or_upgrade(kubelet, step))

@@ -172,6 +172,15 @@ def test_fault_30_a_run_that_cannot_ask_the_api_says_how_to_stay_too() -> None:
     assert world.only_finding("version").next_step.startswith("To stay on 1.35.4, set kube_version: 1.35.4")
 
 
+def test_a_newer_kubelet_is_not_told_to_downgrade() -> None:
+    world = existing()
+    world.only("w1")
+    world.kubernetes("w1")["kubelet_version"] = "1.37.3"
+    step = world.only_finding("version").next_step
+    assert step.startswith("To stay on 1.37.3, set kube_version: 1.37.3 in the inventory, then run the same playbook")
+    assert "kubeadm.upgrade" not in step
+
+
 def test_fault_30_programs_on_a_blank_host_are_not_its_version() -> None:
     world = existing()
     world.add("w3", "worker", "10.0.0.43")
