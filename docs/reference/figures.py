@@ -33,7 +33,7 @@ broke, such as a lost write or a playbook error.
 """
 HEADLINES = {
     "site": "Install and verify a cluster",
-    "again": "Rerun `site` without changes",
+    "rerun": "Rerun `site` without changes",
     "upgrade": "Upgrade by one minor version",
     "upgrade-gap": "API availability during an upgrade",
     "balancer-killed": "Lose the active load balancer",

@@ -22,12 +22,6 @@ Installation:
       text: "The same with the baseline script"
       from: [bench, site]
       take: ["baseline.sh s"]
-    again:
-      text: "`site` without changes, with `kube_version` set and new SSH connections"
-      from: [bench, scale]
-      take: ["measured"]
-      row: "the lab's seven machines"
-      pattern: '([\d.]+) s'
     rerun:
       text: "`site` without changes, with open SSH connections"
       from: [bench, reruns]
