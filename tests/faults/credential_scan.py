@@ -46,6 +46,9 @@ def classify(content: bytes | mmap.mmap, known: Sequence[str]) -> str:
 
 def examine(path: str, known: Sequence[str]) -> str:
     """What kind of secret the file contains; empty if none."""
+    # The mount of a network namespace looks like an empty file, but cannot be read.
+    if not os.path.getsize(path):
+        return ""
     with open(path, "rb") as stream:
         head = stream.read(4)
         if not head or head == ELF:
