@@ -145,7 +145,7 @@ class LabCluster:
         """The output of a command on each host that has this static pod, where it succeeds."""
         for host in hosts:
             if pod in dict(host.static_pods):
-                script = f'out=$({command.format(address=self.settings.node(host.name).address)}) && echo "$out"'
+                script = f'out=$({command.format(address=self.settings.node(host.name).address)}) && printf %s "$out"'
                 if text := inside(self.settings, host.name, script, check=False):
                     yield host.name, json.loads(text)
 

@@ -12,6 +12,7 @@ from typing import Protocol
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep
 from lab.errors import LabError
+from lab.shell import say
 from tests.faults.soak_tracker import Facts, Tracker
 from tests.model import recovery
 from tests.model.actions import Action, Destroy, Play, PowerOff, Set, Unlist, Wipe
@@ -70,14 +71,18 @@ class Round:
     _printed: list[recovery.Way] = field(default_factory=list)
     _changing_runs: int = 0
 
+    def _report(self, divergence: str) -> None:
+        say(f"soak: divergence: {divergence}")
+        self.divergences.append(divergence)
+
     def _tell(self, action: Action, result: RunResult, *, compare: bool) -> None:
         if divergence := self.tracker.advance(action, result.status):
-            self.divergences.append(f"{divergence} {result.message}".strip())
+            self._report(f"{divergence} {result.message}".strip())
         if not isinstance(action, Play):
             self.cluster.change(action, self.tracker.world)
         facts = self.cluster.observe(self.tracker.agrees_with) if compare else {}
         if facts and (divergence := self.tracker.narrow(facts)):
-            self.divergences.append(f"after {action}, {divergence}")
+            self._report(f"after {action}, {divergence}")
         self.record(Event(action, result.status, facts))
 
     def change(self, actions: Sequence[Action]) -> None:
