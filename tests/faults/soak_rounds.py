@@ -132,10 +132,9 @@ class Round:
                 self.operate(operation, progress if kind == "interrupt" else 0.0)
 
     def _is_healthy(self) -> bool:
-        worlds = (outcome.world for outcome in self.tracker.outcomes)
         return all(
             apply(world, recovery.VERIFY).status == PASSED and not any(recovery.remaining_work(world))
-            for world in worlds
+            for world in self.tracker.worlds
         )
 
     def _ways(self) -> Iterator[recovery.Way]:

@@ -10,16 +10,20 @@ with what the cluster has shown so far. It is a divergence if none does.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
+from itertools import groupby
 from typing import Any
 
 from tests.model.actions import Action, Create, Play
 from tests.model.observation import Observation, observe
-from tests.model.simulation import KILLED, PASSED, Outcome, apply
+from tests.model.simulation import KILLED, PASSED, apply
 from tests.model.world import World
 
 Facts = Mapping[str, Any]
+# One state of the model. If a run was killed in a task that runs on several hosts at once, the cluster may be a mixture
+# of the states before and during that task, because the model changes one host after the other.
+Candidate = tuple[World, ...]
 
 
 def facts_of(observation: Observation) -> dict[str, Any]:
@@ -30,54 +34,73 @@ def facts_of(observation: Observation) -> dict[str, Any]:
     return dict(json.loads(json.dumps(facts)))
 
 
-def differences(world: World, cluster: Facts) -> list[str]:
-    model = facts_of(observe(world))
-    names = [name for name in sorted({*model, *cluster}) if model.get(name) != cluster.get(name)]
-    return [f"{name} is {cluster.get(name)}, but {model.get(name)} in the model" for name in names]
+def differences(worlds: Sequence[World], cluster: Facts) -> list[str]:
+    """The facts of the cluster that none of these states has."""
+    models = [facts_of(observe(world)) for world in worlds]
+    return [
+        f"{name} is {cluster.get(name)}, but {models[0].get(name)} in the model"
+        for name in sorted({*models[0], *cluster})
+        if all(model.get(name) != cluster.get(name) for model in models)
+    ]
 
 
-def _interrupted(world: World, play: Play) -> Iterator[Outcome]:
-    """The outcomes of a run that may have stopped anywhere."""
+def _interrupted(world: World, play: Play) -> Iterator[Candidate]:
+    """The states in which a run may have stopped."""
     whole = apply(world, play)
-    yield Outcome(world, KILLED)
-    yield from (apply(world, play.stopped_at(step)) for step in whole.steps)
-    yield whole
+    previous = world
+    yield (previous,)
+    for _task, steps in groupby(whole.steps, key=lambda step: step.partition(": ")[2] or step):
+        stopped = [apply(world, play.stopped_at(step)).world for step in steps]
+        yield from ((state,) for state in stopped)
+        if len(stopped) > 1:
+            yield (previous, *stopped)
+        previous = stopped[-1]
+    yield (whole.world,)
+
+
+def _distinct(candidates: Iterable[Candidate]) -> list[Candidate]:
+    unique = (tuple({world.fingerprint(): world for world in candidate}.values()) for candidate in candidates)
+    return list({tuple(world.fingerprint() for world in candidate): candidate for candidate in unique}.values())
 
 
 class Tracker:
     def __init__(self) -> None:
-        self.outcomes = [apply(World(), Create())]
+        self.candidates: list[Candidate] = [(apply(World(), Create()).world,)]
 
     @property
-    def outcome(self) -> Outcome:
-        return self.outcomes[0]
+    def worlds(self) -> list[World]:
+        return [world for candidate in self.candidates for world in candidate]
 
     @property
     def world(self) -> World:
-        return self.outcome.world
+        return self.candidates[0][0]
 
     def advance(self, action: Action, status: str = PASSED) -> str:
         """Apply what has happened to the cluster. Returns the divergence if the run should have ended differently."""
-        worlds = list({outcome.world.fingerprint(): outcome.world for outcome in self.outcomes}.values())
-        expected = [apply(world, action) for world in worlds]
-        agreeing = [outcome for outcome in expected if (outcome.status == PASSED) == (status == PASSED)]
-        if not isinstance(action, Play) or (agreeing and status != KILLED):
-            self.outcomes = agreeing
+        expected = [[apply(world, action) for world in candidate] for candidate in self.candidates]
+        agreeing = [
+            tuple(outcome.world for outcome in outcomes if (outcome.status == PASSED) == (status == PASSED))
+            for outcomes in expected
+        ]
+        if not isinstance(action, Play) or (any(agreeing) and status != KILLED):
+            self.candidates = _distinct(filter(None, agreeing))
             return ""
-        self.outcomes = [outcome for world in worlds for outcome in _interrupted(world, action)]
+        self.candidates = _distinct(candidate for world in self.worlds for candidate in _interrupted(world, action))
         if status == KILLED:
             return ""
-        return f"{action} has {status}, but {expected[0].status} in the model. {expected[0].message}".strip()
+        return f"{action} has {status}, but {expected[0][0].status} in the model. {expected[0][0].message}".strip()
 
-    def _closest(self, cluster: Facts) -> tuple[list[Outcome], Sequence[str]]:
-        compared = [(outcome, differences(outcome.world, cluster)) for outcome in self.outcomes]
-        fewest = min((found for _outcome, found in compared), key=len)
-        return [outcome for outcome, found in compared if len(found) == len(fewest)], fewest
+    def _closest(self, cluster: Facts) -> tuple[list[Candidate], Sequence[str]]:
+        """A single state is preferred to a mixture."""
+        compared = [(candidate, differences(candidate, cluster)) for candidate in self.candidates]
+        ranks = [(len(found), len(candidate) > 1) for candidate, found in compared]
+        best = [entry for entry, rank in zip(compared, ranks, strict=True) if rank == min(ranks)]
+        return [candidate for candidate, _found in best], best[0][1]
 
     def agrees_with(self, cluster: Facts) -> bool:
         return not self._closest(cluster)[1]
 
     def narrow(self, cluster: Facts) -> str:
-        """Keep the states that are closest to the cluster. Returns the divergence if they still differ from it."""
-        self.outcomes, found = self._closest(cluster)
+        """Keep the candidates that are closest to the cluster. Returns the divergence if they still differ from it."""
+        self.candidates, found = self._closest(cluster)
         return "; ".join(found)

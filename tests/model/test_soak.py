@@ -16,7 +16,7 @@ from tests.model.actions import Destroy, Play, PowerOff
 from tests.model.observation import observe
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
-from tests.model.simulation import FAILED, REFUSED, apply
+from tests.model.simulation import FAILED, KILLED, REFUSED, apply
 
 
 @dataclass
@@ -71,6 +71,15 @@ def test_a_cluster_that_differs_from_the_model_is_reported():
     status, state = current.divergences
     assert "has failed, but passed in the model" in status
     assert "Node w1 is {'name': 'w1', 'is_ready': False" in state
+
+
+def test_hosts_may_finish_a_killed_task_in_any_order_but_may_not_skip_a_task():
+    shutdown, tracker = OPERATIONS["shutdown"][-1], Tracker()
+    tracker.advance(shutdown, KILLED)
+    for step, agrees in (("cp1: cordon", True), ("cp1: record shutdown", False)):
+        facts = facts_of(observe(Scenario(shutdown.stopped_at(step)).world))
+        facts["Node w1"]["is_cordoned"] = True
+        assert tracker.agrees_with(facts) == agrees
 
 
 def test_a_cluster_that_prints_no_next_step_is_a_dead_end():
