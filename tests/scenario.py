@@ -38,10 +38,11 @@ def lab(name: str, *argv: str) -> None:
     subprocess.run([sys.executable, "-m", "lab", *argv], cwd=ROOT, env=env, check=True)
 
 
-def up(scenario: str, directory: Path, nodes: list[str]) -> None:
-    """Start fresh machines for the scenario and write their connection details."""
+def up(scenario: str, directory: Path, nodes: list[str], options: list[str]) -> None:
+    """Start fresh machines for the scenario and write their connection details. `options` are those of `lab up`."""
     name = scenario_lab(scenario)
-    lab(name, "recreate", *nodes)
+    lab(name, "down")
+    lab(name, "up", *options, *(f"--node={node}" for node in nodes))
     lab(name, "inventory", "--write", str(directory))
     settings = lab_settings.load({**os.environ, "LAB_NAME": name})
     hosts = [settings.node(node) for node in nodes]
@@ -74,7 +75,8 @@ def main() -> int:
         return test(args.scenario)
     scenario = os.environ["MOLECULE_SCENARIO_NAME"]
     if verb == "up":
-        up(scenario, Path(os.environ["SCENARIO_DIRECTORY"]), os.environ["SCENARIO_NODES"].split())
+        nodes, options = os.environ["SCENARIO_NODES"].split(), os.environ.get("SCENARIO_LAB_OPTIONS", "").split()
+        up(scenario, Path(os.environ["SCENARIO_DIRECTORY"]), nodes, options)
     else:
         lab(scenario_lab(scenario), "down")
     return 0

@@ -1,22 +1,6 @@
 ---
-# The roles kube_control_plane, kube_worker, kube_cni and kube_monitor need a whole cluster, so they share one run of site.
-# Scenario nodes have no Prometheus packages. lb1 therefore acts as a monitor whose Prometheus is managed elsewhere: it gets
-# the configuration files and the client certificate, and every node gets its relays and metrics.
-- name: Add a monitor to the inventory
-  hosts: localhost
-  gather_facts: false
-  tasks:
-    - name: Inventory | Make lb1 the monitor
-      ansible.builtin.add_host:
-        name: "{{ __member }}"
-        groups: "{{ ['kube_monitor'] if __member == 'lb1' else [] }}"
-        kube_monitor_server: false
-        kube_monitor_exporter: false
-      loop: [lb1, lb2, cp1, cp2, w1, w2]
-      loop_control:
-        loop_var: __member
-      changed_when: false # only the in-memory inventory changes
-
+# These roles need a whole cluster, so they share one run of site: kube_control_plane, kube_worker, kube_cni,
+# kube_certificates and kube_monitor. The load balancer is the monitor.
 - name: Converge the cluster
   ansible.builtin.import_playbook: quorum.kubeadm.site
   vars:

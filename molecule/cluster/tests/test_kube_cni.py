@@ -29,7 +29,7 @@ def test_flannel_runs_on_every_node(api: Observer) -> None:
     # A flannel pod that starts before its node has a pod CIDR restarts with back-off.
     api.wait_for_daemon_set(found.namespace, found.name)
     status = api.apps.read_namespaced_daemon_set(found.name, found.namespace).status
-    assert status.number_ready == status.desired_number_scheduled == 4
+    assert status.number_ready == status.desired_number_scheduled == 3
 
 
 def test_flannel_connects_to_the_vip(host: Host, api: Observer) -> None:

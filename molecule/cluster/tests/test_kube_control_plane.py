@@ -45,7 +45,7 @@ def test_only_root_can_read_etcds_directory(host: Host) -> None:
 
 def test_nodes_are_ready_at_the_version(api: Observer) -> None:
     nodes = api.nodes()
-    assert sorted(nodes) == api.ready_nodes() == ["cp1", "cp2", "w1", "w2"]
+    assert sorted(nodes) == api.ready_nodes() == ["cp1", "cp2", "w1"]
     for node in nodes.values():
         assert node.status.node_info.kubelet_version == f"v{defaults('kube')['kube_version']}"
         assert node.metadata.labels["topology.kubernetes.io/zone"].startswith("zone-")

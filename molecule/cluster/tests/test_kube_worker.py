@@ -10,7 +10,7 @@ from lab import settings as lab_settings
 from tests.e2e.observer import Observer
 from tests.lanes import scenario_lab
 
-testinfra_hosts = ["ssh://w1", "ssh://w2"]
+testinfra_hosts = ["ssh://w1"]
 LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab("cluster")})
 
 
@@ -22,7 +22,7 @@ def test_the_node_is_ready(host: Host, api: Observer) -> None:
 
 def test_nodes_have_their_inventory_labels(api: Observer) -> None:
     zones = {name: node.metadata.labels.get("topology.kubernetes.io/zone") for name, node in api.nodes().items()}
-    assert zones == {"cp1": "zone-a", "cp2": "zone-b", "w1": "zone-a", "w2": "zone-b"}
+    assert zones == {"cp1": "zone-a", "cp2": "zone-b", "w1": "zone-a"}
 
 
 def test_a_taint_is_only_on_the_node_that_declares_it(api: Observer) -> None:
@@ -30,8 +30,8 @@ def test_a_taint_is_only_on_the_node_that_declares_it(api: Observer) -> None:
         name: [(taint.key, taint.value, taint.effect) for taint in node.spec.taints or ()]
         for name, node in api.nodes().items()
     }
-    assert ("dedicated", "gpu", "NoSchedule") in taints["w2"]
-    assert ("dedicated", "gpu", "NoSchedule") not in taints["w1"]
+    assert ("dedicated", "gpu", "PreferNoSchedule") in taints["w1"]
+    assert ("dedicated", "gpu", "PreferNoSchedule") not in taints["cp2"]
 
 
 def test_the_kubelet_talks_to_the_vip(host: Host) -> None:

@@ -4,53 +4,45 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
-import subprocess
-import sys
 from collections.abc import Callable, Iterator
-from pathlib import Path
+from subprocess import CompletedProcess
 from typing import Any
 
 import pytest
-import testinfra
 from testinfra.host import Host
 
 from lab.shell import wait_for
 from tests.e2e.observer import ADMIN_CONF, connect
 
-ROOT = Path(os.environ["MOLECULE_PROJECT_DIRECTORY"])
-DIRECTORY = ROOT / ".build/molecule/kube_certificates"
-PLAYBOOK = Path(sys.executable).parent / "ansible-playbook"
 PKI = "/etc/kubernetes/pki"
 MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 METRICS = "/var/lib/prometheus/node-exporter"
+Outcome = tuple[int, dict[str, Any], str]
 # The tests run in file order, and each one restores the hosts.
-Report = Callable[..., tuple[int, dict[str, Any], str]]
+Report = Callable[..., Outcome]
 
 
 @pytest.fixture(scope="module")
-def cp1() -> Host:
-    return testinfra.get_host("ssh://cp1", ssh_config=str(DIRECTORY / "ssh_config"))
+def cp1(hosts: dict[str, Host]) -> Host:
+    return hosts["cp1"]
 
 
-@pytest.fixture
-def report(tmp_path: Path) -> Report:
+@pytest.fixture(scope="module")
+def report(play: Callable[..., CompletedProcess[str]], tmp_path_factory: pytest.TempPathFactory) -> Report:
     """Return a function that runs the playbook and returns its exit code, report and output."""
 
-    def run(*words: str, playbook: str = "certificates") -> tuple[int, dict[str, Any], str]:
-        path = tmp_path / "report.json"
-        path.unlink(missing_ok=True)
-        argv = [PLAYBOOK, "-i", DIRECTORY / "hosts.yml", f"playbooks/{playbook}.yml"]
-        environment = {**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"}
-        environment["ANSIBLE_STDOUT_CALLBACK"] = "default"
-        file = f"kube_certificates_output_file={path}"
-        done = subprocess.run(
-            [*argv, "-e", file, *words], cwd=ROOT, env=environment, capture_output=True, text=True, check=False
-        )
+    def run(*words: str, playbook: str = "certificates") -> Outcome:
+        path = tmp_path_factory.mktemp("report") / "report.json"
+        done = play(playbook, "-e", f"kube_certificates_output_file={path}", *words)
         assert path.exists() or playbook != "certificates", done.stdout + done.stderr
         return done.returncode, json.loads(path.read_text())["certificates"] if path.exists() else {}, done.stdout
 
     return run
+
+
+@pytest.fixture(scope="module")
+def undamaged(report: Report) -> Outcome:
+    return report()
 
 
 def wrong(document: dict[str, Any]) -> set[tuple[str, str, str]]:
@@ -75,8 +67,8 @@ def put(host: Host, path: str, text: str) -> None:
     host.check_output("printf '%%s\\n' %s > %s", text, path)
 
 
-def test_a_new_cluster_passes(report: Report) -> None:
-    code, document, printed = report()
+def test_a_new_cluster_passes(undamaged: Outcome) -> None:
+    code, document, printed = undamaged
     assert code == 0, printed
     assert document["rows"] == []
     mine = by_name(document)
@@ -92,7 +84,7 @@ def test_a_new_cluster_passes(report: Report) -> None:
         "controller-manager-serving", "scheduler-serving",
     }  # fmt: skip
     assert set(by_name(document, "w1")) == {"ca", "kubelet.conf", "kubelet-client", "kubelet-serving-self-signed"}
-    assert set(by_name(document, "lb1")) == {"haproxy-ca"}
+    assert set(by_name(document, "lb1")) == {"haproxy-ca", "monitor-ca", "monitor-client"}
     assert "certificates: passed (" in printed
 
 
@@ -115,10 +107,10 @@ def test_the_timer_waits_and_a_run_with_nothing_due_changes_nothing(cp1: Host) -
     assert "PRIVATE KEY" not in journal
 
 
-def test_kubeadm_reports_the_same_expiry(report: Report, cp1: Host) -> None:
+def test_kubeadm_reports_the_same_expiry(undamaged: Outcome, cp1: Host) -> None:
     """kubeadm's own check covers ten of the certificates, and the CAs."""
     told = json.loads(cp1.check_output("kubeadm certs check-expiration -o json 2>/dev/null"))
-    mine = by_name(report()[1])
+    mine = by_name(undamaged[1])
     entries = [*told["certificates"], *told["certificateAuthorities"]]
     assert len(entries) > 12
     for entry in entries:
@@ -126,12 +118,11 @@ def test_kubeadm_reports_the_same_expiry(report: Report, cp1: Host) -> None:
             assert mine[entry["name"]]["not_after"] == entry["expirationDate"], entry
 
 
-def test_check_mode_reports_the_same_and_writes_nothing(report: Report, cp1: Host) -> None:
+def test_check_mode_reports_the_same_and_writes_nothing(report: Report, undamaged: Outcome, cp1: Host) -> None:
     cp1.check_output(f"rm -rf {METRICS} && mkdir -p {METRICS}")
-    real = report()[1]
     code, checked, printed = report("--check", "-e", f"kube_certificates_metrics_dir={METRICS}", "--limit", "cp1")
     assert code == 0, printed
-    now = {name: {**one, "seconds_left": 0} for name, one in by_name(real).items()}
+    now = {name: {**one, "seconds_left": 0} for name, one in by_name(undamaged[1]).items()}
     assert {name: {**one, "seconds_left": 0} for name, one in by_name(checked).items()} == now
     assert "not checked, because this run was limited: " in printed
     assert cp1.file(METRICS).listdir() == []
