@@ -64,7 +64,7 @@ test: venv ## Lint, types, unit and consistency tests, rehearsals, docs build (n
 .PHONY: test-cluster test-cluster-quick
 test-cluster: venv ## System, integration, Molecule and end-to-end tests (needs root)
 	@python3 -m tests.run cluster
-test-cluster-quick: venv ## The same without the upgrade and the other long parts, as in CI
+test-cluster-quick: venv ## The same without the slow variants and the slow sanity tests, as in CI
 	@python3 -m tests.run cluster --quick
 
 .PHONY: test-newest test-newest-plugins venv-newest
@@ -82,7 +82,7 @@ consistency: venv ## Repository rules: defaults, argument specs, names, docs, th
 rehearsals: venv ## Complete playbooks against test doubles
 system: venv ## Checks that need root or Debian packages, such as promtool and shellcheck
 integration: venv ## Modules against a real etcd and a real kube-apiserver
-molecule: venv ## One scenario per role, in node containers (SCENARIO=containerd runs one)
+molecule: venv ## Every role, in node containers (SCENARIO=containerd runs the scenario of one)
 e2e: venv ## Install, upgrade and repair a cluster in the lab
 lint unit consistency rehearsals system integration molecule e2e:
 	@python3 -m tests.run $@ $(if $(SCENARIO),--only molecule:$(SCENARIO))

@@ -21,9 +21,7 @@ SETUP = "setup"
 LONG = {
     "system:rehearsals": "long variants of the rehearsals",
     "system:sanity": "the slow tests of ansible-test sanity",
-    "molecule:cluster": "the cluster roles, and the manifests of Cilium and Calico",
     "integration:slow": "repeatedly interrupted recoveries",
-    "e2e:pytest": "a power cut, an upgrade and a node replacement",
 }
 # The version under test, and the version that e2e upgrades from. Campaigns build other versions on demand.
 KUBE_VERSION = "1.37.3"
@@ -34,7 +32,6 @@ SMALL_LAB = "qsmall"
 ROCKY_LAB = "qrocky"
 SLOTS = max(2, len(os.sched_getaffinity(0)))
 REHEARSALS = "tests/unit/plays"
-MOLECULE_BY_HAND = {"kube_certificates": "the certificate report and its metrics"}
 ANSIBLE_LINT = ("ansible-lint", "--offline", "--nocolor", "-q")
 SANITY = (sys.executable, "-m", "tests.sanity")
 # These sanity tests are slow and largely overlap with ruff, mypy, yamllint and antsibull-docs.
@@ -162,6 +159,11 @@ def scenario_lab(scenario: str) -> str:
     return f"mol-{scenario.removeprefix('kube_').replace('_', '-')}"
 
 
+def scenario_of(role: str) -> str:
+    """Return the scenario that tests a role. Roles that need a whole cluster share one, with a test file for each."""
+    return "cluster" if (ROOT / "molecule" / "cluster" / "tests" / f"test_{role}.py").is_file() else role
+
+
 def molecule() -> list[Part]:
     scenarios = sorted(path.parent.name for path in ROOT.glob("molecule/*/molecule.yml"))
     return [
@@ -169,12 +171,11 @@ def molecule() -> list[Part]:
             "molecule",
             name,
             (sys.executable, "-m", "tests.scenario", "test", name),
-            needs=("setup:artifacts", "setup:image", *(["setup:chart"] if name in ("cluster", "kube_cni") else [])),
+            needs=("setup:artifacts", "setup:image", *(["setup:chart"] if name == "cluster" else [])),
             waits=True,
             lab=scenario_lab(name),
             env={"NO_COLOR": "1", "MOLECULE_COMMAND_BORDERS": "false", "ANSIBLE_NOCOLOR": "1"},
             minutes=25,
-            by_hand=MOLECULE_BY_HAND.get(name, ""),
         )
         # The cluster scenario takes longest, so it starts first.
         for name in sorted(scenarios, key=lambda name: name != "cluster")
@@ -190,15 +191,14 @@ def integration() -> list[Part]:
     return [part("pytest", "not slow"), part("slow", "slow")]
 
 
-def e2e(*, quick: bool) -> list[Part]:
+def e2e() -> list[Part]:
     def part(name: str, lab: str, *tests: str, by_hand: str = "") -> Part:
         argv = pytest(*(f"tests/e2e/test_{test}.py" for test in tests))
-        needs = ("setup:artifacts", "setup:image", *([] if name == "quick" else ["setup:artifacts-before"]))
+        needs = ("setup:artifacts", "setup:image", "setup:artifacts-before")
         # These tests measure outages and search every process for secrets, so nothing else may run.
         return Part("e2e", name, argv, needs=needs, alone=True, lab=lab, minutes=60, by_hand=by_hand, env=WIDE)
 
     return [
-        *([part("quick", TEST_LAB, "site")] if quick else []),
         part("pytest", TEST_LAB, "site", "power_cut", "upgrade", "replace"),
         part("policies", TEST_LAB, "site", "validate_first", by_hand="operations under admission policies"),
         part("small", SMALL_LAB, "small", by_hand="three all-in-one machines"),
@@ -208,7 +208,7 @@ def e2e(*, quick: bool) -> list[Part]:
 
 def all_parts(*, quick: bool = False) -> list[Part]:
     """Return every part, in the order in which the runner tries to start them."""
-    parts = [*setup(), *fast(), *integration(), *molecule(), *system(), *e2e(quick=quick), *newest()]
+    parts = [*setup(), *fast(), *integration(), *molecule(), *system(), *e2e(), *newest()]
     return [replace(part, by_hand=LONG[part.id]) if quick and part.id in LONG else part for part in parts]
 
 
@@ -216,6 +216,8 @@ def select(lanes: list[str], only: str = "", *, quick: bool = False) -> list[Par
     """Return the parts of these lanes, or the part named by `only`, together with their prerequisites."""
     parts = all_parts(quick=quick)
     by_id = {part.id: part for part in parts}
+    if only.startswith("molecule:"):
+        only = f"molecule:{scenario_of(only.removeprefix('molecule:'))}"
     chosen = {part.id for part in parts if (part.id == only if only else part.lane in lanes and not part.by_hand)}
     waiting = list(chosen)
     while waiting:

@@ -13,6 +13,7 @@ from tests import lanes
 from tests.consistency.repo import ROLES, ROOT, SHARED, load
 
 SUPPRESSION = re.compile(r"#\s*(?:noqa|type: ignore|pylint: disable|nosec|pragma: no cover|shellcheck disable)")
+BASE_SCENARIO = load(ROOT / ".config" / "molecule" / "config.yml")["scenario"]
 TEXT = {".py", ".yml", ".yaml", ".md", ".j2", ".sh", ".toml", ".cfg", ".ini", ".txt", ""}
 
 
@@ -27,15 +28,18 @@ def lines(path: Path) -> list[tuple[int, str]]:
 
 
 @pytest.mark.parametrize("role", [role for role in ROLES if role != SHARED])
-def test_role_has_a_scenario(role: str) -> None:
-    scenario = ROOT / "molecule" / role
-    # Roles that need a whole cluster share one scenario, and each has a test file in it.
-    if (ROOT / "molecule" / "cluster" / "tests" / f"test_{role}.py").is_file():
-        scenario = ROOT / "molecule" / "cluster"
-    assert (scenario / "molecule.yml").is_file()
-    assert (scenario / "converge.yml").is_file()
-    assert list(scenario.glob("tests/test_*.py")), "assertions by testinfra"
+def test_role_has_a_scenario_that_ci_runs(role: str) -> None:
+    scenario = ROOT / "molecule" / lanes.scenario_of(role)
+    assert (scenario / "tests" / f"test_{role}.py").is_file(), "assertions by testinfra"
     assert role in (scenario / "converge.yml").read_text()
+    sequence = (load(scenario / "molecule.yml").get("scenario") or BASE_SCENARIO)["test_sequence"]
+    assert {"converge", "idempotence", "verify"} <= set(sequence)
+    assert f"molecule:{scenario.name}" in {part.id for part in lanes.select(list(lanes.CLUSTER), quick=True)}
+    assert lanes.select([], f"molecule:{role}")[-1].name == scenario.name
+
+
+def test_ci_runs_the_fast_and_the_quick_cluster_suite() -> None:
+    assert {"suite test", "suite test-cluster-quick"} <= set((ROOT / ".ci" / "run").read_text().splitlines())
 
 
 def test_every_lane_has_parts() -> None:

@@ -203,18 +203,18 @@ def test_nothing_overlaps_a_part_that_runs_alone() -> None:
         assert other.started + other.seconds <= alone.started or alone.started + alone.seconds <= other.started
 
 
-def test_the_cluster_suite_always_upgrades_and_replaces_a_node() -> None:
-    arguments = {word for part in select(list(lanes.CLUSTER)) for word in part.argv}
+@pytest.mark.parametrize("quick", [False, True])
+def test_the_cluster_suite_always_upgrades_and_replaces_a_node(quick: bool) -> None:
+    arguments = {word for part in select(list(lanes.CLUSTER), quick=quick) for word in part.argv}
     for name in ("tests/e2e/test_upgrade.py", "tests/e2e/test_replace.py"):
         assert name in arguments
         assert not re.search(r"^pytestmark.*by_hand", (ROOT / name).read_text(), re.MULTILINE)
 
 
-def test_the_quick_suite_omits_only_the_long_parts_and_needs_one_kubernetes_build() -> None:
+def test_the_quick_suite_omits_only_the_long_parts() -> None:
     full, quick = ({part.id: part for part in select(list(lanes.CLUSTER), quick=quick)} for quick in (False, True))
-    assert full.keys() - quick.keys() == {*lanes.LONG, "setup:artifacts-before", "setup:chart"}
-    assert quick.keys() - full.keys() == {"e2e:quick"}
-    assert "tests/e2e/test_site.py" in quick["e2e:quick"].argv
+    assert full.keys() - quick.keys() == set(lanes.LONG)
+    assert all(part == full[name] for name, part in quick.items())
     assert set(lanes.LONG) <= {part.id for part in lanes.all_parts(quick=True) if part.by_hand}
 
 

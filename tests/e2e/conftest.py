@@ -20,6 +20,8 @@ from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 # The files run on the shared cluster in this order.
 ORDER = ("test_site", "test_validate_first", "test_power_cut", "test_upgrade", "test_replace")
+# An upgrade without downtime needs three control planes for quorum, and a second worker for the drained pods.
+# The second load balancer shows that a control plane leaves and rejoins every HAProxy.
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 
 

@@ -15,7 +15,7 @@ import pytest
 from lab import faults, nodes
 from lab.releases import release
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, Watched, members, state, watched
+from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, Watched, members, state, watched
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import Workload
 
@@ -95,9 +95,8 @@ def test_no_write_was_lost(replaced: tuple[Run, Watched, Witness]) -> None:
     assert seen.api["ledger"]["problems"] == []
     assert len(witness.acknowledged) > 20
     assert witness.lost == []
-    # The campaigns check the gap for each kind of request. On two cores it would mostly measure CPU load.
-    assert seen.silence < 10.0, seen.api
-    assert witness.longest_outage < 10.0
+    assert seen.silence < OUTAGE_SECONDS, seen.api
+    assert witness.longest_outage < OUTAGE_SECONDS
 
 
 def test_site_has_nothing_to_do_afterwards(site: Site, replaced: tuple[Run, Watched, Witness]) -> None:

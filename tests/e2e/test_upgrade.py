@@ -11,7 +11,7 @@ import pytest
 
 from lab.releases import release
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, Watched, state, watched
+from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, Watched, state, watched
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import NAME, Workload
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -24,7 +24,8 @@ UPGRADE = "playbooks/upgrade.yml"
 @pytest.fixture(scope="session")
 def workload(site: Site) -> Workload:
     """Two replicas, a Service and a PDB."""
-    made = Workload(site)
+    # A busy host delays answers. A request to a pod that is gone gets none, and still fails.
+    made = Workload(site, request_seconds=OUTAGE_SECONDS)
     made.start(IMAGE)
     return made
 
@@ -80,9 +81,8 @@ def test_clients_saw_no_outage(upgraded: tuple[Run, Watched, Witness]) -> None:
     assert seen.shop["failed"] == []
     assert len(witness.acknowledged) > 20
     assert witness.lost == []
-    # The campaigns check the gap for each kind of request. On two cores it would mostly measure CPU load.
-    assert seen.silence < 10.0, seen.api
-    assert witness.longest_outage < 10.0
+    assert seen.silence < OUTAGE_SECONDS, seen.api
+    assert witness.longest_outage < OUTAGE_SECONDS
 
 
 def test_the_upgrade_is_recorded(site: Site, upgraded: tuple[Run, Watched, Witness]) -> None:

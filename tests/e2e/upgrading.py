@@ -27,6 +27,9 @@ from tests.e2e.workload import RATE, Workload
 SUMMARY_SECONDS = 60.0
 # The probe kinds. Between them they cover both new and reused connections.
 ASKED = ("read", "write")
+# End-to-end tests fail if clients get no answer for this long. A control plane takes three times as long to restart, so
+# a missing failover exceeds it. The campaigns check the much shorter targets, which need an idle host.
+OUTAGE_SECONDS = 10.0
 # Seven nodes share two cores, so only two of them work at a time.
 GENTLY = ("--forks", "2", "-e", "verify_pods_at_once=1")
 

@@ -22,13 +22,13 @@ RATE = 10
 SHUTDOWN_DELAY_SECONDS = 5
 CLIENT = """
 import json, sys, time, urllib.request
-url, rate, path = sys.argv[1], float(sys.argv[2]), sys.argv[3]
+url, rate, path, timeout = sys.argv[1], float(sys.argv[2]), sys.argv[3], float(sys.argv[4])
 asked, failed, worst, since = 0, [], 0.0, None
 began = time.monotonic()
 while True:
     now = time.monotonic()
     try:
-        with urllib.request.urlopen(url, timeout=2) as answer:
+        with urllib.request.urlopen(url, timeout=timeout) as answer:
             good = answer.status == 200
     except OSError as exc:
         good = False
@@ -93,6 +93,8 @@ class Workload:
     node: str = "cp1"
     # The Service that the client connects to.
     service: str = NAME
+    # The client counts a request as failed after this time.
+    request_seconds: float = 2.0
 
     def start(self, image: str, budget: int = 1) -> None:
         """Create the workload and wait until both replicas are available."""
@@ -118,9 +120,8 @@ class Workload:
     def ask(self) -> subprocess.Popen[bytes]:
         """Start the client, which sends requests from the node to the cluster IP."""
         address = self.reach()
-        argv = exec_argv(
-            self.site.settings, self.node, ["python3", "-c", CLIENT, f"http://{address}/", str(RATE), self.path]
-        )
+        command = ["python3", "-c", CLIENT, f"http://{address}/", str(RATE), self.path, str(self.request_seconds)]
+        argv = exec_argv(self.site.settings, self.node, command)
         return subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def leave(self, client: subprocess.Popen[bytes]) -> None:
