@@ -72,7 +72,7 @@ def cluster_of(folder: Path, hosts: int, unreachable: int = 0) -> Rehearsal:
 
 def add_receipts(plays: Rehearsal) -> None:
     """Give all hosts the receipts of an earlier run."""
-    (plays.folder / "ansible_collections/quorum/kubeadm/playbooks/inputs.yml").write_text(INPUTS)
+    (plays.own_collection() / "playbooks/inputs.yml").write_text(INPUTS)
     if plays.play("inputs") != 0:
         raise LabError(f"the inputs could not be read:\n{plays.output[-3000:]}")
     for name, digest in json.loads((plays.folder / "inputs.json").read_text()).items():

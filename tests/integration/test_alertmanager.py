@@ -95,7 +95,7 @@ def test_no_ticket_hides_a_page(alertmanager: Server, page: str) -> None:
 @pytest.fixture
 def plays(alertmanager: Server, tmp_path: Path) -> Rehearsal:
     made = watched(tmp_path, "lb1")
-    for tasks in made.folder.rglob("silence*.yml"):
+    for tasks in made.own_collection().rglob("silence*.yml"):
         tasks.write_text(tasks.read_text().replace(f"http://{LOOPBACK}:{ALERTMANAGER_PORT}", alertmanager.url))
     return made
 

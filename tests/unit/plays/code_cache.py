@@ -84,7 +84,7 @@ def install() -> CodeCache:
 
         if flags or not isinstance(source, bytes):
             return make()
-        # Each rehearsal has its own copy of the collection.
+        # A rehearsal may have its own copy of the collection.
         name = str(filename).rpartition("/ansible_collections/")[2]
         return cache.get((name, mode, importlib.util.source_hash(source)), make)
 

@@ -9,11 +9,13 @@ SIDE_EFFECTS, records its call and returns the test's answer. Nothing is changed
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -26,13 +28,14 @@ from tests.unit.plugins.module_utils.certificates import self_signed
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
 
 ROOT = Path(__file__).parents[3]
+COLLECTION = "ansible_collections/quorum/kubeadm"
 SECONDS = 1800
 # The plans call these in check mode, to find out whether a later stage would be refused.
 DRY_RUNS = ("addon_apply", "encryption_rewrite", "kube_apply", "pod_network_apply", "static_pods")
 GROUPS = {"control_plane": "kube_control_plane", "worker": "kube_node", "lb": "kube_lb", "etcd": "etcd"}
 # It stands in for the module on the controller, where a call costs a fraction of one on a host.
 DOUBLE = """
-import json, pathlib
+import json, os, pathlib
 
 from ansible.plugins.action import ActionBase
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import derived_facts
@@ -40,25 +43,24 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_value
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.variable_options import options_from
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings
 
-HOME = pathlib.Path({home!r})
-
 
 class ActionModule(ActionBase):
     supports_check_mode = True
 
     def run(self, tmp=None, task_vars=None):
+        home = pathlib.Path(os.environ["REHEARSAL_HOME"])
         name = self._task.action.rpartition(".")[2]
         host = self._task.delegate_to or task_vars["inventory_hostname"]
         asked = dict(self._task.args)
-        asked |= options_from(asked.pop("variables", {{}}), lambda key: self._templar.template(task_vars[key]))
-        with open(HOME / "calls.jsonl", "a") as stream:
+        asked |= options_from(asked.pop("variables", {}), lambda key: self._templar.template(task_vars[key]))
+        with open(home / "calls.jsonl", "a") as stream:
             stream.write(json.dumps([name, host, plain(asked), self._task.check_mode]) + "\\n")
         # A file for each host: with a thousand of them, none reads what the others answer.
-        files = [HOME / "answers" / name / f"{{key}}.json" for key in (host, "*")]
-        answer = next((json.loads(file.read_text()) for file in files if file.exists()), {{}})
+        files = [home / "answers" / name / f"{key}.json" for key in (host, "*")]
+        answer = next((json.loads(file.read_text()) for file in files if file.exists()), {})
         # A list is used up, one answer for each call.
         if isinstance(answer, list):
-            count = HOME / f"count_{{name}}_{{host}}"
+            count = home / f"count_{name}_{host}"
             number = int(count.read_text()) if count.exists() else 0
             count.write_text(str(number + 1))
             answer = answer[min(number, len(answer) - 1)]
@@ -66,12 +68,12 @@ class ActionModule(ActionBase):
         if name == "node_info" and "node" in answer:
             answer["node"] |= derived_facts(answer["node"])
         if name == "upgrade_record" and asked["event"] == "failed":
-            answer = {{"failed": True, "msg": f"The run stopped at {{asked['node']}}"}}
+            answer = {"failed": True, "msg": f"The run stopped at {asked['node']}"}
         if name == "api_route":
-            answer = {{"reached": True, **answer}}
+            answer = {"reached": True, **answer}
         if asked.get("desired") and "node" in answer:
             answer["node"]["desired"] = desired_settings.read(asked["desired"], task_vars, self._templar.template)
-        return {{"changed": False, **answer}}
+        return {"changed": False, **answer}
 """
 
 # For Ansible's own module: a service of the machine that runs the tests is none of theirs.
@@ -81,6 +83,33 @@ case "$*" in
 *) printf '["systemctl", "", {"state": "%s"}, false]\\n' "$*" >>@calls@ ;;
 esac
 """
+
+
+def write_collection(folder: Path) -> None:
+    """Write a copy of the collection in which doubles replace the modules."""
+    target = folder / COLLECTION
+    for part in ("roles", "playbooks", "meta"):
+        shutil.copytree(ROOT / part, target / part)
+    plugins = target / "plugins"
+    for part in ("module_utils", "filter", "lookup", "plugin_utils", "doc_fragments"):
+        shutil.copytree(ROOT / "plugins" / part, plugins / part, ignore=shutil.ignore_patterns("__pycache__"))
+    (plugins / "action").mkdir()
+    (plugins / "modules").mkdir()
+    shutil.copy(ROOT / "plugins" / "action" / "step.py", plugins / "action")
+    for name in {path.stem for path in (ROOT / "plugins" / "modules").glob("*.py")} - {"step"}:
+        (plugins / "action" / f"{name}.py").write_text(DOUBLE)
+        (plugins / "modules" / f"{name}.py").touch()
+    for step in (plugins / "plugin_utils" / "steps").glob("*.py"):
+        if "SIDE_EFFECTS = True" in step.read_text():
+            step.write_text(f"{DOUBLE}\n\nStep = ActionModule\n")
+
+
+@functools.cache
+def shared_collection() -> tempfile.TemporaryDirectory[str]:
+    """The directory with the copy that the rehearsals of this process share. It is removed when the process exits."""
+    directory = tempfile.TemporaryDirectory(prefix="rehearsals-")
+    write_collection(Path(directory.name))
+    return directory
 
 
 @dataclass(frozen=True)
@@ -95,7 +124,7 @@ class Call:
 
 @dataclass
 class Rehearsal:
-    """A collection of doubles in a directory. answers: module to host ("*" is any) to its answer, or several.
+    """The files of one test's runs. answers: module to host ("*" is any) to its answer, or several.
 
     forked: from a process that has imported Ansible, which is quicker; not for who measures the run.
     variables: of the inventory; None for one that it does not set.
@@ -112,26 +141,16 @@ class Rehearsal:
     output: str = ""
 
     def __post_init__(self) -> None:
-        target = self.folder / "ansible_collections" / "quorum" / "kubeadm"
-        for part in ("roles", "playbooks", "meta"):
-            shutil.copytree(ROOT / part, target / part)
-        plugins = target / "plugins"
-        for part in ("module_utils", "filter", "lookup", "plugin_utils", "doc_fragments"):
-            shutil.copytree(ROOT / "plugins" / part, plugins / part, ignore=shutil.ignore_patterns("__pycache__"))
-        (plugins / "action").mkdir()
-        (plugins / "modules").mkdir()
-        shutil.copy(ROOT / "plugins" / "action" / "step.py", plugins / "action")
-        double = DOUBLE.format(home=str(self.folder))
-        for name in {path.stem for path in (ROOT / "plugins" / "modules").glob("*.py")} - {"step"}:
-            (plugins / "action" / f"{name}.py").write_text(double)
-            (plugins / "modules" / f"{name}.py").touch()
-        for step in (plugins / "plugin_utils" / "steps").glob("*.py"):
-            if "SIDE_EFFECTS = True" in step.read_text():
-                step.write_text(f"{double}\n\nStep = ActionModule\n")
         program = self.folder / "bin" / "systemctl"
-        program.parent.mkdir()
+        program.parent.mkdir(parents=True)
         program.write_text(SYSTEMCTL.replace("@calls@", str(self.folder / "calls.jsonl")))
         program.chmod(0o755)
+
+    def own_collection(self) -> Path:
+        """Give this rehearsal a copy of the collection that it may change, and return its path. Its runs are slower."""
+        if not (self.folder / COLLECTION).exists():
+            write_collection(self.folder)
+        return self.folder / COLLECTION
 
     def inventory(self) -> dict[str, Any]:
         """The world's hosts, each with a directory of its own."""
@@ -170,21 +189,24 @@ class Rehearsal:
                 (self.folder / "answers" / module / f"{host}.json").write_text(json.dumps(answer))
         (self.folder / "calls.jsonl").write_text("")
         (self.folder / "ansible.cfg").write_text("[defaults]\ninternal_poll_interval = 0.02\n")
+        shared = not (self.folder / COLLECTION).exists()
+        collections = Path(shared_collection().name) if shared else self.folder
         environment = {
             **os.environ,
             "PATH": f"{self.folder / 'bin'}:{os.environ['PATH']}",
-            "ANSIBLE_COLLECTIONS_PATH": str(self.folder),
+            "ANSIBLE_COLLECTIONS_PATH": str(collections),
             "ANSIBLE_CONFIG": str(self.folder / "ansible.cfg"),
             "ANSIBLE_FORKS": str(self.forks),
             "ANSIBLE_NOCOLOR": "1",
             "ANSIBLE_GATHERING": "explicit",
             "PYTHONPATH": "",
+            "REHEARSAL_HOME": str(self.folder),
         }
-        path = self.folder / "ansible_collections" / "quorum" / "kubeadm" / "playbooks" / f"{playbook}.yml"
+        path = collections / COLLECTION / "playbooks" / f"{playbook}.yml"
         source = str(self.folder / "hosts.yml") if self.inventory_file is None else self.inventory_file
         words = (*(("-i", source) if source else ()), str(path), *words)
         if self.forked:
-            status, self.output = forked_playbook.run(words, environment, SECONDS)
+            status, self.output = forked_playbook.run(words, environment, SECONDS, preload=shared)
             return status
         command = [str(Path(sys.executable).parent / "ansible-playbook"), *words]
         done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=SECONDS, check=False)

@@ -22,7 +22,7 @@ def plays(tmp_path: Path) -> Rehearsal:
     files = dict(FILE.findall((ROOT / "CONTRIBUTING.md").read_text()))
     assert len(files) == 4
     for name, text in files.items():
-        path = plays.folder / "ansible_collections/quorum/kubeadm" / name
+        path = plays.own_collection() / name
         path.parent.mkdir(exist_ok=True)
         path.write_text(text)
     # This stands in for fstrim, and notes its call like a module.

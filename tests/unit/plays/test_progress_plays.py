@@ -34,7 +34,7 @@ CLUSTER_ROWS = (
 def use_progress(plays: Rehearsal, monkeypatch: pytest.MonkeyPatch) -> None:
     # A forked run would keep the callback of the process that it is forked from.
     plays.forked = False
-    target = plays.folder / "ansible_collections/quorum/kubeadm/plugins/callback"
+    target = plays.own_collection() / "plugins/callback"
     shutil.copytree(ROOT / "plugins" / "callback", target, dirs_exist_ok=True)
     monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", "quorum.kubeadm.progress")
     # The number of heartbeats would depend on the speed of this machine.

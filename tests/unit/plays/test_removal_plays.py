@@ -278,7 +278,7 @@ def test_behind_a_jump_host_a_control_plane_is_rebuilt_through_another_one(make:
 def test_alerts_are_silenced_and_the_monitors_are_reconfigured(tmp_path: Path) -> None:
     plays = watched(tmp_path, "lb1")
     # The real uri module would call an Alertmanager on the machine that runs the tests.
-    collection = plays.folder / "ansible_collections" / "quorum" / "kubeadm"
+    collection = plays.own_collection()
     (collection / "plugins/action/uri.py").write_text((collection / "plugins/action/kubeadm.py").read_text())
     for path in [*collection.glob("playbooks/tasks/**/*.yml"), *collection.glob("roles/*/tasks/*.yml")]:
         path.write_text(path.read_text().replace("ansible.builtin.uri:", "quorum.kubeadm.uri:"))

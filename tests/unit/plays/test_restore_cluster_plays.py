@@ -33,7 +33,7 @@ def fresh(tmp_path: Path, world: World, members: tuple[str, ...]) -> Rehearsal:
     made.answers["etcd_restore"] = {"*": {"etcd": {"data": False}}}
     # The run stops at `kubeadm init`: what follows is `site`.
     made.answers["kubeadm"] = {"*": {"steps": []}, "cp1": {"failed": True, "msg": "the rehearsal stops here"}}
-    collection = made.folder / "ansible_collections" / "quorum" / "kubeadm"
+    collection = made.own_collection()
     double = (collection / "plugins" / "action" / "kubeadm.py").read_text()
     for name in FILE_MODULES:
         (collection / "plugins" / "action" / f"{name}.py").write_text(double)

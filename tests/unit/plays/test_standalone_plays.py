@@ -20,7 +20,7 @@ def plays(tmp_path: Path) -> Rehearsal:
 
 
 def run(plays: Rehearsal, *words: str, **play: Any) -> int:
-    path = plays.folder / "ansible_collections" / "quorum" / "kubeadm" / "playbooks" / "custom.yml"
+    path = plays.own_collection() / "playbooks" / "custom.yml"
     path.write_text(yaml.safe_dump([{"hosts": "cp1", **play}]))
     return plays.play("custom", *words)
 

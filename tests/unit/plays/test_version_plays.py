@@ -71,8 +71,7 @@ def test_an_upgrade_asks_for_a_target_before_any_change(tmp_path: Path, playbook
 def test_the_target_may_be_a_variable_of_the_importing_playbook(tmp_path: Path) -> None:
     plays = unpinned(running(tmp_path, RUNNING))
     wrapper = [{"ansible.builtin.import_playbook": "upgrade.yml", "vars": {"kube_version": DEFAULT_VERSION}}]
-    (path,) = plays.folder.glob("ansible_collections/*/*/playbooks")
-    (path / "wrapper.yml").write_text(yaml.safe_dump(wrapper))
+    (plays.own_collection() / "playbooks" / "wrapper.yml").write_text(yaml.safe_dump(wrapper))
     assert plays.play("wrapper", "--check") == 0, plays.output
     assert f"Upgrade {RUNNING} -> {DEFAULT_VERSION}" in plays.output
     assert "kube_version is not set: using" not in plays.output

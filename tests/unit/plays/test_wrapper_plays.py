@@ -19,7 +19,7 @@ SMALL = ("--limit", "lb1,cp1")
 
 def wrap(plays: Rehearsal, *imports: dict[str, Any]) -> str:
     """Write a playbook with these imports, and return its name."""
-    playbooks = plays.folder / "ansible_collections" / "quorum" / "kubeadm" / "playbooks"
+    playbooks = plays.own_collection() / "playbooks"
     (playbooks / "wrapper.yml").write_text(yaml.safe_dump(list(imports)))
     return "wrapper"
 

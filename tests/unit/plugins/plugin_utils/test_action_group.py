@@ -59,6 +59,6 @@ def test_defaults_reach_the_doubles_of_a_rehearsal(tmp_path: Path) -> None:
         "module_defaults": {"group/quorum.kubeadm.api": defaults},
         "tasks": [{f"quorum.kubeadm.{name}": {}} for name in ("kube_node", "run_lock")],
     }
-    (tmp_path / "ansible_collections/quorum/kubeadm/playbooks/grouped.yml").write_text(json.dumps([play]))
+    (plays.own_collection() / "playbooks/grouped.yml").write_text(json.dumps([play]))
     assert plays.play("grouped") == 0, plays.output
     assert [call.arguments for call in plays.calls] == [defaults, {}]

@@ -135,7 +135,7 @@ def rehearsal(tmp_path_factory: pytest.TempPathFactory) -> Rehearsal:
         }
         for run, variables in zip(runs, (OLD_VARIABLES, new_variables))
     ]
-    folder = made.folder / "ansible_collections" / "quorum" / "kubeadm" / "playbooks"
+    folder = made.own_collection() / "playbooks"
     (folder / "old_names.yml").write_text(yaml.safe_dump(plays))
     assert made.play("old_names", "--check") == 0, made.output
     return made
