@@ -72,10 +72,18 @@ def test_one_that_does_not_lead_takes_it_and_all_can_receive(make: Make) -> None
     assert (timer["enabled"], timer["state"], sshd["name"]) == (False, "stopped", "ssh.service")
     assert TAKEN["name"] in plays.output
     assert [call.module for call in plays.calls[:2]] == ["api_route", "run_lock"]
+    files = {entry["path"]: entry for entry in plays.of("host_config", "cp1")[0].arguments["files"]}
+    program = base64.b64decode(files["/usr/local/lib/quorum-kubeadm/etcd-backup.pyz"]["content_b64"])
+    assert program.startswith(b"PK")
+    assert "ForceCommand internal-sftp" in files["/etc/ssh/sshd_config.d/60-quorum-kubeadm-etcd-backup.conf"]["content"]
+    assert "OnCalendar=*-*-* 00/6:00:00 UTC" in json.dumps(files)
 
 
-def test_with_an_external_etcd_each_control_plane_keeps_its_pki(make: Make) -> None:
+def test_with_an_external_etcd_each_control_plane_keeps_its_pki_and_etcd_machines_are_purged(make: Make) -> None:
     plays = make("e1", "e2", "e3", etcd_backup_enabled=True)
+    for name in (*PLANES, "e1", "e2", "e3"):
+        own = {"archives": [f"sum-{name}"], "misplaced": ["/x"] if name == "e2" else []}
+        plays.answers["etcd_backup"][name] = {"status": STATUS, "identity": {"name": name}, **own}
     assert plays.play("backup_etcd") == 0, plays.output
     taken = [call.host for call in plays.of("etcd_backup") if call.arguments["state"] == "created"]
     assert sorted(taken) == sorted(["e2", *PLANES])
@@ -87,16 +95,11 @@ def test_with_an_external_etcd_each_control_plane_keeps_its_pki(make: Make) -> N
         "/etc/kubernetes/pki/apiserver-etcd-client.crt",
     )
     assert plays.of("host_config", "cp1")[0].arguments["units"][0]["enabled"] is True
-
-
-def test_the_program_that_is_brought_is_the_collections_own(make: Make) -> None:
-    plays = make()
-    plays.play("backup_etcd")
-    files = {entry["path"]: entry for entry in plays.of("host_config", "cp1")[0].arguments["files"]}
-    program = base64.b64decode(files["/usr/local/lib/quorum-kubeadm/etcd-backup.pyz"]["content_b64"])
-    assert program.startswith(b"PK")
-    assert "ForceCommand internal-sftp" in files["/etc/ssh/sshd_config.d/60-quorum-kubeadm-etcd-backup.conf"]["content"]
-    assert "OnCalendar=*-*-* 00/6:00:00 UTC" in json.dumps(files)
+    calls = plays.of("etcd_backup")
+    allowed = {call.host: call.arguments["hosts"] for call in calls if "hosts" in call.arguments}
+    assert (allowed["cp1"], allowed["e1"]) == (list(PLANES), ["e1", "e2", "e3"])
+    purged = [(call.host, call.arguments["archives"]) for call in calls if call.arguments["state"] == "purged"]
+    assert purged == [("e2", [f"sum-{name}" for name in PLANES])]
 
 
 @pytest.mark.parametrize("enabled", [True, False])
@@ -106,19 +109,6 @@ def test_verify_looks_only_where_a_timer_is_wanted(make: Make, enabled: bool) ->
     seen = [call.host for call in plays.of("etcd_backup") if call.arguments["state"] == "queried"]
     assert sorted(seen) == (sorted(PLANES) if enabled else [])
     assert (f"{TAKEN['name']}, verified by drill, 1 copies elsewhere" in " ".join(plays.output.split())) is enabled
-
-
-def test_peers_come_from_the_inventory_and_etcd_machines_are_purged(make: Make) -> None:
-    plays = make("e1", "e2", "e3")
-    for name in (*PLANES, "e1", "e2", "e3"):
-        own = {"archives": [f"sum-{name}"], "misplaced": ["/x"] if name == "e2" else []}
-        plays.answers["etcd_backup"][name] = {"status": STATUS, "identity": {"name": name}, **own}
-    assert plays.play("backup_etcd") == 0, plays.output
-    calls = plays.of("etcd_backup")
-    allowed = {call.host: call.arguments["hosts"] for call in calls if "hosts" in call.arguments}
-    assert (allowed["cp1"], allowed["e1"]) == (list(PLANES), ["e1", "e2", "e3"])
-    purged = [(call.host, call.arguments["archives"]) for call in calls if call.arguments["state"] == "purged"]
-    assert purged == [("e2", [f"sum-{name}" for name in PLANES])]
 
 
 @pytest.mark.parametrize("playbook", ["backup_etcd", "site"])

@@ -50,3 +50,8 @@ def test_checking_a_restart_reads_each_host_once(tmp_path: Path) -> None:
     assert remote_calls(plays) == {"node_info": 6, "lb_backend": 2, "drift_info": 4, "static_pods": 3}
     assert sum(tasks_by_host(plays).values()) <= 62
     assert plays_with_hosts(plays) <= 4
+    assert sorted(call.host for call in plays.of("node_info")) == sorted(plays.world.hosts)
+    assert [call.host for call in plays.of("lb_backend")] == ["lb1", "lb2"]
+    assert (len(plays.of("cluster_info")), plays.of("etcd_info")) == (1, [])
+    assert "TASK [Verify" not in plays.output
+    assert "Read the pools and task files" not in plays.output

@@ -130,8 +130,6 @@ def test_check_says_everything_and_touches_nothing(plays: Rehearsal) -> None:
         (("-e", "drill=control_plane", "-e", "confirm=kubernetes"), "kube_drill_allowed is not true"),
         (("-e", "drill=control_plane", *ALLOWED, "-e", "confirm=prod"), "the cluster is 'kubernetes'"),
         (("-e", "drill=control-plane", *CONFIRMED), "Set drill to api_server, control_plane"),
-        (CONFIRMED, "No drill was specified"),
-        (("-e", "drill=api_server", "-e", "nodes=w1", *CONFIRMED), "w1 is not a control plane"),
         (("-e", "drill=api_server", "-e", "drill_seconds=3000", *CONFIRMED), "Use 10 to 300 seconds"),
         (("-e", "drill=api_server", "-e", "drill_rate=1", *CONFIRMED), "Use 3 to 10"),
     ],
@@ -193,12 +191,16 @@ def test_a_machine_that_does_not_confirm_the_end_is_no_success(plays: Rehearsal)
 
 
 def test_clients_that_wait_too_long_fail_the_run_after_the_report(plays: Rehearsal) -> None:
+    """The controller is behind a jump host, so a control plane measures: not the one that fails."""
+    plays.variables = {"kube_api_via": "cp2"}
     slow = {**PHASE, "gap": 6.2}
     plays.answers["drill_probe"]["*"]["measurement"] = measured(phases={"failure": slow, "end": PHASE})
-    assert plays.play("drill", "-e", "drill=control_plane", *CONFIRMED) != 0
+    assert plays.play("drill", "-e", "drill=control_plane", "-e", "nodes=cp2", *CONFIRMED) != 0
     assert report(plays)["verdict"] == "slower"
     assert "during the failure a client waited 6.2 s (expected at most 2.4 s)" in " ".join(plays.output.split())
     assert plays.of("kube_apply"), "the cluster remembers it all the same"
+    assert {call.host for call in plays.of("drill_probe")} == {"cp1"}
+    assert plays.of("drill_probe")[0].arguments["kubeconfig"] == "/etc/kubernetes/admin.conf"
 
 
 def test_the_load_balancer_with_the_address_fails_while_another_one_works(plays: Rehearsal) -> None:
@@ -215,13 +217,6 @@ def test_a_worker_is_drained_by_the_run_and_uncordoned_by_itself(plays: Rehearsa
     (started,) = [call for call in plays.of("drill_failure") if call.arguments["state"] == "started"]
     assert started.arguments["endpoints"][0] == f"https://{VIP}:6443"
     assert "1 would move to other nodes" in plays.output
-
-
-def test_behind_a_jump_host_another_control_plane_measures(plays: Rehearsal) -> None:
-    plays.variables = {"kube_api_via": "cp2"}
-    assert plays.play("drill", "-e", "drill=control_plane", "-e", "nodes=cp2", *CONFIRMED) == 0, plays.output
-    assert {call.host for call in plays.of("drill_probe")} == {"cp1"}
-    assert plays.of("drill_probe")[0].arguments["kubeconfig"] == "/etc/kubernetes/admin.conf"
 
 
 @pytest.mark.slow

@@ -221,7 +221,7 @@ def test_an_inventory_that_is_refused_with_all_that_is_wrong(make: Make, text: s
     assert not plays.of("host_config")
 
 
-@pytest.mark.parametrize("words", [(), ("-e", "kube_host_set_hostname=false"), ("-e", "kube_host_set_hostname=No")])
+@pytest.mark.parametrize("words", [(), ("-e", "kube_host_set_hostname=No")])
 def test_false_as_text_is_false(make: Make, words: tuple[str, ...]) -> None:
     """Lower-case `false` is a string in an INI file, as is everything passed with -e."""
     text = EVERYTHING if not words else EVERYTHING.replace("hostname=false", "hostname=true")

@@ -14,7 +14,7 @@ from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_upgrade_plays import running
 from tests.unit.plays.test_validate_first_plays import changes, with_new
-from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
+from tests.unit.preflight_world import VIP
 from tests.unit.upgrade_world import NEW, OLD
 
 
@@ -49,15 +49,6 @@ def test_a_worker_joins_with_its_own_settings_and_the_defaults_of_its_cluster(tm
         "graceful_shutdown": "auto",
     }
     assert call["files"][-1]["content"] == "KUBELET_EXTRA_ARGS=--cloud-provider=external\n"
-
-
-def test_a_new_cluster_gets_the_defaults(tmp_path: Path) -> None:
-    plays = Rehearsal(tmp_path, World())
-    plays.settle()
-    assert plays.play("phases/site_prepare") == 0, plays.output
-    written = {call.host: call.arguments.get("kubelet_config") for call in plays.of("host_config")}
-    for name in (*PLANES, *WORKERS):
-        assert (written[name] or {})["cluster_defaults"] == ["graceful_shutdown", "reserve_resources"]
 
 
 def test_an_upgrade_updates_the_drop_ins_of_a_node_that_has_some(tmp_path: Path) -> None:

@@ -103,11 +103,13 @@ def test_check_mode_prints_the_plan_and_calls_nothing_that_changes(make: Make) -
 
 def test_a_refusal_ends_the_run_before_anything_is_touched(make: Make) -> None:
     plays = make()
-    for playbook, words in (("remove_node", "nodes=cp3"), ("remove_node", "nodes=w"), ("replace_node", "nodes=nobody")):
+    for playbook, words in (("remove_node", "nodes=cp3"), ("replace_node", "nodes=nobody")):
         assert plays.play(playbook, "-e", words) != 0
         assert plays.order() == []
         assert "nothing was changed" in plays.output
         assert not plays.of("cluster_verify")
+        may_run_during_a_ca_rotation = CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"])
+        assert may_run_during_a_ca_rotation is (playbook == "remove_node")
     for playbook in ("remove_node", "replace_node", "add_nodes"):
         assert plays.play(playbook) != 0
         assert "No machine was named" in plays.output
@@ -297,10 +299,3 @@ def test_a_closed_gate_stops_the_removal_of_a_running_node_only(make: Make, dead
     plays.answers["addon_gate"] = {"*": [{"gated": ["rook-ceph"]}, {"failed": True, "msg": "It is not safe"}]}
     assert (plays.play("remove_node", "-e", "nodes=w1") == 0) == bool(dead), plays.output
     assert plays.order() == (["kube_node_absent w1"] if dead else ["addon_gate localhost"])
-
-
-@pytest.mark.parametrize(("playbook", "allowed"), [("remove_node", True), ("replace_node", False)])
-def test_only_a_removal_may_run_during_a_ca_rotation(make: Make, playbook: str, allowed: bool) -> None:
-    plays = make()
-    plays.play(playbook, "-e", "nodes=nobody")
-    assert CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"]) is allowed

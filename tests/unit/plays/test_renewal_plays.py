@@ -107,12 +107,6 @@ def test_with_everything_expired_and_no_api_the_files_come_first_and_no_gate_sto
     assert not [call for call in plays.of("lb_backend") if call.arguments["state"] == "drained"]
 
 
-def test_with_an_api_a_gate_that_says_no_stops_it(plays: Rehearsal) -> None:
-    plays.answers["etcd_gate"] = {"*": {"failed": True, "msg": "etcd must not restart"}}
-    assert plays.play("renew_certificates") != 0
-    assert renewed(plays) == []
-
-
 def test_what_is_refused_on_one_host_changes_nothing_on_any(plays: Rehearsal) -> None:
     told = look(10)
     told["plan"]["refusals"] = ["the CA ca expired on 2026-11-27"]

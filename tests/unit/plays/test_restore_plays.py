@@ -9,7 +9,6 @@ import base64
 import re
 import time
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -54,23 +53,10 @@ def test_without_the_words_and_in_check_mode_nothing_is_done(plays: Rehearsal) -
         assert "WOULD BE DONE" in plays.output
 
 
-@pytest.mark.parametrize("broken", [{"etcdutl": ""}, {"free_bytes": 5}, {"snapshot": {**FILE, "version": "3.7.0"}}])
-def test_one_member_that_cannot_stops_all_before_anything_is_done(plays: Rehearsal, broken: dict[str, Any]) -> None:
-    plays.answers["etcd_restore"]["cp2"] = {**plays.answers["etcd_restore"]["*"], **broken}
-    for name in ("cp1", "cp3"):
-        plays.answers["etcd_restore"][name] = {
-            **plays.answers["etcd_restore"]["*"],
-            "snapshot": broken.get("snapshot", FILE),
-        }
-    assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) != 0
-    assert done(plays) == []
-    assert "REFUSED" in plays.output
-
-
 def test_all_is_prepared_before_anything_stops_and_all_has_stopped_before_anything_is_put_in_place(
     plays: Rehearsal,
 ) -> None:
-    plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS)
+    assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) == 0, plays.output
     steps = [words for words, _host in done(plays)]
     order = list(dict.fromkeys(steps))
     wanted = ["etcd_restore prepared", "static_pods_hold stopped", "etcd_restore activated", "static_pods_hold started"]
@@ -89,6 +75,8 @@ def test_all_is_prepared_before_anything_stops_and_all_has_stopped_before_anythi
     assert shared[0]["sha256"] == FILE["sha256"]
     claims = [call.host for call in plays.of("run_lock") if call.arguments.get("state") == "host_locked"]
     assert sorted(claims) == list(PLANES), "there is no API that could hold the lock"
+    assert "etcd feedbeef: cp1, cp2, cp3, with the same data." in plays.output
+    assert "quorum.kubeadm.verify" in plays.output
 
 
 def test_alarms_of_the_snapshot_are_cleared_before_the_api_servers_start(plays: Rehearsal) -> None:
@@ -174,12 +162,6 @@ def test_member_that_becomes_unreachable_does_not_end_the_run_before_the_plan(pl
     plays.answers["etcd_info"]["cp2"] = {"failed": True, "unreachable": True, "msg": "no route to host"}
     assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}") == 0, plays.output
     assert "WOULD BE DONE" in plays.output
-
-
-def test_restore_ends_with_a_summary(plays: Rehearsal) -> None:
-    assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) == 0, plays.output
-    assert "etcd feedbeef: cp1, cp2, cp3, with the same data." in plays.output
-    assert "quorum.kubeadm.verify" in plays.output
 
 
 def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsal) -> None:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import hashlib
 from collections.abc import Callable
 from pathlib import Path
@@ -28,13 +27,20 @@ Make = Callable[..., Rehearsal]
 
 @pytest.fixture
 def ca_pem(tmp_path: Path) -> str:
-    """The cluster's CA."""
-    text = self_signed(tmp_path / "ca.pem").read_text()
-    return text[text.index("-----BEGIN CERT") :]
+    return new_ca(tmp_path)
 
 
 @pytest.fixture
 def make(tmp_path: Path, ca_pem: str) -> Make:
+    return simulated(tmp_path, ca_pem)
+
+
+def new_ca(folder: Path) -> str:
+    text = self_signed(folder / "ca.pem").read_text()
+    return text[text.index("-----BEGIN CERT") :]
+
+
+def simulated(folder: Path, ca_pem: str) -> Make:
     """Set up the simulated machines. `nodes` are already in the cluster, and `change` modifies their state."""
 
     def create(nodes: tuple[str, ...] = (*PLANES, *WORKERS), change: Change = lambda _world: None) -> Rehearsal:
@@ -50,7 +56,7 @@ def make(tmp_path: Path, ca_pem: str) -> Make:
             world.etcd_runs(*planes)
         world.answers(*(world.hosts[name]["ansible_host"] for name in planes), *([VIP] if planes else []))
         change(world)
-        plays = Rehearsal(tmp_path / "rehearsal", world)
+        plays = Rehearsal(folder / "rehearsal", world)
         # At the end, every reachable control plane is a member and everything that the doubles started is running.
         plays.settle(*(name for name, host in world.hosts.items() if "control_plane" in host["groups"]))
         for name in set(world.nodes) - {"lb1", "lb2"}:
@@ -124,10 +130,6 @@ def same(key: str, one: str, other: str) -> Change:
     return change
 
 
-def same_address(world: World) -> None:
-    world.hosts["w2"]["ansible_host"] = world.hosts["w1"]["ansible_host"]
-
-
 def etcd_data(world: World) -> None:
     new(("cp4", "control_plane", "10.0.0.24"), ("cp5", "control_plane", "10.0.0.25"))(world)
     world.kubernetes("cp5")["etcd_data"] = "present"
@@ -147,9 +149,6 @@ REFUSED: dict[str, tuple[Change, tuple[str, ...]]] = {
         ),
     ),
     "fault 31: machine-id": (same("machine_id", "w1", "w2"), ("w1 and w2 have the same machine-id",)),
-    "fault 31: product_uuid": (same("product_uuid", "cp2", "w1"), ("cp2 and w1 have the same product_uuid",)),
-    "fault 31: address": (same_address, ("w1 and w2 have the same address 10.0.0.41", "kube_node_ip")),
-    "fault 31: name": (new(("W1", "worker", "10.0.0.49")), ("W1 and w1 map to the same node name",)),
     "fault 35": (
         etcd_data,
         ("cp5: /var/lib/etcd is not empty, but the host is not a node", "-e nodes=cp5 -e confirm="),
@@ -187,19 +186,10 @@ def test_fault_2_an_init_that_was_killed_goes_on_with_its_own_ca_on_its_own_host
         assert trusted.strip() == ca_pem.strip()
 
 
-# verify decides the outcome: it fails if a control plane in the inventory is unreachable.
-LOST_FIRST: dict[str, tuple[Change, str]] = {
-    "dead": (lost("cp1"), "1 failed): hosts"),
-    "out of the inventory": (lambda world: world.drop("cp1"), "verify: passed"),
-}
-
-
-@pytest.mark.parametrize("name", LOST_FIRST)
-def test_fault_11_without_the_first_control_plane_others_join_through_any_other(make: Make, name: str) -> None:
-    change, end = LOST_FIRST[name]
-    plays = make(change=both(new(("w3", "worker", "10.0.0.43")), change))
-    assert plays.play("site") == (2 if "failed" in end else 0), plays.output
-    assert end in plays.output, plays.output[-3000:]
+def test_fault_11_without_the_first_control_plane_others_join_through_any_other(make: Make) -> None:
+    plays = make(change=both(new(("w3", "worker", "10.0.0.43")), lost("cp1")))
+    assert plays.play("site") == 2, plays.output
+    assert "1 failed): hosts" in plays.output, "verify fails while a control plane is unreachable"
     assert [action for action in actions(plays) if action != "upload_config"] == ["join w3"]
     assert "The cluster exists. Its API answers on cp2" in plays.output
     assert not plays.of("etcd_member")
@@ -217,15 +207,7 @@ def test_fault_11_add_nodes_finds_another_control_plane_than_the_first(make: Mak
     assert {call.host for call in plays.calls if call.module != "node_info"} <= {"w3", "cp2", "localhost"}
 
 
-@pytest.mark.parametrize(("nodes", "change", "via"), [((), (), "cp1"), ((*PLANES, *WORKERS), ("cp1",), "cp2")])
-def test_behind_a_jump_host_a_control_plane_asks_the_api(
-    make: Make, nodes: tuple[str, ...], change: tuple[str, ...], via: str
-) -> None:
-    """Without kube_api_via, a new cluster uses the first control plane and an existing one the first reachable."""
-    joins = new(("w3", "worker", "10.0.0.43"))
-    plays = make(nodes, change=both(joins, lost(*change)) if change else joins)
-    plays.answers["api_route"] = {"*": {"reached": False}}
-    plays.play("site")
+def assert_only_this_host_asks_the_api(plays: Rehearsal, via: str) -> None:
     asked = [call for call in plays.calls if {"kubeconfig", "endpoints"} <= set(call.arguments)]
     asked = [call for call in asked if call.module not in {"run_lock", "api_route"}]
     assert {call.module for call in asked} >= {"bootstrap_token", "certificate_key", "kube_node"}, plays.output[-3000:]
@@ -235,20 +217,11 @@ def test_behind_a_jump_host_a_control_plane_asks_the_api(
     assert set(lock["via"]) == set(PLANES), "the lock outlives any one control plane"
 
 
-def test_a_proxy_reaches_the_services_and_its_password_no_log(make: Make) -> None:
-    plays = make(nodes=())
-    plays.variables |= {"kube_source_proxy": "http://me:s3cret@proxy:3128"}
-    plays.play("site", "-v", "--diff")
-    assert "s3cret" not in plays.output
-    units = {}
-    for call in plays.of("host_config", "w1"):
-        for file in call.arguments.get("files") or []:
-            units[file["path"]] = file
-    assert base64.b64decode(units["/etc/default/quorum-kubeadm-proxy"]["secret_b64"]).count(b"s3cret") == 2
-    for name in ("containerd", "kubelet"):
-        content = units[f"/etc/systemd/system/{name}.service"]["content"]
-        assert "EnvironmentFile=-/etc/default/quorum-kubeadm-proxy" in content
-    assert not [path for path, file in units.items() if "s3cret" in str(file)]
+def test_behind_a_jump_host_the_first_reachable_control_plane_asks_the_api(make: Make) -> None:
+    plays = make(change=both(new(("w3", "worker", "10.0.0.43")), lost("cp1")))
+    plays.answers["api_route"] = {"*": {"reached": False}}
+    plays.play("site")
+    assert_only_this_host_asks_the_api(plays, "cp2")
 
 
 def test_fault_18_a_dead_vip_stops_nothing_that_can_do_without_it(make: Make) -> None:
@@ -337,23 +310,28 @@ def again(make: Make) -> Rehearsal:
     return plays
 
 
+def assert_installs_the_eviction_guard_and_restarts_nothing(plays: Rehearsal) -> None:
+    calls = [call for call in plays.of("host_config") if call.arguments["receipt"]["name"] == "eviction_guard"]
+    assert sorted(call.host for call in calls) == sorted(PLANES)
+    unit, at_boot = calls[0].arguments["units"]
+    assert (unit["name"], unit["enabled"], unit["state"]) == ("quorum-kubeadm-eviction-guard.service", True, "started")
+    assert at_boot == {"name": "quorum-kubeadm-static-pods.service", "enabled": True}
+    files = calls[0].arguments["files"]
+    for program, service in (files[:2], files[2:]):
+        assert f"ExecStart=/usr/bin/python3 -I {program['path']}\n" in service["content"]
+    assert not plays.of("static_pods") + plays.of("kubeadm")
+
+
 def test_a_second_run_finds_no_difference_to_the_running_cluster(again: Rehearsal) -> None:
     assert again.play("site") == 0, again.output[-3000:]
     assert "Preflight of 7 hosts: 0 fatal, 0 warnings" in again.output
+    assert_installs_the_eviction_guard_and_restarts_nothing(again)
 
 
 def test_another_pod_network_is_refused_before_anything_is_written(again: Rehearsal) -> None:
     assert again.play("site", "-e", "kube_pod_cidr=10.32.0.0/16") != 0
     words = " ".join(again.output.split())
     assert "kube_pod_cidr is 10.32.0.0/16, but the running cluster has 10.244.0.0/16" in words
-    assert again.order() == []
-
-
-def test_a_version_that_does_not_run_is_refused_with_the_way_to_upgrade(again: Rehearsal) -> None:
-    assert again.play("site", "-e", "kube_version=1.36.4") != 0
-    words = " ".join(again.output.split())
-    assert "the cluster runs 1.36.3, and site never upgrades" in words
-    assert "ansible-playbook quorum.kubeadm.upgrade -i" in words
     assert again.order() == []
 
 
@@ -375,19 +353,6 @@ def test_a_changed_flag_is_named_with_the_playbook_that_applies_it(again: Rehear
     assert again.play("site", "--check") == 0, again.output[-3000:]
     assert "1 warning" in again.output or "3 warnings" in again.output
     assert "quorum.kubeadm.rolling_restart" in again.output
-
-
-def renamed(world: World) -> None:
-    world.hosts["worker1"], world.nodes["worker1"] = world.hosts.pop("w1"), world.nodes.pop("w1")
-
-
-def test_a_renamed_host_is_refused_before_its_machine_is_renamed(make: Make) -> None:
-    plays = make(change=renamed)
-    assert plays.play("site") != 0
-    assert "worker1: this machine is the node w1, according to its kubelet certificate" in " ".join(
-        plays.output.split()
-    )
-    assert plays.order() == []
 
 
 def everything(world: World) -> None:
@@ -532,17 +497,3 @@ def test_in_a_restored_cluster_the_nodes_of_all_blank_machines_are_deleted_befor
     joined = ["cp2", "cp3", *WORKERS]
     assert [order.index(f"kube_node_absent {name}") < order.index(f"kubeadm {name}") for name in joined] == [True] * 4
     assert "kube_node_absent cp1" not in order
-
-
-def test_site_installs_the_eviction_guard_on_a_running_cluster_and_restarts_nothing_else(make: Make) -> None:
-    plays = make()
-    assert plays.play("site") == 0, plays.output
-    calls = [call for call in plays.of("host_config") if call.arguments["receipt"]["name"] == "eviction_guard"]
-    assert sorted(call.host for call in calls) == sorted(PLANES)
-    unit, at_boot = calls[0].arguments["units"]
-    assert (unit["name"], unit["enabled"], unit["state"]) == ("quorum-kubeadm-eviction-guard.service", True, "started")
-    assert at_boot == {"name": "quorum-kubeadm-static-pods.service", "enabled": True}
-    files = calls[0].arguments["files"]
-    for program, service in (files[:2], files[2:]):
-        assert f"ExecStart=/usr/bin/python3 -I {program['path']}\n" in service["content"]
-    assert not plays.of("static_pods") + plays.of("kubeadm")

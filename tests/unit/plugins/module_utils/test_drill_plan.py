@@ -32,7 +32,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.expected imp
     parse_keepalived,
     slowest,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import DrillPlan, DrillRequest, plan_drill
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import (
+    DrillPlan,
+    DrillRequest,
+    parse_drill,
+    plan_drill,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.control_plane_check import ControlPlane
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 
@@ -196,3 +202,16 @@ def test_slower_settings_make_longer_gaps() -> None:
     assert expected_gap(DRILLS["api_server"], slow).failure == 4.5
     assert expected_gap(DRILLS["load_balancer"], slow).failure == pytest.approx(2.3)
     assert expected_gap(DRILLS["worker_lost"], slow).failure == 1.0
+
+
+@pytest.mark.parametrize(
+    ("name", "host", "reason"),
+    [
+        ("control-plane", "", "There is no such drill"),
+        ("", "", "No drill was specified"),
+        ("api_server", "w1", "w1 is not a control plane"),
+    ],
+)
+def test_an_unknown_drill_or_host_is_refused(name: str, host: str, reason: str) -> None:
+    with pytest.raises(InputError, match=reason):
+        parse_drill(name, host, 0, HOSTS)
