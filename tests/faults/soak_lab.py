@@ -62,7 +62,7 @@ DRAINED = (
 class LabCluster:
     def __init__(self, site: Site, backups: Backups) -> None:
         self.site, self.settings, self.backups = site, site.settings, backups
-        self.hosts = Inventory().hosts
+        self.hosts, self.has_killed = Inventory().hosts, False
         # Playbooks run at the cluster's version, as in the model.
         site.version = ""
 
@@ -130,6 +130,7 @@ class LabCluster:
                 result, text = self._run_unlocked(play.playbook, {**options, "confirm": found[1]}, kill_after)
         else:
             result, text = self._run_unlocked(play.playbook, options, kill_after)
+        self.has_killed = result.status == KILLED
         self.backups.collect(self.running(), is_manual=play.playbook == "backup_etcd" and result.status == PASSED)
         say(f"soak: {play.playbook} {result.status} {result.message}")
         return replace(result, next_steps=[_in_model_terms(step) for step in result.next_steps])
@@ -174,7 +175,7 @@ class LabCluster:
     def observe(self, is_expected: Callable[[Facts], bool]) -> Facts:
         deadline = time.monotonic() + SETTLE_SECONDS
         while True:
-            is_busy, facts = self._is_busy(), facts_of(self._read())
+            is_busy, facts = self.has_killed and self._is_busy(), facts_of(self._read())
             if time.monotonic() > deadline or (not is_busy and is_expected(facts)):
                 return facts
             time.sleep(POLL_SECONDS)

@@ -87,6 +87,8 @@ class Round:
 
     def change(self, actions: Sequence[Action]) -> None:
         """The machines change at about the same time, so the state is compared after the last one."""
+        if actions:
+            self._printed = []
         for number, action in enumerate(actions, 1):
             self.story.append(f"{type(action).__name__}({', '.join(map(str, vars(action).values()))})")
             self._tell(action, RunResult(PASSED), compare=number == len(actions))

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal, warning
+from ..common.lost_machine import replace_or_remove
 from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..etcd.quorum import quorum
@@ -53,9 +54,19 @@ def _certificates(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[
         yield fatal(machine.name, first.check, first.found + (f", and {len(others)} more" if others else ""), step)
 
 
+def _is_blank(machine: PoweredMachine) -> bool:
+    """A reinstalled node would never become healthy."""
+    kubelet = machine.services.get("kubelet")
+    return kubelet is not None and kubelet.active != "active" and not machine.facts.kubernetes.has_kubelet_conf
+
+
 def plan_startup(cluster: PoweredCluster) -> OperationPlan:
-    machines = cluster.responding
+    blank = [machine.name for machine in cluster.responding if _is_blank(machine)]
+    machines = [machine for machine in cluster.responding if machine.name not in blank]
     findings = [*_missing(cluster), *check_identities(cluster)]
+    for name in blank:
+        step = NextStep("This run continues without it. Afterwards, ", replace_or_remove(name))
+        findings.append(warning(name, "reinstalled", "it has not joined the cluster", step))
     for machine in machines:
         findings += [*_clock(machine, cluster), *_certificates(machine, cluster)]
     inputs = {
@@ -68,7 +79,7 @@ def plan_startup(cluster: PoweredCluster) -> OperationPlan:
         for machine in machines
     }
     uncordon = [name for name, own in inputs.items() if own["uncordon"]]
-    lines = [f"Startup: {len(machines)} of {len(cluster.machines)} machines respond."]
+    lines = [f"Startup: {len(cluster.responding)} of {len(cluster.machines)} machines respond."]
     if uncordon:
         lines.append(f"Once they are healthy, remove the shutdown's cordon from {host_list(uncordon)}.")
     else:

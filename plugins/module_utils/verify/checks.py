@@ -170,6 +170,11 @@ def check_hosts(hosts: HostResults) -> list[Row]:
     return rows or [Row("hosts", names(reached), "ok", f"{len(reached)} reachable")]
 
 
+def never_joined(node: Mapping[str, Any]) -> bool:
+    """A machine's image may have the packages, so a stopped service alone does not tell."""
+    return "kubernetes" in node and not node["kubernetes"].get("kubelet_conf")
+
+
 def check_services(hosts: HostResults) -> list[Row]:
     """All services that a host needs must be active."""
     rows, checked = [], 0
@@ -185,7 +190,9 @@ def check_services(hosts: HostResults) -> list[Row]:
                     ", then ",
                     Shell(f"systemctl start {unit}", name),
                 )
-                if state == "not installed":
+                if unit in LB_UNITS:
+                    step = NextStep(step, OR, ". If the machine is new or was reinstalled, run ", SITE)
+                if state == "not installed" or (unit in NODE_UNITS and never_joined(node or {})):
                     step = NextStep(
                         "If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name)
                     )

@@ -154,6 +154,13 @@ def test_services(name: str, units: Mapping[str, str], found: list[str]) -> None
     assert any(row.status == "ok" for row in rows) is not bool(found)
 
 
+@pytest.mark.parametrize(("kubelet_conf", "advice"), [(None, "replace_node"), ({"server": "x"}, "systemctl start")])
+def test_a_reinstalled_machine_with_the_packages_is_not_told_to_start_them(kubelet_conf: Any, advice: str) -> None:
+    node = {**machine(containerd="active", kubelet="inactive"), "kubernetes": {"kubelet_conf": kubelet_conf}}
+    (row,) = subject.check_services(HostResults({"cp1": node}, nodes=("cp1",)))
+    assert advice in row.next_step
+
+
 def test_a_control_plane_without_the_eviction_guard_is_a_warning() -> None:
     def host(guard: str, *manifests: str) -> dict[str, Any]:
         units = {"quorum-kubeadm-eviction-guard": {"active": guard}}
