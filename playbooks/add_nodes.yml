@@ -37,3 +37,5 @@
       {{ groups | quorum.kubeadm.join_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes'), hostvars | default({}))
          | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
     site_new: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='add_nodes') | quorum.kubeadm.as_list }}"
+    # A CA rotation cannot finish without a load balancer.
+    lock_during_rotation: "{{ site_new is subset(__cluster.load_balancers | difference(__cluster.nodes)) }}"

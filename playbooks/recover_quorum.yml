@@ -195,6 +195,9 @@
         tasks_from: start_static_pods
         rolespec_validate: false
 
+    - name: Control planes | Undo an interrupted run's drain in HAProxy
+      ansible.builtin.import_tasks: tasks/service/undo_drain.yml
+
     - name: Control planes | Read the state of the cluster
       quorum.kubeadm.cluster_info:
         kubeconfig: "{{ __kube_api_kubeconfig }}"

@@ -171,6 +171,7 @@
             archive: *archive
             etcd_ca: "{{ not __cluster.external_etcd }}"
             retired_keys: "{{ __restore.plan.retired_keys }}"
+            extended_cas: "{{ __restore.plan.extended_cas }}"
       always:
         - name: Restore | Delete the copy of the PKI archive
           ansible.builtin.file:

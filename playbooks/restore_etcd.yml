@@ -229,6 +229,9 @@
         tasks_from: start_static_pods
         rolespec_validate: false
 
+    - name: Control planes | Undo an interrupted run's drain in HAProxy
+      ansible.builtin.import_tasks: tasks/service/undo_drain.yml
+
     - name: Control planes | Warn about webhooks that can block the restored cluster
       ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
 

@@ -200,6 +200,19 @@
         part: kubelet
         api_down: true
 
+- name: Revive | Replace the expired certificates of servers that wait for a restore or a recovery
+  hosts: "{{ groups['kube_rotate_files'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Revive | Replace them, without waiting for the servers
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        stage: "{{ __rotation.plan.stages.values() | first }}"
+        part: "{{ 'control_plane' if inventory_hostname in __cluster.control_planes else 'etcd' }}"
+        wait: false
+
 - name: Trust both keys
   ansible.builtin.import_playbook: phases/rotate_ca_stage.yml
   vars:

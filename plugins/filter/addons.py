@@ -7,17 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import kernel_modules
-
-
-def addon_kernel_modules(addons: Any) -> list[str]:
-    """The kernel modules that every node needs."""
-    try:
-        return kernel_modules(plain(addons))
-    except KubeadmError:
-        return []  # Preflight reports an invalid kube_addons once, instead of failing here for each host.
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import addon_kernel_modules
 
 
 class FilterModule:

@@ -45,6 +45,12 @@ options:
     description: The address that the kubelet listens on.
     type: str
     default: 127.0.0.1
+  wait:
+    description:
+      - With V(apply), set it to V(false) for etcd or a control plane that cannot become healthy yet. Its running
+        servers restart, stopped static pods stay stopped, and nothing is rolled back.
+    type: bool
+    default: true
   api_down:
     description:
       - With V(apply), do not wait for the restarted kubelet to renew its Lease.
@@ -114,6 +120,7 @@ SPEC: dict[str, Any] = {
     "stage": {"type": "str"},
     "part": {"type": "str", "choices": list(PARTS)},
     "address": {"type": "str", "default": "127.0.0.1"},
+    "wait": {"type": "bool", "default": True},
     "api_down": {"type": "bool", "default": False},
     "reissue_secrets": {"type": "bool", "default": False, "no_log": False},
     "group": {"type": "str"},
@@ -132,6 +139,8 @@ def run(host: RotationHost, params: dict[str, Any]) -> dict[str, Any]:
         return {"changed": False, "notes": leak.recent_objects(host.api(), params["days"])}
     if step == "audit":
         return {"changed": False, "notes": host.requested_credentials()}
+    if step == "apply" and not params["wait"]:
+        return {"changed": host.replace_files(params["stage"], params["part"], issued["changes"])}
     steps = {
         "prepare": lambda: host.files.prepare(parse_record(issued["record"]), issued["keys"]),
         "apply": lambda: host.apply(params["stage"], params["part"], issued["changes"], api_down=params["api_down"]),

@@ -69,10 +69,10 @@ options:
       - Stages to run. V(files) renews the files without stopping anything. V(pods) restarts static pods that are still
         using older certificates. V(kubelet) handles an expired kubelet certificate by generating a new kubelet.conf on
         a control plane node, or by preparing a worker to rejoin. V(proof) checks the served certificates and deletes
-        the replaced files.
+        the replaced files. V(clients) is like V(pods), but leaves etcd running.
     type: list
     elements: str
-    choices: [files, pods, kubelet, proof]
+    choices: [files, pods, clients, kubelet, proof]
     default: [files, pods, proof]
   timeout:
     description: Seconds to wait for static pods to stop, and again for them to become healthy.
@@ -124,6 +124,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host import RenewalHost, RenewalSettings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_plan import (
+    CLIENTS,
     FILES,
     PODS,
     PROOF,
@@ -180,7 +181,7 @@ def carry_out(params: dict[str, Any], lock: int | None, *, effects: bool) -> dic
 
 
 def main() -> None:
-    roles = [CONTROL_PLANE, WORKER, ETCD]
+    roles, stages = [CONTROL_PLANE, WORKER, ETCD], [*STAGES, CLIENTS]
     module = AnsibleModule(
         argument_spec={
             "roles": {"type": "list", "elements": "str", "choices": roles, "required": True},
@@ -192,7 +193,7 @@ def main() -> None:
             "within_days": {"type": "int", "default": 90},
             "valid_days": {"type": "int", "default": 0},
             "renew_all": {"type": "bool", "default": False},
-            "stages": {"type": "list", "elements": "str", "choices": list(STAGES), "default": [FILES, PODS, PROOF]},
+            "stages": {"type": "list", "elements": "str", "choices": stages, "default": [FILES, PODS, PROOF]},
             "timeout": {"type": "int", "default": 120},
         },
         supports_check_mode=True,

@@ -174,6 +174,15 @@ service:
   description: Whether this host runs etcd as a service.
   returned: with V(state=examined)
   type: bool
+expired:
+  description: Names of the expired certificates that etcd or the API server needs.
+  returned: with O(state=examined)
+  type: list
+  elements: str
+leak_group:
+  description: The temporary group of admin.conf while a leaked one is shut out; otherwise empty.
+  returned: with O(state=examined)
+  type: str
 restart_interrupted:
   description: Whether a restart of the static pods was interrupted, and nothing has fenced them since.
   returned: with O(state=examined)

@@ -34,6 +34,10 @@ options:
     type: list
     elements: str
     default: []
+  extended_cas:
+    description: Certificates that replace expired CAs of the archive, by path such as C(pki/ca.crt). Their keys stay.
+    type: dict
+    default: {}
   wait_seconds:
     description: Seconds to wait for another operation on this host.
     type: float
@@ -91,6 +95,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca
 def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     path, host = check_path(params["archive"]), KubeadmHost()
     archived = without_rotation(read_archive(path, etcd_ca=params["etcd_ca"]))
+    archived = {name: params["extended_cas"].get(name, text) for name, text in archived.items()}
     files = with_retired_keys(archived, params["retired_keys"], path)
     check_archive(files, host, path, etcd_ca=params["etcd_ca"])
     names = missing_files(files, host)
@@ -106,6 +111,7 @@ def main() -> None:
             "archive": {"type": "path", "required": True},
             "etcd_ca": {"type": "bool", "default": True},
             "retired_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
+            "extended_cas": {"type": "dict", "default": {}},
             "wait_seconds": {"type": "float", "default": 60.0},
         },
         supports_check_mode=True,

@@ -31,7 +31,7 @@ def rows(seed: int) -> Iterator[SearchResult]:
     coverage, started = Coverage(), time.process_time()
     try:
         search(seed, SEQUENCES, coverage)
-        problem = ", ".join(f"known bug: {name}" for name in coverage.known_bugs)
+        problem = ""
     except ViolationError as violation:
         problem = f"{violation.invariant}: {coverage.last_failure}"
     yield SearchResult(seed, len(coverage.sequences), len(coverage.states), time.process_time() - started, problem)

@@ -232,7 +232,8 @@ class Machine(Files):
         return f"--{UNKNOWN_FLAG}=true" not in pod.flags and all(path in self.files for path in pod.mounted_files)
 
     def stop_processes(self, component: str, *, by_force: bool) -> None:
-        raise AssertionError("the model's kubelet stops pods at once")
+        """The kubelet starts the container again at once."""
+        self.stale_pods -= {component}
 
     def health_problem(self, component: str, manifest: str) -> str:
         if not self.is_running(component):

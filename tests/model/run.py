@@ -163,7 +163,15 @@ class Run:
 
     def take_lock(self) -> None:
         store = self.world.store if self.world.ready_apis else None
-        if store and ROTATION_CONFIG_MAP in store.objects and not CA_ROTATION.allows(self.playbook):
+        is_permitted = self.playbook == "add_nodes" and {*self.option("nodes").split(",")} <= {
+            *self.layout.load_balancers
+        }
+        if (
+            store
+            and not is_permitted
+            and ROTATION_CONFIG_MAP in store.objects
+            and not CA_ROTATION.allows(self.playbook)
+        ):
             raise config_map_refusal(self.playbook, CA_ROTATION, store.objects[ROTATION_CONFIG_MAP])
 
     def read_hosts(self, names: Iterable[str], *, probes: bool = False) -> dict[str, Result]:

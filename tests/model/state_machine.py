@@ -10,7 +10,6 @@ from hypothesis import HealthCheck, Phase, note, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
-from tests.model import known_bugs
 from tests.model.actions import Action, Age, Create, Destroy, PowerOff, PowerOn, Wipe
 from tests.model.invariants import ViolationError
 from tests.model.observation import Observation, observe
@@ -26,8 +25,6 @@ class Coverage:
 
     states: set[Observation] = field(default_factory=set)
     sequences: set[str] = field(default_factory=set)
-    # The shortest sequence that has hit each known bug.
-    known_bugs: dict[str, list[Action]] = field(default_factory=dict)
     # Hypothesis replays the shrunk sequence last.
     last_failure: str = ""
 
@@ -36,24 +33,16 @@ class ClusterMachine(RuleBasedStateMachine):
     def __init__(self, coverage: Coverage) -> None:
         super().__init__()
         self.coverage, self.scenario = coverage, Scenario()
-        self.has_hit_known_bug = False
 
     def _checked(self, change: Callable[[], object]) -> None:
-        """A known bug ends the sequence."""
-        if self.has_hit_known_bug:
-            return
         try:
             change()
             self.coverage.states.add(observe(self.scenario.world))
             self.scenario.recovery()
-        except ViolationError as violation:
-            sequence, bug = self.scenario.actions, known_bugs.explain(self.scenario, violation)
-            if not bug:
-                self.coverage.last_failure = f"Scenario({', '.join(map(repr, sequence))})"
-                note(self.coverage.last_failure)
-                raise
-            self.has_hit_known_bug = True
-            self.coverage.known_bugs[bug] = min(self.coverage.known_bugs.get(bug, sequence), sequence, key=len)
+        except ViolationError:
+            self.coverage.last_failure = f"Scenario({', '.join(map(repr, self.scenario.actions))})"
+            note(self.coverage.last_failure)
+            raise
 
     @initialize(encrypted=st.sampled_from((True, False)), leader=st.sampled_from(CONTROL_PLANES[::-1]))
     def create(self, encrypted: bool, leader: str) -> None:

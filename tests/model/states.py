@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from tests.model import known_bugs
 from tests.model.actions import Action, Create, Play
-from tests.model.invariants import ViolationError
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 
@@ -44,11 +42,7 @@ WITHOUT_RECORD: dict[str, tuple[Action, ...]] = {
 
 
 def try_pair(state: str, operation: str) -> None:
-    """Raises ViolationError if the operation breaks an invariant in this state, unless that is a known bug."""
+    """Raises ViolationError if the operation breaks an invariant in this state."""
     scenario = Scenario(*(UNFINISHED | WITHOUT_RECORD)[state])
-    try:
-        scenario.attempt(OPERATIONS[operation])
-        scenario.recovery()
-    except ViolationError as violation:
-        if not known_bugs.explain(scenario, violation):
-            raise
+    scenario.attempt(OPERATIONS[operation])
+    scenario.recovery()

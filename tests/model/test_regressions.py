@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import Action, Age, Destroy, Wipe
-from tests.model.invariants import ViolationError
-from tests.model.known_bugs import KNOWN_BUGS
+from tests.model.actions import Action, Age, Create, Destroy, Play, Unlist, Wipe
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
+from tests.model.simulation import PASSED, REFUSED
 from tests.model.states import UNFINISHED, WITHOUT_RECORD, stopped
 
 
@@ -16,6 +15,7 @@ def _in_turn(*names: str) -> tuple[Action, ...]:
     return tuple(action for name in names for action in OPERATIONS[name])
 
 
+ONE_BALANCER = (Play("remove_node", nodes="lb2"), Unlist("lb2"))
 SEQUENCES: dict[str, tuple[Action, ...]] = {
     "join-with-restored-settings": _in_turn("change-flags", "restore", "replace-wiped-control-plane"),
     "marker-after-rollback": (*_in_turn("break-flags"), Destroy("cp3")),
@@ -47,11 +47,40 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "restore-with-expired-certificates": (Age(400), *_in_turn("recover-snapshot")),
     "site-on-a-wiped-control-plane": (Destroy("cp2"),),
     "leak-continues-without-the-ca": (*UNFINISHED["leak"], *_in_turn("rotate-etcd-ca")),
+    "restore-etcd-with-expired-certificates": (Age(400), *_in_turn("restore")),
+    "certificates-expire-during-restore": (*UNFINISHED["restore"], Age(400)),
+    "ca-expires-during-restore": (*UNFINISHED["restore"], Age(3700)),
+    "quorum-lost-with-expired-ca": (Age(3700), *_in_turn("recover")),
+    "cluster-lost-with-expired-ca": (Age(3700), *_in_turn("restore-cluster")),
+    "ca-expires-after-recovery": (*_in_turn("recover"), Age(3700)),
+    "expired-ca-is-published": (Age(3700), *_in_turn("restore-cluster"), Wipe("w1")),
+    "only-the-workers-await-the-upgrade": (Create(leader="cp1"), *_in_turn("canary")),
+    "site-with-wiped-balancer-and-control-plane": (Wipe("lb1"), Wipe("cp3"), Play("site")),
+    "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),
+    "only-balancer-dies-during-leak": (*ONE_BALANCER, *UNFINISHED["leak"], Destroy("lb1")),
 }
 
 
 @pytest.mark.parametrize("name", SEQUENCES)
-def test_sequence_keeps_the_invariants(name: str, request: pytest.FixtureRequest) -> None:
-    if name in KNOWN_BUGS:
-        request.applymarker(pytest.mark.xfail(reason=KNOWN_BUGS[name].reason, raises=ViolationError, strict=True))
+def test_sequence_keeps_the_invariants(name: str) -> None:
     Scenario(*SEQUENCES[name]).recovery()
+
+
+@pytest.mark.parametrize("operation", ["restore", "recover"])
+def test_a_restore_lifts_the_drain_of_an_interrupted_run(operation: str) -> None:
+    world = Scenario(*UNFINISHED["renewal"], *_in_turn(operation)).world
+    assert not any(machine.balancer.drained for machine in world.machines.values() if machine.balancer)
+
+
+def test_a_snapshot_that_shuts_out_admin_conf_is_restored_only_during_that_leak() -> None:
+    during = (*stopped("leak", "w1: write ca-rotation.json"), *_in_turn("backup"))
+    assert Scenario(*during, *_in_turn("restore")).outcome.status == PASSED
+    outcome = Scenario(*during, *_in_turn("leak", "restore")).outcome
+    assert outcome.status == REFUSED
+    assert "gives admin.conf no permissions" in outcome.message
+
+
+@pytest.mark.parametrize(("days", "operation"), [(400, "renew"), (3700, "extend-ca")])
+def test_new_certificates_do_not_start_a_fenced_member(days: int, operation: str) -> None:
+    machines = Scenario(*UNFINISHED["renewal"], *UNFINISHED["restore"], Age(days), *_in_turn(operation)).world.machines
+    assert not any(machine.manifests() for machine in machines.values())

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     PKI,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import names_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of, names_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import KUBELET_CERTIFICATE
@@ -38,8 +38,8 @@ _field = cache(kubeconfig_text.first_field)
 
 
 @cache
-def _merged(bundle: str, more: str) -> str:
-    return pem.joined([bundle, more])
+def _merged(bundle: str, more: str, now: float) -> str:
+    return pem.joined(block for block in pem.blocks(bundle + more) if expiry_of(block) > now)
 
 
 class ModelApi(FakeApi):
@@ -198,10 +198,11 @@ class World:
         return machine.is_running(API) and can_decrypt and self._has_valid(machine, "apiserver.crt", CLUSTER_CA.path)
 
     def _publish_client_cas(self, machine: Machine) -> None:
-        """An API server adds its CAs to this ConfigMap, and never removes one."""
+        """An API server adds its CAs to this ConfigMap, and removes only those that have expired."""
         current = self.store.objects.get(EXTENSION, {}).get("data", {})
+        now = self.now.timestamp()
         own = {"client-ca-file": CLUSTER_CA.path, "requestheader-client-ca-file": FRONT_PROXY_CA.path}
-        data = {key: _merged(current.get(key, ""), machine.files[path]) for key, path in own.items()}
+        data = {key: _merged(current.get(key, ""), machine.files[path], now) for key, path in own.items()}
         if data != current:
             self._commit(
                 store=replace(self.store, objects={**self.store.objects, **objects.named(EXTENSION, data=data)})

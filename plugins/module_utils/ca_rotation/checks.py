@@ -110,12 +110,23 @@ def is_absent(machine: RotationMachine) -> bool:
     return bool(machine.problem) or not (machine.files or machine.roles == (MONITOR,))
 
 
+def _how_to_replace_balancer(machine: RotationMachine, repair: NextStep) -> NextStep:
+    """The only load balancer cannot be left out."""
+    add = NextStep(Playbook("add_nodes", nodes=machine.name), ", ", THEN_RERUN)
+    if not machine.problem:
+        return NextStep("Set it up again: ", add)
+    fresh = Manual("start a fresh machine in its place", machine.name)
+    return NextStep(repair, OR, ". If it is lost, ", fresh, " and run ", add)
+
+
 def check_absent(facts: RotationFacts) -> Iterator[Finding]:
     absent = list(filter(is_absent, facts.machines))
     for machine in absent:
         vital_roles = [role for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) if role in machine.roles]
         repair = NextStep(Manual("Repair it", machine.name), ", ", THEN_RERUN)
-        if any(not facts.having(role) for role in vital_roles):
+        if vital_roles == [LOAD_BALANCER] and not machine.is_node and not facts.having(LOAD_BALANCER):
+            step = _how_to_replace_balancer(machine, repair)
+        elif any(not facts.having(role) for role in vital_roles):
             step = NextStep(repair, ". The cluster has no other machine with its role")
         elif machine.problem:
             step = NextStep(repair, OR, ". ", _how_to_leave_out("If it is lost, ", facts, absent))
@@ -151,9 +162,9 @@ def check_keys(facts: RotationFacts, subjects: Collection[str]) -> Iterator[Find
 def check_manifests(facts: RotationFacts) -> Iterator[Finding]:
     """The fixes need the API, so a host whose CA has expired passes."""
     for machine in facts.machines:
-        if machine.name in facts.expired:
+        if machine.name in facts.expired and not machine.is_fenced:
             continue
-        if machine.stopped and machine.marker != MARKER_ACTION:
+        if machine.is_fenced or (machine.stopped and machine.marker != MARKER_ACTION):
             found = f"an interrupted {machine.marker or 'recovery'} has stopped its static pods"
             operation = RESTARTS.get(machine.marker)
             step = operation.resume_step() if operation else NextStep(Manual("Run its playbook again"))

@@ -14,6 +14,7 @@ from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook
 from ..common.times import format_minute
 from ..common.x509 import expiry_of
+from ..etcd.quorum import quorum
 from ..operation.plan import OperationPlan
 from . import checks, dependents
 from .checks import CHECK
@@ -59,6 +60,7 @@ ACTIONS = {
     KUBELET: "restart the kubelet on {hosts}; pods keep running",
 }
 MAX_HOSTS = 8
+FILES_ONLY = "wait for nothing and start no stopped pod, because etcd needs a restore or a recovery first"
 SHUT_OUT = "Shut out the leaked admin.conf: unbind its group, delete the bootstrap tokens, and reissue it on {hosts}"
 
 
@@ -97,6 +99,13 @@ def _skipped(facts: RotationFacts, request: RotationRequest) -> list[str]:
     return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
 
 
+def _needs_recovery(facts: RotationFacts, skipped: list[str]) -> bool:
+    """Whether etcd stays down even with valid certificates, until a restore or a recovery has run."""
+    voters = [machine.name for machine in facts.machines if ETCD in machine.roles]
+    has_quorum = not voters or len(set(voters).difference(skipped)) >= quorum(len(voters))
+    return not has_quorum or any(machine.is_fenced for machine in facts.machines)
+
+
 def _starts_over(facts: RotationFacts, request: RotationRequest) -> bool:
     """Whether an extension replaces the rotation in progress, which is safe while each CA has a single key."""
     if not facts.rotation or request.mode != EXTEND:
@@ -110,6 +119,7 @@ class _Planner:
     def __init__(self, inventory: RotationFacts, request: RotationRequest) -> None:
         self.skipped = _skipped(inventory, request)
         self.outage = _mode_of(inventory, request) == EXTEND and checks.is_outage(inventory)
+        self.files_only = self.outage and _needs_recovery(inventory, self.skipped)
         facts = (inventory.without_records() if _starts_over(inventory, request) else inventory).without(self.skipped)
         self.inventory, self.facts, self.request, rotation = inventory, facts, request, facts.rotation
         self.mode = rotation.mode if rotation else _mode_of(facts, request)
@@ -123,7 +133,7 @@ class _Planner:
         self.stages = (facts.stage,) if self.amends else route(facts.stage, self.mode, request)
         self.starts = facts.stage in ("", PREPARE) and not request.rollback
         is_last = not self.stages or self.stages[-1] in (DROP, UNTRUST, EXTEND)
-        self.finishes = is_last and not (self.amends and self.skipped)
+        self.finishes = is_last and not (self.amends and self.skipped) and not self.files_only
 
     def _subjects(self) -> tuple[str, ...]:
         rotation, requested = self.facts.rotation, self.request.subjects
@@ -222,6 +232,10 @@ class _Planner:
         kubelets = self.pending(self.stages[0], KUBELET) if self.stages else []
         groups["revive"] = [name for name in kubelets if self.outage or name in self.facts.expired]
         groups["outage"] = planes if self.outage else []
+        if self.files_only and self.stages:
+            name = PASS_OF[self.stages[0]]
+            groups["files"] = [*groups.pop(f"{name}_{ETCD}"), *groups.pop(f"{name}_{CONTROL_PLANE}")]
+            groups |= {f"{name}_{part}": [] for part in (KUBELET, "api", "all")}
         position = {machine.name: number for number, machine in enumerate(self.machines)}
         return {f"{PREFIX}{name}": sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
 
@@ -250,9 +264,9 @@ class _Planner:
                 yield ACTIONS[part].format(hosts=names, pods=", ".join(pods), pace=pace)
         if stage in (SIGN, UNSIGN) and SERVICE_ACCOUNT in self.subjects and self._reissues_token_secrets():
             yield "reissue the token Secrets"
-        if CLUSTER_CA in self.subjects and (stage in (DROP, EXTEND) or self.amends):
+        if CLUSTER_CA in self.subjects and (stage in (DROP, EXTEND) or self.amends) and not self.files_only:
             yield "restart kube-proxy, CoreDNS and the pod network, which may read the CA only once"
-        yield "prove it on every host"
+        yield FILES_ONLY if self.files_only else "prove it on every host"
 
     def _is_stacked(self) -> bool:
         return any({CONTROL_PLANE, ETCD} <= set(machine.roles) for machine in self.facts.machines)
@@ -263,7 +277,7 @@ class _Planner:
     def summary(self) -> list[str]:
         facts = self.inventory
         is_rollback = self.request.rollback or self.facts.stage in ROLLBACK_STAGES
-        if self.amends and not self.finishes:
+        if self._extends and not self.finishes:
             resume = facts.command(rotate_rollback=True) if is_rollback else facts.command()
             return [f"The CAs are extended. The rotation is still unfinished. Continue it: {resume}"]
         if not self.finishes:

@@ -20,10 +20,11 @@ from ..errors import ApiError, CommandError, KubeadmError, RefusedError
 from ..host.host import Host
 from ..host.kubernetes import read_marker
 from ..host.manifest_flags import flag
+from ..host.stopped_pods import is_fenced
 from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load
 from ..kubeadm.kubelet_lease import lease_problem
-from ..kubeadm.static_pods import API, StaticPodIo
+from ..kubeadm.static_pods import API, ETCD, StaticPodIo
 from . import cluster, leak, pods, probes, usage
 from .files import CertificateFiles, Contents
 from .record import (
@@ -94,6 +95,7 @@ class RotationHost:
             "custom_flags": self._custom_flags(),
             "marker": (read_marker(self.host) or {}).get("action", ""),
             "stopped": bool(self.pods.saved_manifests()),
+            "is_fenced": is_fenced(self.host),
             "pod_tokens": usage.pod_tokens(self.host),
             "leak_group": self.files.leak_group(),
             "has_audit_log": bool(audit_log),
@@ -131,6 +133,18 @@ class RotationHost:
         has_joined = None if api_down else partial(lease_problem, self.host)
         PartRunner(self.host, self.files, self.pods, self.timeout, has_joined).run(record, part, texts)
         self.files.write_record(record.completed(part, time.time()))
+        return True
+
+    def replace_files(self, stage: str, part: str, changes: Contents) -> bool:
+        """For a server that cannot become healthy yet. The part stays due, and stopped pods stay stopped."""
+        self.files.write_record(self.record().entering(stage, part))
+        self.files.write_all(self.files.rendered(changes))
+        # They read their CAs only at the start. The kubelet or systemd starts them again.
+        if part == CONTROL_PLANE:
+            for name in self.pods.manifests():
+                self.pods.stop_processes(name, by_force=name != ETCD)
+        else:
+            self.host.run(["systemctl", "try-restart", "--no-block", "etcd.service"])
         return True
 
     def finish(self) -> bool:

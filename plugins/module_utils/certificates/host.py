@@ -22,6 +22,8 @@ from ..common.next_steps import NextStep, Playbook
 from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file
+from ..host.host import Host
+from ..host.stopped_pods import is_fenced
 from ..kube.kubeconfig import load
 from ..kubeadm.host import KubeadmHost
 from ..kubeadm.kubelet import KubeletService
@@ -91,6 +93,7 @@ class RenewalHost:
             backups=tuple(self.backups()),
             has_chain=self._host.exists(CA_CHAIN),
             is_rotating=self._host.exists(ROTATION_RECORD),
+            is_fenced=bool(pods and pods.stopped) and is_fenced(Host()),
         )
 
     def _certificate(self, location: CertificateLocation) -> InstalledCertificate | None:

@@ -28,6 +28,8 @@ API_SERVER_CERTIFICATE = "apiserver"
 # served.
 FILES, PODS, KUBELET, PROOF = "files", "pods", "kubelet", "proof"
 STAGES = (FILES, PODS, KUBELET, PROOF)
+# Replaces PODS where etcd cannot spare a member. etcd reloads its certificates, so it can keep running.
+CLIENTS = "clients"
 # Recorded in the host's marker file while its static pods are restarted.
 MARKER_ACTION = "renew"
 # kubeadm's default.
@@ -78,6 +80,11 @@ class RenewalFacts:
     backups: tuple[str, ...] = ()  # directories of replaced files left by an interrupted run
     has_chain: bool = False  # the API server sends the CA's chain after its certificate
     is_rotating: bool = False  # rotate_ca has not finished
+    is_fenced: bool = False  # another operation has stopped the pods, whatever the marker says
+
+    @property
+    def must_stay_stopped(self) -> bool:
+        return self.is_fenced or bool(self.stopped_pods and self.marker != MARKER_ACTION)
 
 
 @dataclass(frozen=True)
@@ -107,6 +114,11 @@ class HostRenewalPlan:
     backups: tuple[str, ...] = ()
     expired: tuple[str, ...] = ()  # names of all expired certificates
     refusals: tuple[str, ...] = ()
+    is_fenced: bool = False  # another operation has stopped the pods, so only the files are renewed
+    is_fresh: bool = False  # it is wiped, or has not finished its join
+
+    def restarts_in(self, stages: Sequence[str]) -> tuple[str, ...]:
+        return tuple(name for name in self.restarts if PODS in stages or (CLIENTS in stages and name != ETCD))
 
     def steps(self, stages: Sequence[str] = STAGES) -> list[str]:
         steps: list[str] = []
@@ -115,9 +127,9 @@ class HostRenewalPlan:
             steps += [f"copy {due.location.name} from an etcd machine ({due.reason})" for due in self.copied]
         if self.kubelet and (KUBELET in stages or (FILES in stages and self.kubelet == RENEW)):
             steps.append(KUBELET_STEPS[self.kubelet])
-        if PODS in stages:
+        if {PODS, CLIENTS} & set(stages):
             steps += ["finish an interrupted restart"] if self.interrupted else []
-            steps += [f"restart {name}{self._restart_reason(name)}" for name in self.restarts]
+            steps += [f"restart {name}{self._restart_reason(name)}" for name in self.restarts_in(stages)]
         if PROOF in stages:
             steps += [f"delete {path}, which an interrupted run left behind" for path in self.backups]
         return steps
@@ -133,6 +145,8 @@ class HostRenewalPlan:
             "restarts": list(self.restarts),
             "interrupted": self.interrupted,
             "kubelet": self.kubelet,
+            "fenced": self.is_fenced,
+            "fresh": self.is_fresh,
             "kept": list(self.backups),
             "expired": list(self.expired),
             "refusals": list(self.refusals),
@@ -209,16 +223,19 @@ def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Seque
         # While its etcd member restarts, an API server hangs for half a minute and holds up the kubelet too.
         restarts.add(API)
     kubelet = _kubelet_action(facts, request, CONTROL_PLANE in roles)
+    is_fenced = facts.must_stay_stopped
     return HostRenewalPlan(
         renew=renew,
         copied=copied,
-        restarts=tuple(name for name in COMPONENTS if name in restarts),
+        restarts=tuple(name for name in COMPONENTS if name in restarts and not is_fenced),
         stale=stale,
-        interrupted=facts.marker == MARKER_ACTION,
+        interrupted=facts.marker == MARKER_ACTION and not is_fenced,
         kubelet=kubelet,
         backups=facts.backups,
         expired=tuple(one.location.name for one in facts.certificates if one.expires <= request.now),
         refusals=tuple(dict.fromkeys(_refusals(facts, request, renew, kubelet))),
+        is_fenced=is_fenced,
+        is_fresh=not facts.certificates or (facts.marker == JOIN and CONTROL_PLANE in roles),
     )
 
 
@@ -249,9 +266,11 @@ def _kubelet_action(facts: RenewalFacts, request: RenewalRequest, control_plane:
 def _refusals(
     facts: RenewalFacts, request: RenewalRequest, renew: Sequence[DueCertificate], kubelet: str
 ) -> Iterator[str]:
-    if facts.stopped_pods and facts.marker != MARKER_ACTION:
+    # The operation that has stopped the pods cannot start them with expired certificates.
+    if facts.must_stay_stopped and all(one.expires > request.now for one in facts.certificates):
+        operation = "recovery" if facts.marker in ("", MARKER_ACTION) else facts.marker
         yield (
-            f"{', '.join(facts.stopped_pods)} were stopped by an interrupted {facts.marker or 'recovery'}: run the "
+            f"{', '.join(facts.stopped_pods)} were stopped by an interrupted {operation}: run the "
             "playbook for that operation again to finish it"
         )
     signers = {one.location.signer for one in renew} | ({"ca"} if kubelet == RENEW else set())

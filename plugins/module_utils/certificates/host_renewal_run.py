@@ -18,6 +18,7 @@ from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
     API_SERVER_CERTIFICATE,
+    CLIENTS,
     FILES,
     JOIN,
     KUBELET,
@@ -109,8 +110,8 @@ class RenewalRunner:
         # With an expired kubelet.conf the kubelet exits immediately, so no static pod would start.
         if plan.kubelet == RENEW and {FILES, KUBELET} & set(stages):
             self._new_kubelet_conf()
-        if PODS in stages:
-            self._restart_pods(plan)
+        if {PODS, CLIENTS} & set(stages):
+            self._restart_pods(plan, plan.restarts_in(stages))
         if KUBELET in stages and plan.kubelet:
             self._renew_kubelet(plan.kubelet)
         if PROOF in stages:
@@ -122,9 +123,9 @@ class RenewalRunner:
         else:
             self._enable_kubelet_rotation()
 
-    def _restart_pods(self, plan: HostRenewalPlan) -> None:
-        if plan.restarts or plan.interrupted:
-            self.io.restart(plan.restarts)
+    def _restart_pods(self, plan: HostRenewalPlan, names: Sequence[str]) -> None:
+        if names or plan.interrupted:
+            self.io.restart(names)
         else:
             # Nothing needs a restart, but a kubelet with a new certificate may only now be starting its pods.
             self.io.wait_until_healthy()

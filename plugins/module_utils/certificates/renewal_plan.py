@@ -5,7 +5,8 @@
 
 While all certificates are valid, control planes are renewed and restarted one at a time, so that a problem affects only
 one host. The safety checks between hosts need valid certificates, so after an expiry all files are renewed first. That
-stops nothing, and the API servers and etcd reload most of the files without a restart.
+stops nothing, and the API servers and etcd reload most of the files without a restart. If etcd
+cannot regain its quorum with them, the run does no more, so that a restore or a recovery can follow.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from typing import Any
 
 from ..common.next_steps import OR, Manual, NextStep, Playbook, read_step
 from ..etcd.quorum import quorum
-from .host_renewal_plan import JOIN
+from .host_renewal_plan import CLIENTS, FILES, JOIN, PODS, PROOF
 from .inventory import CONTROL_PLANE, ETCD, WORKER
 
 NOTHING, ROLLING, EXPIRED = "nothing", "rolling", "expired"
@@ -25,6 +26,11 @@ UNUSED = ("super-admin.conf",)
 # An API server is unusable once any of these has expired, even if it is running.
 API_CERTIFICATES = ("apiserver", "apiserver-etcd-client", "etcd-server", "etcd-peer")
 KUBELET_CERTIFICATES = ("kubelet.conf", "kubelet-client", "kubelet-serving")
+FILES_ONLY = (
+    "Too few etcd members can start, or a restore has stopped them, so this run renews only the files. Bring etcd "
+    "back, then run it again for the restarts and the workers."
+)
+ETCD_STAYS = "etcd cannot spare a member, so it is not restarted. It reloads its certificates."
 
 
 @dataclass(frozen=True)
@@ -55,6 +61,11 @@ class HostRenewal:
         return tuple(name for name in self.plan["expired"] if name not in (*UNUSED, *KUBELET_CERTIFICATES))
 
     @property
+    def can_start(self) -> bool:
+        """Whether its components can run once they have valid certificates."""
+        return self.plan is not None and not self.needs("fenced", "fresh")
+
+    @property
     def api_usable(self) -> bool:
         return self.api_ready and not set(self.expired) & set(API_CERTIFICATES)
 
@@ -68,11 +79,12 @@ class RenewalPlan:
     groups: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the hosts of each play, in their order
     etcd_source: str = ""  # external etcd host that signs the control planes' client certificates
     checked_first: tuple[str, ...] = ()  # hosts whose safety check also runs before the first change
+    restarts_etcd: bool = True  # false if that would cost the quorum that the new files have just brought back
 
     @property
     def stages(self) -> list[str]:
         """The stages for a control plane. In EXPIRED mode, its files were already renewed in an earlier play."""
-        return ["pods", "proof"] if self.mode == EXPIRED else ["files", "pods", "proof"]
+        return [PODS if self.restarts_etcd else CLIENTS, PROOF] if self.mode == EXPIRED else [FILES, PODS, PROOF]
 
     @property
     def gate_seconds(self) -> int:
@@ -112,7 +124,9 @@ def host_roles(control_planes: Sequence[str], etcd: Sequence[str], workers: Sequ
     }
 
 
-def plan_renewal(hosts: Sequence[HostRenewal], leader: str = "", api_error: str = "") -> RenewalPlan:
+def plan_renewal(
+    hosts: Sequence[HostRenewal], leader: str = "", api_error: str = "", *, allow_downtime: bool = False
+) -> RenewalPlan:
     """Plan the renewal. The etcd `leader` goes last. `api_error` says why the controller cannot reach the API.
 
     A control plane that is still drained goes first, because no other may stop until it is back in service.
@@ -126,14 +140,20 @@ def plan_renewal(hosts: Sequence[HostRenewal], leader: str = "", api_error: str 
     refusals = [refusal for host in ordered for refusal in _host_refusals(host)]
     if has_steps:
         refusals += _other_causes(ordered, api_down, expired, api_error)
-    groups = _groups(ordered, mode == EXPIRED) if has_steps else {}
+    voters = [host for host in hosts if ETCD in host.roles]
+    spare = sum(host.can_start for host in voters) - quorum(len(voters))
+    files_only = api_down and expired and (spare < 0 or any(host.needs("fenced") for host in hosts))
+    restarts_etcd = not api_down or spare > 0 or (allow_downtime and all(host.can_start for host in voters))
+    groups = _groups(ordered, mode == EXPIRED, files_only=files_only) if has_steps else {}
     affected = tuple(dict.fromkeys(name for names in groups.values() for name in names))
     if affected:
         groups |= {"kube_renew": affected} | ({"kube_renew_dead": affected} if api_down else {})
     checked = [host for host in hosts if host.plan is not None]
     source = next((host.name for host in checked if ETCD in host.roles and CONTROL_PLANE not in host.roles), "")
-    report = tuple(_report(ordered, mode, api_down))
-    return RenewalPlan(mode, api_down, report, tuple(refusals), groups, source, _checked_first(ordered, mode))
+    report = _report(ordered, mode, api_down)
+    report += [FILES_ONLY] if files_only else [ETCD_STAYS] if expired and not restarts_etcd and not source else []
+    checked_first = _checked_first(ordered, mode)
+    return RenewalPlan(mode, api_down, tuple(report), tuple(refusals), groups, source, checked_first, restarts_etcd)
 
 
 def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
@@ -165,7 +185,8 @@ def _other_causes(hosts: Sequence[HostRenewal], api_down: bool, expired: bool, a
         )
     voters = [host for host in hosts if ETCD in host.roles]
     reachable = [host for host in voters if host.plan is not None]
-    if api_down and len(reachable) < quorum(len(voters)):
+    # Expired files are renewed even without a majority, because a recovery needs them.
+    if api_down and len(reachable) < (1 if expired else quorum(len(voters))):
         found.append(
             NextStep(
                 f"only {len(reachable)} of {len(voters)} etcd hosts can be reached, and {quorum(len(voters))} are "
@@ -179,7 +200,7 @@ def _other_causes(hosts: Sequence[HostRenewal], api_down: bool, expired: bool, a
     return found
 
 
-def _groups(hosts: Sequence[HostRenewal], files_first: bool) -> dict[str, tuple[str, ...]]:
+def _groups(hosts: Sequence[HostRenewal], files_first: bool, *, files_only: bool) -> dict[str, tuple[str, ...]]:
     def with_role(role: str, *parts: str) -> tuple[str, ...]:
         return tuple(host.name for host in hosts if role in host.roles and host.needs(*parts))
 
@@ -193,14 +214,18 @@ def _groups(hosts: Sequence[HostRenewal], files_first: bool) -> dict[str, tuple[
         if ETCD in host.roles and CONTROL_PLANE not in host.roles and host.needs("renew", "restarts", "kept")
     )
     workers = tuple(host.name for host in hosts if host.plan and host.plan["kubelet"] == JOIN)
-    return {
+    files = {
         "kube_renew_etcd_files": machines if files_first else (),
         "kube_renew_files": with_role(CONTROL_PLANE, "renew", "carried", "kubelet") if files_first else (),
+    }
+    restarts = {
         "kube_renew_etcd": machines,
         "kube_renew_control_plane": control_planes,
         "kube_renew_kubelet": with_role(CONTROL_PLANE, "kubelet"),
         "kube_renew_worker": workers,
     }
+    idle = {host.name for host in hosts if files_only or (host.expired and not host.can_start)}
+    return files | {group: tuple(name for name in names if name not in idle) for group, names in restarts.items()}
 
 
 def _report(hosts: Sequence[HostRenewal], mode: str, api_down: bool) -> list[str]:

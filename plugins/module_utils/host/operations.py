@@ -74,6 +74,8 @@ class Operation:
     refuses: tuple[str, ...] = ()
     # These playbooks are refused only if they act on the host that has the record.
     permits_elsewhere: tuple[str, ...] = ()
+    # Whether add_nodes may set up a load balancer. The operation cannot finish without one.
+    permits_balancers: bool = False
     # A ConfigMap in kube-system that the run lock checks, in addition to the hosts' records.
     config_map: str = ""
     # Further files of the operation, which reset removes.
@@ -140,6 +142,7 @@ CA_ROTATION = Operation(
         " to roll it back",
     ),
     permits=("reboot", "shutdown"),
+    permits_balancers=True,
     config_map="quorum-kubeadm-ca-rotation",
     stale_if=f"no control plane has {paths.CA_ROTATION}",
 )
@@ -227,6 +230,7 @@ OPERATIONS = (
         ("rotate_ca",),
         options={"rotate_mode": "leak"},
         refuses=JOINS,
+        permits_balancers=True,
         stale_if="the keys have been replaced since the leak",
     ),
     Operation(

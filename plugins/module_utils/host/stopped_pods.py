@@ -16,7 +16,7 @@ from ..common.unchecked import mapping
 from .atomic_write import write_file
 from .etcd_start import DATA_DIR
 from .host import Host
-from .operations import OPERATIONS, RESTARTS, RESTORE
+from .operations import OPERATIONS, RESTARTS, RESTORE, read_unfinished
 
 CHECK, API = "stopped-pods", "kube-apiserver"
 # Only the pods of a RESTART start automatically. A HOLD fences an etcd member that must not run again, a move may have
@@ -90,6 +90,12 @@ def read_stopped_pods(host: Host, unfinished: Mapping[str, str]) -> StoppedPods:
     owners = {RESTART: [*restarts, "encryption"], HOLD: [RESTORE.name]}.get(cause, [cause])
     operation = next((name for name in owners if name in unfinished), "")
     return StoppedPods(cause, tuple(sorted(saved - _components(host, paths.STATIC_PODS))), operation)
+
+
+def is_fenced(host: Host) -> bool:
+    """Whether the host has stopped pods that only their own operation may start."""
+    pods = read_stopped_pods(host, read_unfinished(host))
+    return bool(pods.components) and pods.cause != RESTART
 
 
 def record_hold(host: Host, *, temporary: bool) -> None:

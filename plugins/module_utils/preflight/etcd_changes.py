@@ -32,6 +32,8 @@ def check_etcd_changes(
     joining: Mapping[str, str],
     replaced: str = "",
     started: Collection[str] = (),
+    *,
+    wiped: Collection[str] = (),
 ) -> Iterator[Finding]:
     """Simulate the changes. Learners and unstarted members are ignored: the run removes or completes them first.
 
@@ -39,6 +41,7 @@ def check_etcd_changes(
     joining: addresses by name.
     replaced: a member that is removed before all other steps.
     started: stopped members that the run starts first.
+    wiped: joining control planes that have no data, and so cannot continue as the member that they were.
     """
     voters = (one for one in status.members if one.started and not one.learner and one.name != replaced)
     state = Cluster(tuple(replace(one, healthy=one.healthy or one.name in (*started, *joining)) for one in voters))
@@ -51,6 +54,9 @@ def check_etcd_changes(
             yield _refusal(member.name, "leave", plan.reasons, state)
             return
         state = plan.after
+    for name in (name for name in wiped if _at(state, joining[name])):
+        step = NextStep("Replace it: ", Playbook("replace_node", nodes=name))
+        yield fatal(name, CHECK, "it cannot join etcd: it has lost its data, but etcd still has its member", step)
     yield from _check_joins(state, joining)
 
 

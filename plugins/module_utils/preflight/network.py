@@ -13,8 +13,9 @@ from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap,
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.urls import host_port
+from ..load_balancer.endpoint_change import SWITCHING
 from ..load_balancer.vip import interface_for, vrid
-from ..site.facts import NodeInfo, endpoint_of
+from ..site.facts import NodeInfo, endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB
 from ..site.node_address import has_moved, joined_addresses, lost_addresses
 from .context import Check, PreflightContext
@@ -245,7 +246,10 @@ def _same_family(source: str, vip: Address | None) -> bool:
 
 def api_address(context: PreflightContext) -> Iterator[Finding]:
     """Only change_endpoint moves the kubelets to another address."""
-    inputs = context.inputs
+    inputs, change = context.inputs, endpoint_change(context.nodes.values())
+    # change_endpoint can resume only after a lost cluster is restored, and the workers may use either endpoint.
+    recorded = {(end.vip, end.port) for end in (change.previous, change.target)} if change else set()
+    is_recorded = (str(inputs.vip), inputs.api_port) in recorded and change is not None and change.stage == SWITCHING
     for host, node in () if inputs.rules.changes_endpoint else context.kubernetes_hosts():
         server = node.kubernetes.kubelet_server
         if not context.is_joined(host.name) or not server or inputs.vip is None:
@@ -255,16 +259,15 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
         if CONTROL_PLANE in host.groups:
             allowed |= {(name, inputs.bind_port) for name in (host.node_ip, *LOOPBACKS, "localhost")}
             allowed |= {(name, inputs.bind_port) for name in joined_addresses(node)[:1]}
-        if is_address(address) and (address, port) not in allowed:
+        if is_address(address) and (address, port) not in allowed and not (is_recorded and (address, port) in recorded):
             others = [(name, number) for name, number in sorted(allowed) if is_address(name) and name not in LOOPBACKS]
             configured = " or ".join(host_port(name, number) for name, number in others)
             found = f"its kubelet uses the API server at {host_port(address, port)}, but the inventory has {configured}"
-            change = Playbook("change_endpoint")
             step = NextStep(
                 "Revert kube_vip, kube_api_port and kube_node_ip",
                 OR,
                 ". Or move the cluster to the new endpoint: ",
-                change,
+                Playbook("change_endpoint"),
             )
             yield fatal(host.name, "address-changed", found, step)
 

@@ -11,10 +11,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..certificates.unfinished_rotation import EXTEND
 from ..common.next_steps import THEN_RERUN, NextStep, Playbook, Rerun, fix_first
 from ..common.version import known_version
 from ..errors import RefusedError
 from ..host.operations import CA_ROTATION
+from .credentials import READMIT
 from .data_dir_plan import initial_cluster
 from .keys import HostKeys, KeyPlan, plan_keys
 from .restore_facts import RestoreHost, find_progress, is_readable, usable_progress
@@ -48,6 +50,9 @@ class BackupFiles:
     kube_version: str = ""  # empty if the backup does not record it
     is_rotated: bool = False  # the archive has former CAs
     is_rotating: bool = False  # it was taken during a CA rotation
+    admin_group: str = ""  # see temporary_admin_group
+    # The archive's expired CAs, reissued with their keys, by path.
+    extended_cas: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -109,6 +114,15 @@ def _version_warnings(backup: BackupFiles, request: ClusterRestoreRequest) -> li
     ]
 
 
+def _credential_warnings(backup: BackupFiles) -> list[str]:
+    extended = NextStep(
+        f"The archive's CAs have expired ({', '.join(backup.extended_cas)}), so they are reissued with the same keys. "
+        "Afterwards, give them to the workers: ",
+        EXTEND,
+    )
+    return [*([extended] if backup.extended_cas else []), *([READMIT] if backup.admin_group else [])]
+
+
 def _require_confirmation(
     hosts: Sequence[RestoreHost], request: ClusterRestoreRequest, warnings: Sequence[str]
 ) -> None:
@@ -162,8 +176,8 @@ def plan_cluster_restore(
                 problems, NextStep("Fix these problems, ", THEN_RERUN, ". See docs/disaster-recovery.md")
             ),
         )
-    version_warnings = _version_warnings(backup, request)
-    _require_confirmation(hosts, request, version_warnings)
+    backup_warnings = [*_version_warnings(backup, request), *_credential_warnings(backup)]
+    _require_confirmation(hosts, request, backup_warnings)
     _require_wiped(machines, progress.activated)
     foreign = "The snapshot contains a different CA than the PKI archive. Check that both belong to the same cluster."
     rotated = backup.is_rotated or backup.is_rotating
@@ -177,7 +191,7 @@ def plan_cluster_restore(
         retired_keys=tuple(one.name for one in keys.additions.get(ARCHIVE, ())),
         warnings=(
             *([RESUMED] if resumes else []),
-            *version_warnings,
+            *backup_warnings,
             *keys.report,
             *([] if backup.is_same_ca else [foreign]),
             *rotation_warnings,

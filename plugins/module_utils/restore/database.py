@@ -63,6 +63,13 @@ class EtcdDatabase:
                     counts[key_of_value(pair.data(VALUE_FIELD))] += 1
         return {key: count for key, count in sorted(counts.items()) if key}
 
+    def value(self, key: bytes) -> bytes:
+        """The key's current value. Empty if it has none."""
+        for _revision, value in self._bucket(b"key"):
+            if key in value and (pair := protobuf.parse(value)) and pair.data(KEY_FIELD) == key:
+                return pair.data(VALUE_FIELD)
+        return b""
+
     def _bucket(self, name: bytes) -> Iterator[tuple[bytes, bytes]]:
         """The entries of a top-level bucket, from the last to the first."""
         meta = newest_meta(self.read(0, HEAD))

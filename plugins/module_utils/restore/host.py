@@ -15,10 +15,22 @@ from contextlib import contextmanager
 from dataclasses import asdict
 from typing import Any
 
-from ..certificates.inventory import FORMER_CAS, ROTATION_RECORD
+from ..certificates.inventory import (
+    API_ETCD_CLIENT,
+    CA,
+    CONTROL_PLANE,
+    ETCD,
+    FORMER_CAS,
+    ROTATION_RECORD,
+    certificate_locations,
+)
+from ..common import pem
+from ..common.paths import LEAK_RECORD
+from ..common.x509 import expiry_of
 from ..errors import KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.service import accepts_connections
+from ..host.file_cache import json_object
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.manifest_flags import flag
@@ -34,6 +46,7 @@ from ..snapshot.cluster_ca import cluster_ca_fingerprints, fingerprint, fingerpr
 from ..snapshot.directory import SnapshotStore
 from ..snapshot.etcdutl import SnapshotTools
 from ..snapshot.run import SnapshotIo
+from .credentials import temporary_admin_group
 from .data_dir import DataDir
 from .data_dir_run import RestoreIo, examine
 from .database import EtcdDatabase
@@ -90,6 +103,21 @@ def cluster_facts(host: Host | None = None) -> dict[str, Any]:
     }
 
 
+def expired_certificates(host: Host, now: float) -> list[str]:
+    """The names of those that etcd or the API server cannot work without."""
+    locations = certificate_locations((CONTROL_PLANE, ETCD))
+    needed = [location for location in locations if location.kind == CA or location.port or location == API_ETCD_CLIENT]
+    texts = {location.name: host.read_text(location.path) or "" for location in needed if location.path}
+    return [name for name, text in texts.items() if _has_expired(text, now)]
+
+
+def _has_expired(text: str, now: float) -> bool:
+    try:
+        return any(expiry_of(block) <= now for block in pem.certificates(text)[:1])
+    except (KubeadmError, ValueError):
+        return False
+
+
 @contextmanager
 def open_database(path: str) -> Iterator[EtcdDatabase]:
     """Takes no lock, so etcd may be running on the file."""
@@ -132,9 +160,12 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
     if result["snapshot"]:
         with open_database(params["snapshot"]) as database:
             result["snapshot"]["encryption_keys"] = database.encryption_keys()
+            result["snapshot"]["admin_group"] = temporary_admin_group(database)
     return {
         **result,
         **cluster_facts(),
+        "expired": expired_certificates(Host(), time.time()),
+        "leak_group": json_object(Host().read_text(LEAK_RECORD) or "").get("group", ""),
         "answering": _answering(params["others"]),
         "pods": pods.facts(),
         "restart_interrupted": read_stopped_pods(Host(), read_unfinished(Host())).cause == RESTART,

@@ -15,6 +15,7 @@ from typing import Any, Protocol
 
 from ..common import pem
 from ..common.next_steps import OR, OWN_NAME, Manual, NextStep, Playbook, Shell
+from ..common.x509 import same_ca
 from ..encryption.config import parse
 from ..errors import InputError, RefusedError
 from ..kube.kubeconfig import load_yaml
@@ -157,13 +158,19 @@ def check_files(
         )
 
 
+def _is_same(name: str, current: str, archived: str) -> bool:
+    """An interrupted run may have written a CA that it had extended."""
+    return current == archived or (name in dict(KEY_PAIRS) and same_ca(current, archived))
+
+
 def check_archive(files: Mapping[str, str], host: PkiHost, where: str, *, etcd_ca: bool = True) -> None:
     """Raises before anything is written when the archive is not usable, or the host belongs to another cluster."""
     check_files(files, host.is_key_pair, where, etcd_ca=etcd_ca)
     different = [
         name
         for name in files
-        if host.exists(f"{KUBERNETES_DIR}/{name}") and host.read(f"{KUBERNETES_DIR}/{name}") != files[name]
+        if host.exists(f"{KUBERNETES_DIR}/{name}")
+        and not _is_same(name, host.read(f"{KUBERNETES_DIR}/{name}"), files[name])
     ]
     if different:
         raise RefusedError(

@@ -166,7 +166,11 @@ def choose_survivor(
     usable = [host for host in hosts if host.usable and host.name in voters]
     if not usable:
         return None, NextStep(
-            "no host has etcd data that can be used. Recover from a snapshot: ", Rerun(snapshot="PATH")
+            "no host has etcd data that can be used. Recover from a snapshot: ",
+            Rerun(snapshot="PATH"),
+            OR,
+            ". If all control planes are lost: ",
+            Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
         )
     if len({host.etcd.get("cluster_id") for host in usable}) > 1 and not activated:
         found = ", ".join(f"{host.name} {host.etcd.get('cluster_id')}" for host in usable)

@@ -45,7 +45,9 @@ class RestoreHost(EtcdHost):
 
     @property
     def can_run_api(self) -> bool:
-        return self.control_plane and self.reachable and API in self.components
+        """An interrupted join may have left an API server without the stacked member that it needs."""
+        has_etcd = self.can_run_etcd or not self.etcd_host
+        return self.control_plane and self.reachable and API in self.components and has_etcd
 
     @property
     def active_record(self) -> Mapping[str, Any]:

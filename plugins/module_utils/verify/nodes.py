@@ -60,12 +60,18 @@ def _check_node(name: str, node: Node | None, expected: str) -> list[Row]:
         return [Row("nodes", name, "fail", "not in the cluster", step, SHORT_PATIENCE_SECONDS)]
     rows = []
     if not node.ready:
-        step = NextStep(f"Check the kubelet on {name}: ", Shell("journalctl -u kubelet", name))
+        check = NextStep(f"Check the kubelet on {name}: ", Shell("journalctl -u kubelet", name))
+        step = NextStep(check, OR, ". If it cannot be repaired: ", Playbook("replace_node", nodes=name))
         rows.append(Row("nodes", name, "fail", f"not Ready: {node.reason}", step, PATIENCE_SECONDS))
     if node.version != expected:
         found = f"runs {node.version or 'an unknown version'}, expected {expected}"
         step = NextStep(
-            "Run ", Playbook("upgrade"), OR, ", or ", SetVariable("kube_version"), " to the running version"
+            "Run ",
+            Playbook("upgrade", kube_version=expected.removeprefix("v")),
+            OR,
+            ", or ",
+            SetVariable("kube_version"),
+            " to the running version",
         )
         rows.append(Row("nodes", name, "fail", found, step))
     if node.excluded:

@@ -18,8 +18,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.request impo
     check_request,
     parse_requests,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import load_manifest
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 FOLDER = Path(__file__).resolve().parents[3] / "playbooks" / "addons"
 
@@ -86,6 +87,14 @@ def images_to_pull(value: Any) -> list[str]:
 def kernel_modules(value: Any) -> list[str]:
     """The kernel modules that every node needs for these add-ons."""
     return sorted({name for release, _request in chosen(value) for name in release.kernel_modules})
+
+
+def addon_kernel_modules(addons: Any) -> list[str]:
+    """Empty if kube_addons is invalid, which preflight reports once instead of for each host."""
+    try:
+        return kernel_modules(plain(addons))
+    except KubeadmError:
+        return []
 
 
 def images_to_bundle(value: Any) -> dict[str, str]:

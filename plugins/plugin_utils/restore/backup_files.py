@@ -7,14 +7,18 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping
+from datetime import UTC, datetime
 from pathlib import Path
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import has_memory_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import BackupFiles
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.credentials import temporary_admin_group
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import open_database, snapshot_cas
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint, fingerprints
@@ -53,6 +57,20 @@ def _kube_version(snapshot: str, *, external_etcd: bool) -> str:
         return ""
 
 
+def extended_cas(pki: Mapping[str, str], now: datetime) -> dict[str, str]:
+    """The archive's expired CAs, reissued. rotate_ca cannot do that first, because it needs a control plane."""
+    # ansible-test imports plugins where the cryptography package is not installed.
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue  # noqa: PLC0415 - see above
+
+    files = pki_archive.without_rotation(pki)
+    return {
+        name: issue.self_signed(issue.KeyPair(certificate, files[key]), now).cert
+        for name, key in pki_archive.KEY_PAIRS
+        for certificate in pem.certificates(files.get(name, ""))[:1]
+        if expiry_of(certificate) <= now.timestamp()
+    }
+
+
 def read_backup(
     snapshot: str, pki: Mapping[str, str], *, custom_encryption: bool, external_etcd: bool = False
 ) -> BackupFiles:
@@ -77,5 +95,7 @@ def read_backup(
             is_same_ca=not cas or not own.isdisjoint(cas),
             is_rotated=bool(former),
             is_rotating=pki_archive.ROTATION_KEYS in pki,
+            admin_group=temporary_admin_group(database),
+            extended_cas=extended_cas(pki, datetime.now(UTC)),
             kube_version=_kube_version(snapshot, external_etcd=external_etcd),
         )

@@ -20,7 +20,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     fix_first,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.credentials import admin_problems, expiry_problems
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import KeyPlan, plan_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.play_groups import InventoryHosts, group_members
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import RecoverPlan
@@ -30,7 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import RESTORE_ETCD, RESTORE_HOST
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import control_plane_keys
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import control_plane_keys, data_result
 
 NAMES: dict[str, Any] = {"type": "list", "elements": "str"}
 SHARED_OPTIONS: dict[str, Any] = {
@@ -81,6 +83,25 @@ def with_keys(
         confirmed=plan.confirmed and not keys.refusals,
     )
     return extended, keys
+
+
+def with_credentials(
+    plan: Plan,
+    snapshot: Mapping[str, Any],
+    starting: Sequence[str],
+    options: Mapping[str, Any],
+    hostvars: Mapping[str, Any],
+) -> Plan:
+    """The plan, refused if these hosts could not start or would be denied. An expiry may explain the other refusals."""
+    results = {name: data_result(options, hostvars[name]) for name in starting}
+    is_rotating = any(CA_ROTATION.name in result.get("unfinished", ()) for result in results.values())
+    refusals = [
+        *expiry_problems(
+            {name: result.get("expired", ()) for name, result in results.items()}, is_rotating=is_rotating
+        ),
+        *admin_problems(snapshot.get("admin_group", ""), [result.get("leak_group", "") for result in results.values()]),
+    ]
+    return replace(plan, refusals=(*refusals, *plan.refusals), confirmed=plan.confirmed and not refusals)
 
 
 def format_plan(plan: RecoverPlan | RestorePlan, command: Playbook, *, effects: bool) -> str:

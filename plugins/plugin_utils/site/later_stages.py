@@ -182,7 +182,10 @@ def etcd_members(hosts: Sequence[str], context: StageContext) -> Iterator[Findin
     actions, join = (plan["hosts"], JOIN_CONTROL_PLANE) if plan["topology"] == STACKED else (plan["etcd"], JOIN)
     joining = {name: addresses[name] for name, action in actions.items() if action == join}
     started = [host for host in hosts if plan["etcd"].get(host) == KEEP and is_stopped(context.node(host).get("units"))]
-    yield from check_etcd_changes(status, leaving, joining, context.replaced, started)
+    # Otherwise, two wiped control planes would each refuse the replacement of the other.
+    is_checked = plan["topology"] == STACKED and not context.replaced
+    wiped = [name for name in joining if is_checked and name not in plan["resumes"]]
+    yield from check_etcd_changes(status, leaving, joining, context.replaced, started, wiped=wiped)
 
 
 def backup_destinations(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:

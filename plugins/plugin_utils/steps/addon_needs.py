@@ -17,8 +17,8 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.quorum.kubeadm.plugins.filter.addons import addon_kernel_modules
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import addon_kernel_modules
 
 SPEC: dict[str, Any] = {}
 

@@ -58,6 +58,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
     format_plan,
     inventory_hosts,
     new_token,
+    with_credentials,
     with_keys,
 )
 
@@ -102,7 +103,11 @@ class Step(InPlacePlanAction):
         plan = plan_recovery(hosts, request, now, stopped, new_token(options, now), is_recorded=is_recorded)
         reachable = [name for name, result in results.items() if "etcd" in result]
         snapshot = next((host.snapshot for host in hosts if host.name == plan.survivor and not plan.finishes), {})
-        plan, keys = with_keys(plan, snapshot, play_groups.serving(plan, inventory, reachable), options, hostvars)
+        serving = play_groups.serving(plan, inventory, reachable)
+        if plan.survivor or plan.refusals:
+            starting = [plan.survivor, *serving] if plan.survivor else reachable
+            plan = with_credentials(plan, snapshot, starting, options, hostvars)
+        plan, keys = with_keys(plan, snapshot, serving, options, hostvars)
         result = {
             **plan.as_dict(),
             "dead_control_planes": [name for name in inventory.control_planes if name in plan.others],

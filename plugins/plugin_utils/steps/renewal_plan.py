@@ -5,7 +5,7 @@
 
 Reads the results that the hosts have registered under the names in the `*_register` options. Prints every step on every
 host. Fails and lists all reasons if a CA cannot sign new certificates, or if the API is down and either no certificate
-has expired or a majority of the etcd hosts is unreachable.
+has expired or no etcd host is reachable.
 
 Options:
     hosts: Name of each host and its roles, as `certificate_renewal#module:roles`. If empty, they follow from the lists
@@ -134,7 +134,8 @@ class Step(OperationStep):
             host_renewal(name, roles, hostvars[name], snapshot.drained_on(name), **registers)
             for name, roles in hosts.items()
         ]
-        plan = plan_renewal(renewals, snapshot.etcd_leader, snapshot.api.problem)
+        allow_downtime = bool(self.option("allow_downtime", task_vars))
+        plan = plan_renewal(renewals, snapshot.etcd_leader, snapshot.api.problem, allow_downtime=allow_downtime)
         nodes = [machine.node for machine in snapshot.machines if machine.node]
         result = self.present(operation_plan(plan, effects=not self._task.check_mode), task_vars)
         return result | {

@@ -31,7 +31,7 @@ Results:
         restored the snapshot yet; `sha256` of the snapshot. `ca_pem`, the certificate of the cluster's CA;
         `retired_keys`, names of the retired encryption keys that the snapshot needs; `warnings`. `resumes`, whether an
         earlier run has already started the first control plane on this snapshot. `ends_rotation`, whether the records
-        of a CA rotation are deleted.
+        of a CA rotation are deleted. `extended_cas`, the certificates that replace the archive's expired CAs, by path.
 """
 
 from __future__ import annotations
@@ -97,7 +97,8 @@ def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         options["snapshot"], pki, custom_encryption=options["custom_encryption"], external_etcd=external_etcd
     )
     planned = plan_cluster_restore(hosts, backup, request, now, token)
-    return {**asdict(planned), "sha256": backup.sha256, "ca_pem": without_rotation(pki)[CLUSTER_CA]}
+    ca_pem = {**without_rotation(pki), **backup.extended_cas}[CLUSTER_CA]
+    return {**asdict(planned), "sha256": backup.sha256, "ca_pem": ca_pem, "extended_cas": backup.extended_cas}
 
 
 class Step(StepAction):

@@ -59,6 +59,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
     format_plan,
     inventory_hosts,
     new_token,
+    with_credentials,
     with_keys,
 )
 
@@ -96,6 +97,7 @@ class Step(InPlacePlanAction):
         hosts = restore_hosts(options, hostvars)
         plan = plan_restore(hosts, request, now, new_token(options, now))
         snapshot = next((host.snapshot for host in hosts if host.name == plan.source), {})
+        plan = with_credentials(plan, snapshot, [*plan.start, *plan.serve], options, hostvars)
         plan, keys = with_keys(plan, snapshot, plan.serve, options, hostvars)
         result = {
             **plan.as_dict(),

@@ -23,7 +23,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import RESTART, StoppedPods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, require_permitted
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PLAYBOOK_OPTIONS, PREFLIGHT_FACTS
@@ -32,6 +32,15 @@ SPEC: dict[str, Any] = {
     "targets": {"type": "list", "elements": "str", "default": []},
     "leaving": {"type": "list", "elements": "str", "default": []},
 }
+
+
+def _adds_only_balancers(facts: Mapping[str, Mapping[str, Any]], groups: Mapping[str, Any]) -> bool:
+    """Whether the play has load balancers, and no machine that would join. facts: empty for an unreachable host."""
+    others = {name for group in (PLANES, WORKERS, ETCD) for name in groups.get(group, ())}
+    has_joined = (
+        facts[name].get("kubelet_conf") and not facts[name].get("marker") for name in others if facts.get(name)
+    )
+    return not facts.keys().isdisjoint(groups.get(BALANCERS, ())) and all(has_joined)
 
 
 class Step(PlanAction):
@@ -50,7 +59,9 @@ class Step(PlanAction):
         lost = [
             name for name in options["leaving"] if name not in balancers and not facts.get(name, {}).get("kubelet_conf")
         ]
-        require_permitted(playbook, unfinished, options["targets"], next(iter(lost), ""))
+        is_repair = playbook == "add_nodes" and _adds_only_balancers(facts, task_vars.get("groups", {}))
+        refusing = [entry for entry in unfinished if not (is_repair and entry.operation.permits_balancers)]
+        require_permitted(playbook, refusing, options["targets"], next(iter(lost), ""))
         return {
             "unfinished": [entry.operation.name for entry in unfinished],
             "interrupted_restarts": [name for name in facts if StoppedPods.of(facts[name]).cause == RESTART],

@@ -108,7 +108,8 @@ def _begin(run: Run, query: Callable[[Machine], Result]) -> Result:
             if pods["held"] == [API]:
                 service.start_pods(machine, [API])
     service.undo_drain(run, run.layout.control_planes)
-    run.inspect(run.layout.control_planes, balancers=False)
+    run.read_hosts(run.layout.control_planes)
+    run.check_unfinished()
     nodes = [name for name, node in run.world.store.nodes.items() if node.is_control_plane]
     result = _stage(run, query, "begin", nodes=nodes)
     run.schedule(result["members"])

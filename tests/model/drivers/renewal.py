@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem, 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import KUBELET_CERTIFICATE, read_marker
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import is_fenced
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import remove_marker, write_marker
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
     COMPONENTS,
@@ -69,6 +70,7 @@ def _facts(machine: Machine, roles: list[str]) -> renewal.RenewalFacts:
             KUBELET_CONF in machine.files, expires=_expiry(kubelet) if kubelet else None
         ),
         is_rotating=CA_ROTATION in machine.files,
+        is_fenced=is_fenced(machine),
     )
 
 
@@ -115,20 +117,20 @@ def _renew_files(run: Run, machine: Machine) -> None:
     machine.put(files, "renew the certificates")
 
 
-def _restart(run: Run, machine: Machine, *, api_down: bool, renews_files: bool) -> None:
+def _restart(run: Run, machine: Machine, stages: list[str], *, api_down: bool) -> None:
     name, plan = machine.name, _plan_host(run, machine)
     is_drained = bool(plan.restarts) and not api_down
     if is_drained:
         service.leave(run, name, ["api_server"])
     if ETCD in plan.restarts and not api_down:
         service.prepare_etcd_restart(run, name)
-    if renews_files:
+    if renewal.FILES in stages:
         _renew_files(run, machine)
     if plan.restarts or plan.interrupted:
         current = machine.manifests()
         write_marker(machine, renewal.MARKER_ACTION, 0)
         StaticPodRunner(machine, 0).run(
-            plan_static_pods(current, {**machine.saved_manifests(), **current}, plan.restarts)
+            plan_static_pods(current, {**machine.saved_manifests(), **current}, plan.restarts_in(stages))
         )
         remove_marker(machine)
     service.give_back(run, name, ["api_server", "kubelet"] if is_drained else ["api_server"])
@@ -141,7 +143,7 @@ def renew_certificates(run: Run) -> None:
     for machine in run.play("kube_renew_files"):
         _renew_files(run, machine)
     for machine in run.play("kube_renew_control_plane"):
-        _restart(run, machine, api_down=plan["api_down"], renews_files="files" in plan["stages"])
+        _restart(run, machine, plan["stages"], api_down=plan["api_down"])
     for machine in (*run.play("kube_renew_kubelet"), *run.play("kube_renew_worker")):
         if not world.ready_apis:
             raise fail("no API server responds")

@@ -8,6 +8,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import CertificateFiles
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun, join_steps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
@@ -23,11 +25,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_pla
     ClusterRestoreRequest,
     plan_cluster_restore,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import cluster_facts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import cluster_facts, expired_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import EncryptionFile, HostKeys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import dated_token
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.wal import WalSummary
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.backup_files import extended_cas
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
 from tests.model import modules
 from tests.model.drivers import reconcile, service, site
@@ -74,6 +77,11 @@ def _host_keys(machine: Machine) -> HostKeys:
     return HostKeys(key_file(path) if path else EncryptionFile(""), retired)
 
 
+def _admin_group(store: Store) -> str:
+    groups = [subject["name"] for subject in store.objects[leak.BINDING]["subjects"]]
+    return "" if leak.ADMINS in groups else str(groups[0])
+
+
 def _snapshot_facts(path: str, backup: Backup) -> dict[str, Any]:
     return {
         "path": path,
@@ -84,6 +92,7 @@ def _snapshot_facts(path: str, backup: Backup) -> dict[str, Any]:
         "taken": 0,
         "version": backup.etcd_version,
         "authorities": pem.fingerprints(backup.pki[pki_archive.CLUSTER_CA]),
+        "admin_group": _admin_group(backup.store),
         "encryption_keys": _needed_keys(backup.store),
     }
 
@@ -100,6 +109,8 @@ def _examine(run: Run) -> dict[str, Any]:
     for machine in machines:
         result = {
             **cluster_facts(machine),
+            "expired": expired_certificates(machine, run.world.now.timestamp()),
+            "leak_group": CertificateFiles(machine, ()).leak_group(),
             "etcd": data_dir_plan.facts(_data_status(machine)),
             "snapshot": _snapshot_facts(path, run.world.backups[path]) if path and machine is owner else {},
             "pods": read_status(machine).facts(),
@@ -212,6 +223,7 @@ def restore_etcd(run: Run) -> None:
     serving = run.play("kube_restore_serve")
     for machine in serving:
         service.start_pods(machine)
+    service.undo_drain(run, [machine.name for machine in serving])
     reconcile.match_hosts(run, run.hosts("kube_restore_kubelet"))
     if serving:
         _report(run, plan)
@@ -232,6 +244,7 @@ def recover_quorum(run: Run) -> None:
     serving = run.play("kube_recover_serve")
     for machine in serving:
         service.start_pods(machine)
+    service.undo_drain(run, [machine.name for machine in serving])
     reconcile.match_hosts(run, run.hosts("kube_recover_kubelet"))
     if serving:
         _report(run, plan)
@@ -276,6 +289,7 @@ def restore_cluster(run: Run) -> None:
     run.take_lock()
     plan = _plan_cluster(run, backup, first)
     archive = pki_archive.with_retired_keys(pki_archive.without_rotation(backup.pki), plan.retired_keys, "the archive")
+    archive |= extended_cas(backup.pki, run.world.now)
     if plan.resumes:
         reconcile.match_hosts(run, run.layout.nodes)
     restores = "" if plan.resumes else first
@@ -287,6 +301,7 @@ def restore_cluster(run: Run) -> None:
         reconcile.record(run, machine)
         machine.write(SNAPSHOT_COPY, "snapshot")
         pki_archive.check_archive(archive, machine, "the archive")
-        machine.put({f"{ETC}{name}": text for name, text in archive.items()}, "restore the PKI")
+        missing = {name: archive[name] for name in pki_archive.missing_files(archive, machine)}
+        machine.put({f"{ETC}{name}": text for name, text in missing.items()}, "restore the PKI")
     site.apply(run, lambda machine: _recover_member(machine, plan.token, backup), _before_joins)
     verify(run)

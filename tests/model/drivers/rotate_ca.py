@@ -59,9 +59,13 @@ class ModelRotationHost(RotationHost):
         options = {"step": step, "roles": self.roles, "stage": "", **more}
         return issued_for(options, keyring, self.files.read())
 
-    def enter(self, keyring: Plan, stage: str, part: str) -> None:
-        # With api_down, the step does not wait for the kubelet's Lease. The proof checks the kubelet instead.
-        self.apply(stage, part, self.issued(keyring, "apply", stage=stage, part=part)["changes"], api_down=True)
+    def enter(self, keyring: Plan, stage: str, part: str, *, wait: bool = True) -> None:
+        changes = self.issued(keyring, "apply", stage=stage, part=part)["changes"]
+        if wait:
+            # With api_down, the step does not wait for the kubelet's Lease. The proof checks the kubelet instead.
+            self.apply(stage, part, changes, api_down=True)
+        else:
+            self.replace_files(stage, part, changes)
 
 
 def _play(run: Run, group: str) -> list[ModelRotationHost]:
@@ -192,6 +196,8 @@ def rotate_ca(run: Run) -> None:
     _prepare(run, plan, keyring)
     for host in _play(run, "revive"):
         host.enter(keyring, next(iter(plan["stages"].values())), slots.KUBELET)
+    for host in _play(run, "files"):
+        host.enter(keyring, next(iter(plan["stages"].values())), CONTROL_PLANE, wait=False)
     for name in ("trust", "sign", "drop"):
         _pass(run, plan, keyring, name)
     _readmit(run, keyring)

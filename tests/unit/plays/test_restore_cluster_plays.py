@@ -94,7 +94,9 @@ def test_stacked_etcd_is_restored_with_the_token_of_the_plan(tmp_path: Path) -> 
     assert prepared.host == "cp1"
     assert prepared.arguments["token"].startswith("quorum-")
     assert prepared.arguments["snapshot"] in [call.arguments["dest"] for call in plays.of("copy", "cp1")]
-    assert [call.arguments["etcd_ca"] for call in plays.of("pki_restore")] == [True]
+    assert [(call.arguments["etcd_ca"], call.arguments["extended_cas"]) for call in plays.of("pki_restore")] == [
+        (True, {})
+    ]
 
 
 def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -> None:

@@ -167,6 +167,7 @@ def test_member_that_becomes_unreachable_does_not_end_the_run_before_the_plan(pl
 def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsal) -> None:
     """The snapshot is from before a CA rotation and a migration to Cilium, which had reached only w1."""
     plays.answers["etcd_restore"]["*"] |= {"ca": "b", "other_cas": ["a"], "rotated": True}
+    plays.answers["lb_backend"] |= {"lb1": {"unreachable": True}, "lb2": {"servers": {"cp3": {"admin": "drain"}}}}
     node = {"is_started": True, "cni": "flannel", "networks": {"versions": {"flannel": ""}}}
     plays.answers["reconcile_step"] = {
         "*": {"node": node, "steps": [], "notes": ["a note"]},
@@ -181,6 +182,7 @@ def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsa
     assert [host for state, host in calls if state == "reconciled"] == ["cp1"]
     assert calls["finished", "w1"]["network"] == "flannel"
     assert "a note" in plays.output
+    assert [call.arguments["server"] for call in plays.of("lb_backend") if "server" in call.arguments] == ["cp3"]
     assert CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"])
 
 
@@ -205,8 +207,10 @@ def test_quorum_recovery_is_recorded_on_the_survivor_and_ends_like_a_restore(pla
     plays.answers["etcd_info"] = {
         "*": [{"failed": True, "msg": "no leader"}, {"etcd": {"voters": 1, "healthy_voters": 1}}]
     }
+    plays.answers["lb_backend"]["lb2"] = {"servers": {"cp1": {"admin": "drain"}}}
     options = f"snapshot={SNAPSHOT} confirm=give-up-cp2,cp3-and-all-after-revision-9"
     assert plays.play("recover_quorum", "-e", options) == 0, plays.output[-3000:]
+    assert [call.host for call in plays.of("lb_backend") if call.arguments["state"] == "ready"] == ["lb2"]
     states = [call.arguments["state"] for call in plays.of("reconcile_step", "cp1")]
     assert states == ["recorded", "queried", "reconciled", "finished"]
     assert [call.arguments["state"] for call in plays.of("reconcile_step", "cp2")] == ["finished"]

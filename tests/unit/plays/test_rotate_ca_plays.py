@@ -45,6 +45,7 @@ def test_a_leak_is_shut_out_before_the_dead_machine_is_refused(tmp_path: Path) -
     assert steps(plays) == ["admit cp2", "admit cp3", "shut_out cp2"], plays.output
     assert plays.order()[-2:] == ["kubeconfig cp2", "ca_rotation_host cp2"]
     assert "remove cp1 from the inventory" in " ".join(plays.output.split())
+    assert "nothing was changed, except that the leaked admin.conf is shut out" in plays.output
 
 
 @pytest.mark.slow
@@ -54,6 +55,16 @@ def test_an_expired_ca_is_extended_without_the_dead_machine(tmp_path: Path) -> N
     plays.play("rotate_ca", "-e", "rotate_mode=extend")
     assert steps(plays, "cluster", "publish") == ["cluster cp2", "publish cp2"], plays.output
     assert len(steps(plays, "forget")) == len(plays.world.hosts) - 1
+
+
+@pytest.mark.slow
+def test_an_expired_ca_is_extended_without_quorum(tmp_path: Path) -> None:
+    plays = without_cp1(tmp_path, -1)
+    plays.answers["ca_rotation_info"]["cp3"] = DEAD
+    plays.play("rotate_ca", "-e", "rotate_mode=extend")
+    applied = [call.arguments for call in plays.of("ca_rotation_host", "cp2") if call.arguments["step"] == "apply"]
+    assert [(call["part"], call.get("wait")) for call in applied] == [("kubelet", None), ("control_plane", False)]
+    assert steps(plays, "cluster", "prove", "publish", "forget") == [], plays.output
 
 
 @pytest.mark.slow

@@ -40,6 +40,14 @@ def test_a_conflicting_playbook_changes_nothing(tmp_path: Path, command: str, op
 
 
 @SLOW
+@pytest.mark.parametrize(("name", "is_permitted"), [("lb2", True), ("w2", False)])
+def test_only_a_load_balancer_is_added_during_a_ca_rotation(tmp_path: Path, name: str, is_permitted: bool) -> None:
+    plays = with_record(serving(tmp_path), "cp1", "ca-rotation")
+    assert (plays.play("add_nodes", "-e", f"nodes={name}") == 0) == is_permitted, plays.output
+    assert ("playbook" not in plays.of("run_lock")[0].arguments) == is_permitted
+
+
+@SLOW
 def test_site_runs_during_a_move_and_its_verify_names_the_command(tmp_path: Path) -> None:
     plays = with_record(serving(tmp_path), "w1", "move")
     assert plays.play("site") == 0, plays.output

@@ -86,12 +86,18 @@ def test_dead_api_with_valid_certificates_is_refused() -> None:
     assert "no certificate has expired" in plan.refusals[0]
 
 
-@pytest.mark.parametrize(("gone", "refused"), [(1, False), (2, True)])
-def test_dead_cluster_needs_a_majority_of_its_hosts(gone: int, refused: bool) -> None:
+@pytest.mark.parametrize(("gone", "stage"), [(0, "pods"), (1, "clients"), (2, ""), (3, "")])
+def test_dead_cluster_restarts_only_what_its_quorum_allows(gone: int, stage: str) -> None:
     hosts = [host(name, -1) for name in PLANES[gone:]] + [away(name) for name in PLANES[:gone]]
     plan = plan_renewal(hosts, api_error=DEAD)
-    assert bool(plan.refusals) == refused
-    assert plan.can_start != refused
+    assert bool(plan.refusals) == (gone == len(PLANES))
+    assert plan.groups.get("kube_renew_files", ()) == PLANES[gone:]
+    assert (plan.stages[0] if plan.groups.get("kube_renew_control_plane") else "") == stage
+
+
+@pytest.mark.parametrize(("allow_downtime", "stage"), [(False, "clients"), (True, "pods")])
+def test_the_only_member_restarts_only_with_consent(allow_downtime: bool, stage: str) -> None:
+    assert plan_renewal([host("cp1", -1)], api_error=DEAD, allow_downtime=allow_downtime).stages == [stage, "proof"]
 
 
 def test_refusal_of_one_host_stops_all() -> None:
