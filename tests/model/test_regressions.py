@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import Action, Age, Create, Destroy, Play, Unlist, Wipe
+from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, Unlist, Wipe
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
@@ -54,6 +54,12 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "cluster-lost-with-expired-ca": (Age(3700), *_in_turn("restore-cluster")),
     "ca-expires-after-recovery": (*_in_turn("recover"), Age(3700)),
     "expired-ca-is-published": (Age(3700), *_in_turn("restore-cluster"), Wipe("w1")),
+    "unfinished-extension-expires": (Age(3700), *stopped("extend-ca", "cp3: write ca-rotation.json"), Age(3700)),
+    "worker-is-wiped-during-endpoint-switch": (*UNFINISHED["endpoint-switch"], Wipe("w1"), Play("change_endpoint")),
+    "recovery-during-restore-cluster": (
+        *stopped("restore-cluster", "cp1: write the components' files"),
+        Play("recover_quorum", confirm=PREVIEWED),
+    ),
     "only-the-workers-await-the-upgrade": (Create(leader="cp1"), *_in_turn("canary")),
     "site-with-wiped-balancer-and-control-plane": (Wipe("lb1"), Wipe("cp3"), Play("site")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

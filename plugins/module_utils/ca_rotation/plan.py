@@ -38,6 +38,7 @@ from .record import (
     TRUST,
     UNSIGN,
     UNTRUST,
+    Rotation,
 )
 from .slots import ADMIN_CONF, KUBELET, PARTS, restarted_pods, slots_of
 
@@ -106,8 +107,18 @@ def _needs_recovery(facts: RotationFacts, skipped: list[str]) -> bool:
     return not has_quorum or any(machine.is_fenced for machine in facts.machines)
 
 
+def _has_expired(extension: Rotation, now: float) -> bool:
+    return any(expiry_of(certificates[NEW]) <= now for certificates in extension.certificates.values())
+
+
 def _starts_over(facts: RotationFacts, request: RotationRequest) -> bool:
     """Whether an extension replaces the rotation in progress, which is safe while each CA has a single key."""
+    if (
+        facts.rotation
+        and facts.rotation.mode == _mode_of(facts, request) == EXTEND
+        and _has_expired(facts.rotation, facts.now)
+    ):
+        return True
     if not facts.rotation or request.mode != EXTEND:
         return False
     if facts.rotation.mode != EXTEND:

@@ -33,6 +33,7 @@ class EtcdHost:
     revision: int = 0  # the latest revision in its etcd data; 0 if unknown
     is_held: bool = False  # the manifest of its etcd pod is moved aside
     was_restarted: bool = False  # this run has started the pods that an interrupted restart had stopped
+    lacks_manifest: bool = False  # it is a control plane without a manifest for etcd
     obstacle: str = ""  # why a recovery would fail on this host after the old cluster has been stopped
 
     @property

@@ -254,6 +254,14 @@ def _choose_token(hosts: Sequence[EtcdHost], chosen: EtcdHost, new_token: str, n
 
 def _obstacles(chosen: EtcdHost) -> list[str]:
     """Data that an interrupted run has restored needs neither more space nor etcdutl."""
+    if chosen.lacks_manifest:
+        return [
+            NextStep(
+                f"{chosen.name} has no manifest for etcd, so its member cannot start. If restore_cluster was "
+                "interrupted, this prints its command: ",
+                Playbook("reconcile"),
+            )
+        ]
     return [f"{chosen.name} {chosen.obstacle}"] if chosen.obstacle and chosen.phase not in (PREPARED, ACTIVATED) else []
 
 

@@ -33,13 +33,14 @@ class SoftwareDelivery:
 def run_groups(
     plan: Mapping[str, Any], layout: Mapping[str, Any], new: Collection[str] | None, software: SoftwareDelivery
 ) -> dict[str, list[str]]:
-    """The groups of each host. new: prepare only these machines. With None, all."""
+    """The groups of each host. new: prepare only these machines, and any that join. With None, all."""
     actions = {name: action for name, action in plan["hosts"].items() if action != UNREACHABLE}
     planes, machines = set(layout["control_planes"]), set(layout["etcd_machines"])
     nodes = planes | set(layout["workers"])
     prepare = set(actions) - set(plan["prepared"])
     if new is not None:
-        prepare &= set(new)
+        # Another host of the run may turn out to be wiped, and cannot join without its software.
+        prepare &= {*new, *(name for name in actions if actions[name] in JOINING)}
     fetch = prepare & (nodes | machines) if software.fetched else set()
     members = {
         **{action: {name for name in actions if actions[name] == action} for action in JOINING},

@@ -135,7 +135,7 @@ def _kubelet(name: str, kubelet: Version, wanted: Version, api_server: Version |
     behind = skew.kubelet_with_api(kubelet, wanted)
     if kubelet > wanted:
         found = f"its kubelet runs {kubelet}, which is newer than {wanted}, and Kubernetes cannot be downgraded"
-        yield fatal(name, "skew", found, NextStep(SetVariable("kube_version", kubelet), " or newer, ", AGAIN))
+        yield fatal(name, "skew", found, NextStep(SetVariable("kube_version", str(kubelet)), " or newer, ", AGAIN))
     elif not newer.allowed:
         step = NextStep(
             Manual(f"Reinstall kubelet {api_server}"), ", run ", Shell("systemctl restart kubelet"), ", ", AGAIN

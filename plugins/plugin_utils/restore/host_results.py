@@ -43,7 +43,7 @@ def etcd_host(
     if "etcd" not in data:
         return EtcdHost(name, error=problem_of(data)[1])
     etcd = etcd_result(options, variables)
-    members = etcd.get("members") or []
+    members, known = etcd.get("members") or [], (data.get("pods") or {}).get("known")
     return EtcdHost(
         name=name,
         reachable=True,
@@ -57,6 +57,7 @@ def etcd_host(
         clock=float(data.get("clock") or 0),
         revision=int(data.get("revision") or 0),
         obstacle=_obstacle(data),
+        lacks_manifest=known is not None and "etcd" not in known and name in options["control_planes"],
         is_held="etcd" in held_pods(options, variables),
         was_restarted=bool(variables.get(RECOVERED_PODS, {}).get("steps")) and not held_pods(options, variables),
     )

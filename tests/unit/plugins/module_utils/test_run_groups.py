@@ -88,11 +88,19 @@ def test_only_new_machines_are_prepared() -> None:
     assert found["prepare"] == found["fetch"] == found["join_worker"] == {"w3"}
 
 
-@pytest.mark.parametrize(
-    ("new", "sharing"), [(None, {"cp1"}), (["w2", "w1"], {"w1"}), (["w1"], set())], ids=["all", "workers", "one"]
-)
-def test_one_host_shares_a_bundle_a_control_plane_first(new: list[str] | None, sharing: set[str]) -> None:
-    assert groups(blank(), new=new, shared=True).get("share", set()) == sharing
+def test_another_machine_that_joins_is_prepared_too() -> None:
+    world = existing()
+    world.add("w3", "worker", "10.0.0.43")
+    assert groups(world, new=["lb1"])["prepare"] == {"lb1", "w3"}
+
+
+def test_a_control_plane_shares_the_bundle() -> None:
+    assert groups(blank(), shared=True)["share"] == {"cp1"}
+
+
+@pytest.mark.parametrize(("new", "sharing"), [(["w2", "w1"], {"w1"}), (["w1"], set())], ids=["workers", "one"])
+def test_one_of_several_workers_shares_the_bundle(new: list[str], sharing: set[str]) -> None:
+    assert groups(existing(), new=new, shared=True).get("share", set()) == sharing
 
 
 def test_software_that_is_there_already_is_not_fetched() -> None:
