@@ -194,12 +194,13 @@ def integration() -> list[Part]:
 def e2e() -> list[Part]:
     def part(name: str, lab: str, *tests: str, by_hand: str = "") -> Part:
         argv = pytest(*(f"tests/e2e/test_{test}.py" for test in tests))
-        needs = ("setup:artifacts", "setup:image", "setup:artifacts-before")
+        needs = ("setup:artifacts", "setup:image", *([] if name == "short" else ["setup:artifacts-before"]))
         # These tests measure outages and search every process for secrets, so nothing else may run.
         return Part("e2e", name, argv, needs=needs, alone=True, lab=lab, minutes=60, by_hand=by_hand, env=WIDE)
 
     return [
         part("pytest", TEST_LAB, "site", "power_cut", "upgrade", "replace"),
+        part("short", TEST_LAB, "site", "replace", by_hand="the installation and the replacement alone"),
         part("policies", TEST_LAB, "site", "validate_first", by_hand="operations under admission policies"),
         part("small", SMALL_LAB, "small", by_hand="three all-in-one machines"),
         part("rocky", ROCKY_LAB, "rocky", "repository_keys", by_hand="Rocky Linux, and expired repository keys"),
@@ -209,6 +210,9 @@ def e2e() -> list[Part]:
 def all_parts(*, quick: bool = False) -> list[Part]:
     """Return every part, in the order in which the runner tries to start them."""
     parts = [*setup(), *fast(), *integration(), *molecule(), *system(), *e2e(), *newest()]
+    if os.environ.get("WITHOUT_UPGRADE"):
+        swapped = {"e2e:short": "", "e2e:pytest": "the power cut and the upgrade"}
+        parts = [replace(part, by_hand=swapped.get(part.id, part.by_hand)) for part in parts]
     return [replace(part, by_hand=LONG[part.id]) if quick and part.id in LONG else part for part in parts]
 
 

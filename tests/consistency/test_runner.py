@@ -203,8 +203,16 @@ def test_nothing_overlaps_a_part_that_runs_alone() -> None:
         assert other.started + other.seconds <= alone.started or alone.started + alone.seconds <= other.started
 
 
+def test_without_the_upgrade_a_node_is_still_replaced_and_one_version_is_built(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("WITHOUT_UPGRADE", "true")
+    arguments = {word for part in select(list(lanes.CLUSTER), quick=True) for word in part.argv}
+    assert "tests/e2e/test_replace.py" in arguments
+    assert not {"tests/e2e/test_upgrade.py", lanes.KUBE_VERSION_BEFORE} & arguments
+
+
 @pytest.mark.parametrize("quick", [False, True])
-def test_the_cluster_suite_always_upgrades_and_replaces_a_node(quick: bool) -> None:
+def test_the_cluster_suite_upgrades_and_replaces_a_node(quick: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("WITHOUT_UPGRADE", raising=False)
     arguments = {word for part in select(list(lanes.CLUSTER), quick=quick) for word in part.argv}
     for name in ("tests/e2e/test_upgrade.py", "tests/e2e/test_replace.py"):
         assert name in arguments

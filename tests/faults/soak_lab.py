@@ -155,7 +155,7 @@ class LabCluster:
         # Listing the members is a linearizable read, so only those with quorum answer.
         lists = dict(self._answers(hosts, "etcd", f"{ETCDCTL} --dial-timeout=2s member list -w json"))
         names = {f"https://{self.settings.node(name).address}:2380": name for name in self.site.cluster.names}
-        listed = next(iter(lists.values()), {"members": []})["members"]
+        listed = next((answer["members"] for answer in lists.values()), ())
         voters = {names[member["peerURLs"][0]]: not member.get("isLearner") for member in listed}
         members = tuple(sorted((name, votes, name in lists) for name, votes in voters.items()))
         kubectl = f"kubectl --kubeconfig {ADMIN_CONF} --server https://{{address}}:6443 --request-timeout 5s"

@@ -49,7 +49,7 @@ class Observation:
 
 def host_state(name: str, files: Host, drained: Iterable[str]) -> HostState:
     """The state of a host that responds."""
-    pods = tuple(sorted((pod, str(image_version(image))) for pod, image in read_manifests(files).items()))
+    pods = tuple(sorted((pod, str(image_version(image or ""))) for pod, image in read_manifests(files).items()))
     unfinished = tuple(sorted(read_unfinished(files).items()))
     return HostState(name, True, files.exists(KUBELET_CONF), pods, unfinished, tuple(sorted(drained)))
 

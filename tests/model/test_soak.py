@@ -11,31 +11,32 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger impor
 from lab.errors import LabError
 from tests.faults.soak_backups import Discarded, lost_writes
 from tests.faults.soak_rounds import Round, RunResult
-from tests.faults.soak_tracker import Tracker, facts_of
-from tests.model.actions import Destroy, Play, PowerOff
+from tests.faults.soak_tracker import Facts, Tracker, facts_of
+from tests.model.actions import Action, Destroy, Play, PowerOff
 from tests.model.observation import observe
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import FAILED, KILLED, REFUSED, apply
+from tests.model.world import World
 
 
 @dataclass
 class SimulatedCluster:
     scenario: Scenario = field(default_factory=Scenario)
 
-    def change(self, action, world):
+    def change(self, action: Action, world: World) -> None:
         self.scenario.do(action)
 
-    def play(self, play, world, kill_after):
+    def play(self, play: Play, world: World, kill_after: int) -> RunResult:
         steps = apply(self.scenario.world, play).steps
         outcome = self.scenario.do(play.stopped_at(steps[kill_after - 1]) if 0 < kill_after <= len(steps) else play)
         return RunResult(FAILED if outcome.status == REFUSED else outcome.status, outcome.next_steps)
 
-    def observe(self, is_expected):
+    def observe(self, is_expected: object) -> Facts:
         return facts_of(observe(self.scenario.world))
 
 
-def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired():
+def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired() -> None:
     cluster = SimulatedCluster()
     current = Round(cluster, Tracker())
     current.operate(OPERATIONS["change-flags"], progress=0.15)
@@ -50,22 +51,23 @@ def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired():
     [("upgrade", "restore-cluster"), ("shutdown",), ("recover-snapshot", "replace-wiped-worker")],
     ids="-".join,
 )
-def test_the_recommended_steps_work_without_going_back(operations):
-    current = Round(SimulatedCluster(), Tracker())
+def test_the_recommended_steps_work_without_going_back(operations: tuple[str, ...]) -> None:
+    cluster = SimulatedCluster()
+    current = Round(cluster, Tracker())
     for name in operations:
         current.operate(OPERATIONS[name])
     current.recover()
-    assert current.cluster.scenario.recovery() == []
+    assert cluster.scenario.recovery() == []
 
 
-def test_a_seed_determines_the_round():
+def test_a_seed_determines_the_round() -> None:
     rounds = [Round(SimulatedCluster(), Tracker()) for _ in range(2)]
     for current in rounds:
         current.disturb(random.Random(1))
     assert rounds[0].story == rounds[1].story != []
 
 
-def test_a_cluster_that_differs_from_the_model_is_reported():
+def test_a_cluster_that_differs_from_the_model_is_reported() -> None:
     current = Round(SimulatedCluster(Scenario(PowerOff("w1"))), Tracker())
     current.play(Play("verify"))
     status, state = current.divergences
@@ -73,8 +75,8 @@ def test_a_cluster_that_differs_from_the_model_is_reported():
     assert "Node w1 is {'name': 'w1', 'is_ready': False" in state
 
 
-def test_hosts_may_finish_a_killed_task_in_any_order_but_may_not_skip_a_task():
-    shutdown, tracker = OPERATIONS["shutdown"][-1], Tracker()
+def test_hosts_may_finish_a_killed_task_in_any_order_but_may_not_skip_a_task() -> None:
+    shutdown, tracker = Play("shutdown", confirm="kubernetes"), Tracker()
     tracker.advance(shutdown, KILLED)
     for step, agrees in (("cp1: cordon", True), ("cp1: record shutdown", False)):
         facts = facts_of(observe(Scenario(shutdown.stopped_at(step)).world))
@@ -82,9 +84,9 @@ def test_hosts_may_finish_a_killed_task_in_any_order_but_may_not_skip_a_task():
         assert tracker.agrees_with(facts) == agrees
 
 
-def test_a_cluster_that_prints_no_next_step_is_a_dead_end():
+def test_a_cluster_that_prints_no_next_step_is_a_dead_end() -> None:
     class SilentCluster(SimulatedCluster):
-        def play(self, play, world, kill_after):
+        def play(self, play: Play, world: World, kill_after: int) -> RunResult:
             return RunResult(super().play(play, world, kill_after).status)
 
     current = Round(SilentCluster(), Tracker())
@@ -93,7 +95,7 @@ def test_a_cluster_that_prints_no_next_step_is_a_dead_end():
         current.recover()
 
 
-def test_only_writes_between_a_snapshot_and_its_restore_may_be_missing():
+def test_only_writes_between_a_snapshot_and_its_restore_may_be_missing() -> None:
     acks = [AcknowledgedWrite("new", seq, version, 0, 0) for seq, version in enumerate((10, 20, 30, 900, 901), 1)]
     assert lost_writes(acks, {"new": "1,4-5"}, [Discarded(10, 100)]) == (2, 0)
     assert lost_writes(acks, {"new": "4"}, [Discarded(10, 100)]) == (2, 2)
