@@ -29,7 +29,7 @@ argument_specs:
         minimum: 0
         metavar: SECONDS
       verify_sample:
-        description: Number of nodes that get a probe pod.
+        description: Number of nodes that get a probe pod. Each run of verify itself picks other nodes.
         type: int
         default: 6
         minimum: 0
@@ -40,4 +40,9 @@ argument_specs:
         default: 6
         minimum: 0
         metavar: PODS
+      verify_external_name:
+        description: A name outside the cluster that pods must be able to resolve. No connection is made to it.
+        type: str
+        format: dns_name
+        metavar: NAME
       kube_verify_image: {}

@@ -1,15 +1,16 @@
 ---
 # Checks that the cluster matches the inventory and works end to end. Prints a table, and fails if any check fails.
 # Changes: Nothing. Probe pods run briefly in a dedicated namespace.
-#   -e output=json               Report format (table)
-#   -e output_file=FILE          Also write the JSON document to this file on the controller
-#   -e verify_probe_pods=false   Start probe pods (true)
-#   -e verify_timeout=SECONDS    How long to wait for the cluster to settle (120)
-#   -e verify_sample=NODES       Number of nodes that get a probe pod (6)
-#   -e verify_pods_at_once=PODS  Number of probe pods that start or stop in parallel (6)
-#   -e kube_verify_image=IMAGE   Probe pod image, for registries that lack the Kubernetes test images (agnhost)
-#   -e verify_output=json        Old name of output (table)
-#   -e verify_output_file=FILE   Old name of output_file
+#   -e output=json                Report format (table)
+#   -e output_file=FILE           Also write the JSON document to this file on the controller
+#   -e verify_probe_pods=false    Start probe pods (true)
+#   -e verify_timeout=SECONDS     How long to wait for the cluster to settle (120)
+#   -e verify_sample=NODES        Number of nodes that get a probe pod (6)
+#   -e verify_pods_at_once=PODS   Number of probe pods that start or stop in parallel (6)
+#   -e verify_external_name=NAME  A name outside the cluster that pods must be able to resolve
+#   -e kube_verify_image=IMAGE    Probe pod image, for registries that lack the Kubernetes test images (agnhost)
+#   -e verify_output=json         Old name of output (table)
+#   -e verify_output_file=FILE    Old name of output_file
 # `make docs` generates this comment from verify.meta.yml.
 
 - name: Start
@@ -42,6 +43,7 @@
 
     - name: Verify | Read the host's facts
       quorum.kubeadm.node_info:
+        health: true
       register: __kube_verify_node
       ignore_unreachable: true
       ignore_errors: true  # noqa: ignore-errors - the report names every host that failed
@@ -88,6 +90,8 @@
           image_repository: "{{ kube_image_repository }}"
           cni: "{{ kube_cni }}"
           joined: "{{ verify_joined | default(omit) }}"
+          imported: "{{ __imported | default(omit) }}"
+          read_hosts: "{{ verify_hosts | default(omit) }}"
           scope: &scope "{{ verify_scope | default(site_hosts | default(omit)) }}"
       register: __verify
 
@@ -107,6 +111,8 @@
         probe_pods: &probe_pods "{{ lookup('quorum.kubeadm.option', 'verify_probe_pods') }}"
         # Right after a change, the figures would show the change's load instead of the cluster's usual state.
         performance: "{{ not __imported | default(false) }}"
+        diagnosis: "{{ __verify.diagnosis }}"
+        external_name: "{{ lookup('quorum.kubeadm.option', 'verify_external_name', default=omit) }}"
         joined: "{{ verify_joined | default(omit) }}"
         sample: "{{ lookup('quorum.kubeadm.option', 'verify_sample') }}"
         pods_at_once: "{{ lookup('quorum.kubeadm.option', 'verify_pods_at_once') }}"
@@ -199,6 +205,7 @@
           etcd: "{{ __verify.etcd or __kube_verify_etcd }}"
           # The latest facts of each host, from this playbook or else from the plan.
           node_register: [__kube_verify_node, __kube_preflight_node]
+          diagnosis: "{{ __verify.diagnosis }}"
           certificate_register: __kube_verify_certificates
           certificate_warn_days: "{{ kube_certificates_warn_days | default(omit) }}"
           certificate_fail_days: "{{ kube_certificates_fail_days | default(omit) }}"

@@ -83,6 +83,18 @@ options:
     description: Also measure the API's latency and the probe pods' startup time. A missed target is a warning.
     type: bool
     default: false
+  diagnosis:
+    description:
+      - Also check node conditions, leaders, system pods, admission and aggregated APIs.
+      - With V(advisory), they are read once, and never fail. With V(full), they are waited for like the other checks,
+        and the probe pods also test a Deployment and large packets, on a random sample of the nodes.
+    type: str
+    choices: [none, advisory, full]
+    default: none
+  external_name:
+    description: A name outside the cluster that a probe pod must be able to resolve. No connection is made to it.
+    type: str
+    default: ""
   image:
     description: Image of the probe pods. It must be Kubernetes' C(agnhost). It is pulled only where it is missing.
     type: str
@@ -146,7 +158,7 @@ rows:
     check:
       description: Name of the check, one of C(nodes), C(zones), C(leases), C(api), C(probe pods), C(pod network),
         C(service), C(dns), C(add-ons), C(webhooks), C(drills), C(tokens), C(kubeadm-certs), C(api latency),
-        C(pod startup).
+        C(pod startup), or one of O(diagnosis).
       type: str
     subject:
       description: The node or address that was checked, or all nodes if the check passed.
@@ -160,6 +172,13 @@ rows:
     next_step:
       description: What to do. Empty when there is nothing to do.
       type: str
+    evidence:
+      description: Log lines or events that show the problem. Absent if there are none.
+      type: list
+      elements: str
+    suspect:
+      description: Whether the row is a failure only if a check that depends on it fails. Absent if not.
+      type: bool
 nodes:
   description: The nodes in the last round of checks.
   returned: success
@@ -183,15 +202,28 @@ notes:
 import contextlib
 import secrets
 import time
+from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cluster, old_probes, performance, probe_pods
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import (
+    causes,
+    cluster,
+    old_probes,
+    performance,
+    probe_pods,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.clients import ApiClients, clean_termination
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster_health import (
+    check_cluster_health,
+    check_upstream_dns,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_workload import probe_workload
 
 
 def measure(clients: ApiClients, probe: probe_pods.ProbePods | None) -> list[Row]:
@@ -201,15 +233,36 @@ def measure(clients: ApiClients, probe: probe_pods.ProbePods | None) -> list[Row
     return rows + (performance.check_pod_startup(api, probe.spec.namespace) if probe else [])
 
 
+def diagnose(
+    clients: ApiClients,
+    expected: ExpectedCluster,
+    probe: probe_pods.ProbePods | None,
+    nodes: Sequence[Mapping[str, Any]],
+) -> list[Row]:
+    """The part of the full diagnosis that is repeated until the cluster has settled."""
+    rows = check_cluster_health(clients.client(), expected, nodes)
+    return rows + ([probe_workload(clients.client(), probe.spec)] if probe and probe.has_pods else [])
+
+
+def read_once(clients: ApiClients, expected: ExpectedCluster, depth: str) -> list[Row]:
+    """The part of the diagnosis that cannot fail, and so needs no waiting."""
+    if depth == causes.ADVISORY:
+        return causes.advisory(check_cluster_health(clients.client(), expected))
+    return check_upstream_dns(clients.client()) if depth == causes.FULL else []
+
+
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Run the checks, and always delete the probe pods."""
     clients = ApiClients(params["kubeconfig"], params["endpoints"] or [params["vip_url"]])
-    notes, probe = [], None
+    notes, probe, is_full = [], None, params["diagnosis"] == causes.FULL
     if params["probe_pods"] and check_mode:
         notes.append("probe pods: not started in check mode")
     elif params["probe_pods"]:
         namespace = f"quorum-verify-{secrets.token_hex(4)}"
-        spec = probe_pods.ProbeSpec(namespace, params["image"], params["dns_domain"], max(1, params["pods_at_once"]))
+        at_once = max(1, params["pods_at_once"])
+        spec = probe_pods.ProbeSpec(
+            namespace, params["image"], params["dns_domain"], at_once, is_full, params["external_name"]
+        )
         probe = probe_pods.ProbePods(clients.new_client, spec)
         with contextlib.suppress(ApiError, UnreachableError):
             deleted = old_probes.delete_old_namespaces(clients.client(), clients.now())
@@ -235,9 +288,12 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         joined=tuple(params["joined"]),
         report_addons=params["report_addons"],
     )
+    if is_full:
+        checks.diagnose, checks.turn = partial(diagnose, clients, expected, probe), secrets.randbelow(1 << 30)
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])
-        rows = result.rows + (measure(clients, probe) if params["performance"] and checks.nodes else [])
+        rows = result.rows + (read_once(clients, expected, params["diagnosis"]) if checks.nodes else [])
+        rows += measure(clients, probe) if params["performance"] and checks.nodes else []
     finally:
         if probe is not None:
             probe.close(clients.persistent_client())
@@ -266,6 +322,8 @@ SPEC: dict[str, Any] = {
     "report_addons": {"type": "bool", "default": True},
     "probe_pods": {"type": "bool", "default": True},
     "performance": {"type": "bool", "default": False},
+    "diagnosis": {"type": "str", "choices": causes.DEPTHS, "default": causes.NONE},
+    "external_name": {"type": "str", "default": ""},
     "image": {"type": "str", "default": "registry.k8s.io/e2e-test-images/agnhost:2.66.1"},
     "sample": {"type": "int", "default": 6},
     "joined": {"type": "list", "elements": "str", "default": []},

@@ -87,6 +87,10 @@ options:
     description: Also return the facts that an upgrade needs. See C(upgrade) in the result.
     type: bool
     default: false
+  health:
+    description: Also probe the host's daemons, and read the errors in their logs. See C(health) in the result.
+    type: bool
+    default: false
   desired:
     description: Name of the variable with a control plane's desired settings, which are returned with the running ones.
     type: str
@@ -157,6 +161,9 @@ node:
     - C(etcd) (C(etcd) as M(quorum.kubeadm.etcd_info) returns it, or C(error)), null without O(etcd).
     - C(running), what runs on a control plane and what its cluster has stored, and C(desired), see O(desired).
     - C(arp) (address, interface, answered, mac, error), C(vrrp) (source, vrid, priority, vip).
+    - C(health), null without O(health). C(disks), C(memory_available_mib), C(conntrack) (entries and limit),
+      C(kubelet_config) (eviction and swap), C(suspended) (process IDs by name), C(errors) and C(logs) by daemon,
+      C(etcd_metrics) (C(uptime), C(leader_changes), C(fsyncs)).
     - C(upgrade), null without O(upgrade). C(static_pods) by name, of etcd and Kubernetes' components (C(image), and
       C(args), the whole command line, null if the manifest cannot be read).
     - C(upgrade.kubelet). C(environment) by path of the file (flags in it), C(config) (C(/var/lib/kubelet/config.yaml)
@@ -217,6 +224,7 @@ SPEC: dict[str, Any] = {
     "etcd": {"type": "bool", "default": False},
     "receipts": {"type": "bool", "default": False},
     "upgrade": {"type": "bool", "default": False},
+    "health": {"type": "bool", "default": False},
     "desired": {"type": "str", "default": ""},
     "file_digests": {"type": "dict", "no_log": True},
     "host_paths": {"type": "list", "elements": "str", "default": []},
@@ -225,7 +233,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-# The next three functions import what they need, because every host would otherwise compile it on every call.
+# The next four functions import what they need, because every host would otherwise compile it on every call.
 
 
 def start_reading_settings(
@@ -249,6 +257,12 @@ def upgrade_facts(host: Host, pid: int, version: str | None) -> dict[str, Any]:
     from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_upgrade  # noqa: PLC0415 - see above
 
     return read_upgrade(host, pid, version)
+
+
+def health_facts(host: Host, node: dict[str, Any]) -> dict[str, Any]:
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.host_probes import read_health  # noqa: PLC0415 - see above
+
+    return read_health(host, node)
 
 
 def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
@@ -283,6 +297,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     }
     pid, version = units["kubelet.service"].main_pid, node["kubernetes"]["kubelet_version"]
     node["upgrade"] = upgrade_facts(host, pid, version) if params["upgrade"] else None
+    node["health"] = health_facts(host, node) if params.get("health") else None
     answers = background.results()
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
     node["kubernetes"]["busy"] = busy

@@ -18,8 +18,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd import operati
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.join_locks import JoinEntry
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run import MembershipRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.orphan_cleanup import OrphanWatch
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.component_health import health_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import health_error, health_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import health_error
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.etcdutl import SnapshotTools
 from tests.integration.etcd_cluster import EtcdCluster, Make, eventually
 from tests.integration.servers import LOOPBACK, free_port, program

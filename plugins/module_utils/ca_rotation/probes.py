@@ -13,8 +13,8 @@ from ..certificates.inventory import CONTROL_PLANE, ETCD, ETCD_PORT, KUBELET_POR
 from ..common.http_client import Connection, answered, client_context, connect, present, ready_url, unverified_context
 from ..common.memory_file import private_path
 from ..common.timeouts import scaled
+from ..host.component_health import health_url
 from ..kube.client import KubeApi
-from ..kubeadm.static_pod_host import health_url
 from ..kubeadm.static_pods import API
 from .record import CLUSTER_CA, ETCD_CA, FRONT_PROXY
 from .tokens import key_id, token_part

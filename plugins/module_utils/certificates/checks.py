@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from ..common.next_steps import Manual, NextStep, Playbook, Shell
+from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, names
 from ..common.times import parse_time
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
@@ -31,7 +31,12 @@ EXTEND_CA = NextStep("extend the CA first, because its certificates expire with 
 RENEWAL = {
     KUBEADM: NextStep("run ", Playbook("renew_certificates")),
     ON_ETCD: NextStep("run ", Playbook("renew_certificates"), ", which issues it on an etcd machine"),
-    KUBELET: "restart the kubelet, which renews it while it is valid. If it has expired, rejoin the node",
+    KUBELET: NextStep(
+        "restart the kubelet, which renews it while it is valid",
+        OR,
+        ". If it has expired, run ",
+        Playbook("renew_certificates"),
+    ),
     MONITORING: NextStep("run ", Playbook("monitoring")),
     NOT_RENEWED: "move it aside, run kubeadm init phase kubeconfig, and restart what uses it",
 }
@@ -139,7 +144,9 @@ def _leaf_dates(certificate: CertificateStatus, limits: ExpiryLimits) -> Iterato
         yield WARN, text, _replace_step(certificate)
     else:
         text = f"{_format_expiry(left)} on {certificate.not_after}"
-        yield FAIL if left <= fail else WARN, text, RENEWAL[certificate.renewed_by]
+        # The kubelet needs a valid client certificate in order to request a new one.
+        renewed_by = KUBEADM if left <= 0 and certificate.name == "kubelet-client" else certificate.renewed_by
+        yield FAIL if left <= fail else WARN, text, RENEWAL[renewed_by]
 
 
 def _replace_step(certificate: CertificateStatus) -> str:

@@ -16,6 +16,13 @@ from .validators import CHECK_NAME, NotAllowedError, text, truth, whole
 PERCENT = re.compile(r"(\d{1,3}(?:\.\d{1,3})?)%", re.ASCII)
 QUANTITY = re.compile(r"(\d{1,15})(Ki|Mi|Gi|Ti|k|M|G|T)?", re.ASCII)
 UNITS = {"": 1, "k": 10**3, "M": 10**6, "G": 10**9, "T": 10**12, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
+# The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
+EVICTION = {
+    "nodefs.available": "10%",
+    "nodefs.inodesFree": "5%",
+    "imagefs.available": "15%",
+    "imagefs.inodesFree": "5%",
+}
 KUBELET_DEFAULTS: dict[str, Any] = {
     "evictionHard": {"nodefs.available": "10%", "imagefs.available": "15%"},
     "imageGCHighThresholdPercent": 85,
@@ -34,6 +41,15 @@ def amount(value: Any, total: int) -> int:
     if not found:
         raise NotAllowedError("an amount like 1Gi or 10%")
     return int(found.group(1)) * UNITS[found.group(2) or ""]
+
+
+def hard_thresholds(config: Mapping[str, Any]) -> dict[str, str]:
+    """The eviction thresholds of a kubelet that runs with this configuration, by signal."""
+    given = config.get("evictionHard")
+    if not isinstance(given, Mapping):
+        return dict(EVICTION)
+    defaults = EVICTION if config.get("mergeDefaultEvictionSettings") is True else {}
+    return {**defaults, **{str(signal): str(value) for signal, value in given.items()}}
 
 
 def thresholds(value: Any) -> dict[str, str]:

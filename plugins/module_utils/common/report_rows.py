@@ -25,9 +25,18 @@ class Row:
     found: str
     next_step: str = ""
     patience: float = 0.0
+    # Log lines or events that show the problem.
+    evidence: tuple[str, ...] = ()
+    # Whether this is a failure only if a check that depends on it fails. See verify/causes.py.
+    suspect: bool = False
 
     def result(self) -> dict[str, Any]:
-        return {**{key: getattr(self, key) for key in COLUMNS}, **step_entries(self.next_step)}
+        details = {"evidence": list(self.evidence), "suspect": self.suspect}
+        return {
+            **{key: getattr(self, key) for key in COLUMNS},
+            **step_entries(self.next_step),
+            **{key: value for key, value in details.items() if value},
+        }
 
 
 def counted(number: int, noun: str) -> str:

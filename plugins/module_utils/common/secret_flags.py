@@ -13,6 +13,10 @@ _SECRET_NAME = re.compile(r"passw|secret|token|credential|header$|(?:api|access|
 _PUBLIC_NAME = re.compile(r"(?:file|path|dir|ttl|expiration)$", re.IGNORECASE)
 _LOGIN = re.compile(r"(?<=://)[^/\s]*@")
 _QUERY = re.compile(r"(://[^?\s]*\?)\S+")
+# A bootstrap token or a certificate key.
+SECRET_TEXT = re.compile(r"\b[a-z0-9]{6}\.[a-z0-9]{16}\b|\b[0-9a-f]{64}\b")
+_BEARER = re.compile(r"(?<=Bearer )\S+|\beyJ[\w-]+\.[\w.-]+")
+_ASSIGNMENT = re.compile(r"""([\w-]+)(=|":)("[^"]*"|[^\s,]+)""")
 
 
 def shown_value(name: str, value: str) -> str:
@@ -26,3 +30,15 @@ def shown_flag(word: str) -> str:
     """A flag of the form --name=value, without secrets."""
     name, equals, value = word.partition("=")
     return f"{name}{equals}{shown_value(name, value)}"
+
+
+def shown_line(line: str) -> str:
+    """A log line without tokens, logins, and the values of fields whose names suggest a secret."""
+    line = shown_value("", _BEARER.sub(HIDDEN, SECRET_TEXT.sub(HIDDEN, line)))
+    return _ASSIGNMENT.sub(_shown_assignment, line)
+
+
+def _shown_assignment(field: re.Match[str]) -> str:
+    name, separator, value = field.groups()
+    # A quoted message can contain more fields.
+    return name + separator + shown_value(name, _ASSIGNMENT.sub(_shown_assignment, value))

@@ -15,6 +15,7 @@ from .quorum import LAG_LIMIT, Cluster, Member, quorum
 
 # Fraction of the database quota. At the quota, etcd raises NOSPACE and stops accepting writes.
 QUOTA_WARNING = 0.8
+QUOTA_PREFIX = "uses "
 SITE = Playbook("site")
 FREE_SPACE = Playbook("free_etcd_space")
 # etcd raises CORRUPT under this member ID when no majority agrees on the data, so it cannot tell which member is
@@ -46,7 +47,9 @@ def all_findings(
 ) -> tuple[EtcdFinding, ...]:
     """Collect all findings. `newest` is the highest raft index reported by any member."""
     found = [finding for member in cluster.members for finding in _member_findings(member, probes[member.id], newest)]
-    if not cluster.has_quorum:
+    # A member with an alarm is unhealthy, but it still votes.
+    serving = sum(probes[member.id].serves_reads for member in cluster.voters)
+    if not cluster.has_quorum and serving < quorum(len(cluster.voters)):
         healthy, voters = cluster.healthy(), len(cluster.voters)
         text = f"quorum is lost: {healthy} of {voters} voters are healthy, {quorum(voters)} are needed"
         step = NextStep(
@@ -135,7 +138,7 @@ def _member_findings(member: Member, probe: MemberProbe, newest: int) -> list[Et
         (
             quota > 0 and size > quota * QUOTA_WARNING,
             "warning",
-            f"uses {size >> 20} MiB of {quota >> 20} MiB",
+            f"{QUOTA_PREFIX}{size >> 20} MiB of {quota >> 20} MiB",
             NextStep("Run ", FREE_SPACE, OR, ", or raise the quota"),
         ),
     )

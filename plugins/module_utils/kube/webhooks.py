@@ -73,8 +73,38 @@ class Backend:
     pod_labels: Labels
 
 
-def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
-    """The webhooks to warn about. A cluster without fail-closed webhooks costs two requests."""
+@dataclass(frozen=True)
+class Webhook:
+    """A webhook that fails closed."""
+
+    kind: str
+    configuration: str
+    index: int
+    spec: Object
+    backend: Backend | None
+    # The labels of all namespaces, by name.
+    namespaces: Mapping[str, Labels]
+
+    @property
+    def bypass(self) -> str:
+        """The command that lets requests pass while it is down."""
+        # The patch is YAML because Ansible would escape JSON's double quotes, and the command could not be pasted.
+        patch = f"[{{op: replace, path: /webhooks/{self.index}/failurePolicy, value: Ignore}}]"
+        return f"kubectl patch {self.kind} {self.configuration} --type=json -p '{patch}'"
+
+    def intercepted(self, writes: Iterable[Write]) -> list[str]:
+        """The resources among these whose requests certainly pass through it."""
+        if self.spec.get("matchConditions") or not selects(self.spec.get("objectSelector") or {}, {}):
+            return []
+        return [
+            write.resource
+            for write in writes
+            if _covers(self.spec, write) and _namespaces(self.spec, write.namespaces or ["default"], self.namespaces)
+        ]
+
+
+def read_webhooks(get: Get) -> list[Webhook]:
+    """A cluster without fail-closed webhooks costs two requests."""
     hooks = [
         (kind, configuration["metadata"]["name"], index, hook)
         for kind in KINDS
@@ -85,17 +115,23 @@ def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
     listed = _items(get, "/api/v1/namespaces") if hooks else []
     namespaces = {one["metadata"]["name"]: one["metadata"].get("labels") or {} for one in listed}
     backend_of = cache(lambda namespace, name: _read_backend(get, namespace, name))
-    rows = []
+    webhooks = []
     for kind, configuration, index, hook in hooks:
         service = hook["clientConfig"].get("service")
         backend = backend_of(service["namespace"], service["name"]) if service else None
-        risk = assess(hook, backend, namespaces)
-        if risk:
-            # The patch is YAML because Ansible would escape JSON's double quotes, and the command could not be pasted.
-            patch = f"[{{op: replace, path: /webhooks/{index}/failurePolicy, value: Ignore}}]"
-            bypass = f"kubectl patch {kind} {configuration} --type=json -p '{patch}'"
-            step = NextStep(f"{risk[1]}: ", Shell(f"kubectl edit {kind} {configuration}", CONTROLLER))
-            rows.append({"name": hook["name"], "found": risk[0], **step_entries(step, "next"), "bypass": bypass})
+        webhooks.append(Webhook(kind, configuration, index, hook, backend, namespaces))
+    return webhooks
+
+
+def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
+    """The webhooks to warn about."""
+    rows = []
+    for hook in read_webhooks(get):
+        if risk := assess(hook.spec, hook.backend, hook.namespaces):
+            step = NextStep(f"{risk[1]}: ", Shell(f"kubectl edit {hook.kind} {hook.configuration}", CONTROLLER))
+            rows.append(
+                {"name": hook.spec["name"], "found": risk[0], **step_entries(step, "next"), "bypass": hook.bypass}
+            )
     return rows
 
 

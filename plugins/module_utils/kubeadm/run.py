@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import copy
 import json
-import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -21,6 +20,7 @@ from ..common import paths
 from ..common.next_steps import OR, OWN_NAME, THEN_RERUN, NextStep, Playbook
 from ..common.paths import ETCD_MEMBER as MEMBER_DIR
 from ..common.paths import ETCD_RESTORED as RESTORE_RECORD
+from ..common.secret_flags import SECRET_TEXT
 from ..errors import CommandError, RefusedError
 from ..host.kubernetes import is_kept
 from . import api_server
@@ -58,7 +58,6 @@ INIT_TOKEN = {
     "groups": ["system:bootstrappers:kubeadm:default-node-token"],
 }
 MAX_LINE_LENGTH = 300
-SECRET_TEXT = re.compile(r"\b[a-z0-9]{6}\.[a-z0-9]{16}\b|\b[0-9a-f]{64}\b")
 
 
 class KubeadmIo(Protocol):

@@ -14,39 +14,19 @@ import tempfile
 from typing import Any
 
 from ..common.http_client import probe
-from ..common.urls import https_url
 from ..errors import CommandError
 from ..host.atomic_write import copy_file, new_file
+from ..host.component_health import LOG_PATTERN, health_url
 from ..host.host import Host
-from ..host.manifest_flags import flag
 from ..host.network_probes import API_TIMEOUT
 from .host import KubeadmHost
 from .run import find_document, format_documents, redact
-from .static_pods import API, COMPONENTS, ETCD, SAVED_MANIFESTS
+from .static_pods import API, COMPONENTS, SAVED_MANIFESTS
 from .tolerations import with_inherited
 
 MANIFESTS = "/etc/kubernetes/manifests"
 SCRATCH_DIR = "/run/quorum-kubeadm"
-LOG_PATTERN = "/var/log/pods/kube-system_{component}-*/{component}/*.log"
 LOG_LINES = 20
-# Default port and path of each component's health endpoint.
-HEALTH_ENDPOINTS = {
-    API: ("6443", "/readyz"),
-    "kube-controller-manager": ("10257", "/healthz"),
-    "kube-scheduler": ("10259", "/livez"),
-}
-
-
-def health_url(component: str, manifest: str) -> str:
-    if component == ETCD:
-        urls = flag(manifest, "listen-metrics-urls") or "http://127.0.0.1:2381"
-        # Like the kubelet's probes, ignore the NOSPACE alarm: API servers can still start and objects can be deleted.
-        return urls.split(",")[0] + "/health?exclude=NOSPACE"
-    port, path = HEALTH_ENDPOINTS[component]
-    address = flag(manifest, "bind-address")
-    if address in ("", "0.0.0.0", "::"):  # noqa: S104 - compared with, not bound to
-        address = "127.0.0.1"
-    return f"{https_url(address, int(flag(manifest, 'secure-port') or port))}{path}"
 
 
 def health_error(url: str) -> str:

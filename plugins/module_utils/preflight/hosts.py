@@ -5,13 +5,12 @@
 
 from __future__ import annotations
 
-import statistics
 from collections.abc import Iterator
 
 from ..common.findings import WARNING, Finding, fatal, warning
-from ..common.kubelet_values import amount
-from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable, Shell, Wait
+from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable, Shell, Wait
 from ..host.facts import FAMILIES
+from ..site import host_rules
 from ..site.etcd_plan import EXTERNAL
 from ..site.facts import ListeningPort, NodeInfo
 from ..site.inputs import CONTROL_PLANE, LB, HostInputs
@@ -37,7 +36,6 @@ CONTROLLER_SKEW = 60.0
 # The first version that rejects cgroup v1 by default, and the kubeadm preflight check that does so.
 CGROUP_V1_ERROR = (1, 35)
 SYSTEM_CHECK = "SystemVerification"
-GIB = 1 << 30
 MIB = 1 << 20
 
 
@@ -137,18 +135,7 @@ def disk_space(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
         for path, disk in sorted(node.disks.items()):
             if not disk.writable:
-                found = f"{path} is not writable (file system {disk.mount})"
-                yield fatal(
-                    host.name,
-                    "read-only",
-                    found,
-                    NextStep(
-                        "Find the cause with ",
-                        Shell("journalctl -k"),
-                        ", then ",
-                        Manual(f"remount {disk.mount} read-write"),
-                    ),
-                )
+                yield fatal(host.name, "read-only", *host_rules.read_only(path, disk))
             least = context.inputs.rules.min_free.get(path, 0) * MIB
             if _needs(context, host, path) and disk.free_bytes < least:
                 found = f"{path} has {disk.free_bytes // MIB} MiB free, but needs {least // MIB} MiB"
@@ -157,20 +144,12 @@ def disk_space(context: PreflightContext) -> Iterator[Finding]:
 
 def disk_pressure(context: PreflightContext) -> Iterator[Finding]:
     """Check the thresholds at which the kubelet evicts pods or garbage-collects images."""
-    signals = {"nodefs.available": "/var/lib/kubelet", "imagefs.available": "/var/lib/containerd"}
     for host, node in context.kubernetes_hosts():
         config = context.kubelet_config(host.name)
-        eviction, most = config["evictionHard"], config["imageGCHighThresholdPercent"]
-        for signal, path in signals.items():
-            disk = node.disks.get(path)
-            least = amount(eviction.get(signal, "0"), disk.total_bytes) if disk else 0
-            if disk and disk.free_bytes < least:
-                found = (
-                    f"{path}: {disk.free_bytes / GIB:.1f} GiB free, but the kubelet evicts pods below "
-                    f"{least / GIB:.1f} GiB ({signal} {eviction[signal]})"
-                )
-                step = f"Free up space on {disk.mount}, or lower evictionHard"
-                yield Finding(host.name, "disk-eviction", context.severity(host.name), found, step)
+        most = config["imageGCHighThresholdPercent"]
+        for shortage in host_rules.eviction_shortages(node.disks, config["evictionHard"]):
+            step = f"Free up space on {shortage.mount}, or lower evictionHard"
+            yield Finding(host.name, "disk-eviction", context.severity(host.name), shortage.found, step)
         images = node.disks.get("/var/lib/containerd")
         if images and images.used_percent > most:
             found = f"{images.mount} is {images.used_percent:.0f} % full, but the kubelet deletes images above {most} %"
@@ -247,32 +226,13 @@ def _clocks(context: PreflightContext) -> dict[str, tuple[float, float]]:
     return clocks
 
 
-def _least_difference(one: tuple[float, float], other: tuple[float, float]) -> float:
-    """The minimum offset of the first clock from the second. 0 if the measurement intervals overlap."""
-    return one[0] - other[1] if one[0] > other[1] else min(0.0, one[1] - other[0])
-
-
 def clock(context: PreflightContext) -> Iterator[Finding]:
-    """Check clock skew. As in NTP, each host's clock was read between two readings of the controller's.
-
-    A slow network or a busy controller therefore causes no false positives.
-    """
     clocks = _clocks(context)
     if not clocks:
         return
-    middle = statistics.median_low(sorted((low + high) / 2 for low, high in clocks.values()))
-    reference = min((name for name, (low, high) in clocks.items() if (low + high) / 2 == middle))
-    for name, interval in clocks.items():
-        ahead = _least_difference(interval, clocks[reference])
-        if abs(ahead) > context.inputs.rules.max_clock_skew:
-            found = f"its clock is {abs(ahead):.1f} s {'ahead of' if ahead > 0 else 'behind'} {reference}'s"
-            yield fatal(
-                name,
-                "clock",
-                found,
-                NextStep("Run ", Shell("systemctl enable --now chrony"), " (or systemd-timesyncd)"),
-            )
-    offset = _least_difference(clocks[reference], (0.0, 0.0))
+    for skew in host_rules.clock_skews(clocks, context.inputs.rules.max_clock_skew):
+        yield fatal(skew.host, "clock", skew.found, host_rules.SYNCHRONIZE)
+    offset = host_rules.least_difference(clocks[host_rules.reference_clock(clocks)], (0.0, 0.0))
     if abs(offset) > CONTROLLER_SKEW:
         found = f"the hosts' clocks are {abs(offset):.0f} s {'ahead of' if offset > 0 else 'behind'} this controller's"
         yield warning(

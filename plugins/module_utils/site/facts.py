@@ -51,6 +51,9 @@ class FileSystem:
     total_bytes: int
     free_bytes: int
     writable: bool
+    # Both are 0 on a file system without a limit on inodes.
+    inodes_total: int = 0
+    inodes_free: int = 0
 
     @property
     def used_percent(self) -> float:
@@ -221,13 +224,15 @@ def _addresses(rows: Any) -> tuple[InterfaceAddress, ...]:
     )
 
 
-def _disks(values: Mapping[str, Any]) -> dict[str, FileSystem]:
+def parse_disks(values: Mapping[str, Any]) -> dict[str, FileSystem]:
     return {
         str(path): FileSystem(
             read.text(entry.get("mount")),
             read.number(entry.get("total_bytes")) or 0,
             read.number(entry.get("free_bytes")) or 0,
             entry.get("writable") is not False,
+            read.number(entry.get("inodes_total")) or 0,
+            read.number(entry.get("inodes_free")) or 0,
         )
         for path, entry in values.items()
         if isinstance(entry, Mapping)
@@ -304,7 +309,7 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         delivered=read.mapping(raw.get("delivered")),
         epoch=float(clock["epoch"]) if isinstance(clock.get("epoch"), (int, float)) else None,
         synchronized=read.flag(clock.get("synchronized")),
-        disks=_disks(read.mapping(raw.get("disks"))),
+        disks=parse_disks(read.mapping(raw.get("disks"))),
         addresses=_addresses(raw.get("addresses")),
         default_route=bool(raw.get("default_route")) if raw.get("addresses") else None,
         ipv6_route=bool(raw.get("ipv6_route")) if raw.get("addresses") else None,

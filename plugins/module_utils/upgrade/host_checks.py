@@ -13,7 +13,7 @@ from typing import Any
 from ..certificates.unfinished_rotation import EXTEND
 from ..common import x509 as pki
 from ..common.findings import Finding, fatal, warning
-from ..common.kubelet_values import amount
+from ..common.kubelet_values import amount, hard_thresholds
 from ..common.next_steps import OR, NextStep, Playbook, Shell
 from ..common.times import format_minute
 from ..common.validators import NotAllowedError
@@ -28,13 +28,6 @@ LEAF_WARNING, AUTHORITY_WARNING = timedelta(days=14), timedelta(days=30)
 IMAGES, NODE = "/var/lib/containerd", "/var/lib/kubelet"
 KUBELET_CLIENT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 CLUSTER_CA, API_CERTIFICATE = "/etc/kubernetes/pki/ca.crt", "/etc/kubernetes/pki/apiserver.crt"
-# The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
-EVICTION = {
-    "nodefs.available": "10%",
-    "nodefs.inodesFree": "5%",
-    "imagefs.available": "15%",
-    "imagefs.inodesFree": "5%",
-}
 IMAGE_GC_PERCENT = 85
 # The kubelet ignores this threshold.
 NO_THRESHOLD = "100%"
@@ -53,15 +46,11 @@ def kubelet_thresholds(kubelet: KubeletFacts) -> KubeletThresholds:
     """Read the kubelet's disk thresholds. Command-line flags override the configuration file."""
     config = kubelet.config or {}
     flags = dict(parse_flags(kubelet.args))
-    given = config.get("evictionHard")
-    eviction = {str(key): str(value) for key, value in given.items()} if isinstance(given, Mapping) else dict(EVICTION)
     if "eviction-hard" in flags:
         pairs = (entry.partition("<") for entry in flags["eviction-hard"].split(","))
-        eviction = {signal.strip(): value.strip() for signal, _less, value in pairs if value}
-    if config.get("mergeDefaultEvictionSettings") is True:
-        eviction = {**EVICTION, **eviction}
+        config = {**config, "evictionHard": {signal.strip(): value.strip() for signal, _less, value in pairs if value}}
     percent = flags.get("image-gc-high-threshold", config.get("imageGCHighThresholdPercent"))
-    return KubeletThresholds(eviction, _percent(percent))
+    return KubeletThresholds(hard_thresholds(config), _percent(percent))
 
 
 def _percent(value: Any) -> int:

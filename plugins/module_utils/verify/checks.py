@@ -18,9 +18,12 @@ from ..common.lost_machine import replace_or_remove
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, Shell, Wait, join_steps, read_step
 from ..common.report_rows import Row, names
 from ..common.units import EVICTION_GUARD
-from ..etcd.diagnosis import ALARM_STEPS
+from ..etcd.diagnosis import ALARM_STEPS, QUOTA_PREFIX
 from ..host.stopped_pods import StoppedPods
 from ..kube import eviction_guard
+from ..site.host_rules import Offset
+from .host_health import read_log
+from .repairs import repair_for
 
 # Description of the bootstrap tokens that this collection creates.
 OWN_DESCRIPTION = "quorum.kubeadm"
@@ -84,6 +87,7 @@ class HostResults:
     balancers: tuple[str, ...] = ()
     errors: Mapping[str, str] = field(default_factory=dict)
     etcd: tuple[str, ...] = ()
+    clocks: Mapping[str, Offset] = field(default_factory=dict)
 
     def required_services(self, name: str) -> tuple[str, ...]:
         every = ((self.nodes, NODE_UNITS), (self.balancers, LB_UNITS), (self.etcd, ("etcd",)))
@@ -189,7 +193,10 @@ def check_services(hosts: HostResults) -> list[Row]:
                     step = NextStep(
                         "If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name)
                     )
-                rows.append(Row("services", name, "fail", f"{unit} is {state}", step))
+                # The errors of a service that was stopped are not why it is down.
+                log = () if state == "inactive" else read_log(node, unit)
+                step = repair_for(log[-1:], unit, name) or step
+                rows.append(Row("services", name, "fail", f"{unit} is {state}", step, evidence=log))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
 
 
@@ -245,6 +252,11 @@ def check_etcd(etcd: Mapping[str, Any], expected: Sequence[str]) -> list[Row]:
     for item in findings:
         status = "fail" if item.get("level") == "fatal" else "warn"
         rows.append(Row("etcd", "cluster", status, str(item.get("found")), read_step(item)))
+    rows += [
+        Row("etcd", str(item["member"]).strip('"'), "warn", f"its database {item['found']}", read_step(item))
+        for item in etcd.get("findings") or []
+        if item.get("member") and str(item.get("found")).startswith(QUOTA_PREFIX)
+    ]
     if has_failed(rows):
         return rows
     text = f"{etcd.get('healthy_voters')} of {etcd.get('voters')} voters healthy, {etcd.get('tolerance')} can fail"

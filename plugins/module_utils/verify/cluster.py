@@ -64,13 +64,17 @@ class ClusterChecks:
     sample: int = 6
     joined: tuple[str, ...] = ()  # nodes that are new
     report_addons: bool = True
+    # More checks for each round, which get the Node objects.
+    diagnose: Callable[[Sequence[Mapping[str, Any]]], list[Row]] = lambda _nodes: []
+    turn: int = 0  # shifts the sample of nodes
     nodes: tuple[Node, ...] = ()
     has_addons: bool = False
 
     def run_checks(self, elapsed: float) -> list[Row]:
         try:
             api = self.connect()
-            self.nodes = tuple(read_node(raw) for raw in api.get("/api/v1/nodes").get("items") or [])
+            node_objects = api.get("/api/v1/nodes").get("items") or []
+            self.nodes = tuple(map(read_node, node_objects))
             tokens = [parse_token(raw) for raw in api.get(TOKENS).get("items") or []]
             certs = _find(api, CERTS) is not None
             drills = parse_history(_find(api, CONFIG_MAP))
@@ -89,6 +93,7 @@ class ClusterChecks:
         rows += check_serving_certificates(requests, self.expected.nodes)
         rows += check_cloud_provider(self.nodes, dns)
         rows += [] if blocks_dns(self.nodes, dns) else self._probes(elapsed)
+        rows += self.diagnose(node_objects)
         rows += check_dns(dns, self.nodes)
         rows += check_calico_addresses(dns, api.get)
         rows += check_addons(self.expected.addons, deployments, self._ask) if self.report_addons else []
@@ -122,7 +127,7 @@ class ClusterChecks:
         if not late and not present.issuperset(self.joined or self.expected.nodes):
             return []
         candidates = [node for node in self.nodes if node.ready or not late]
-        chosen = choose_nodes(candidates, self.expected.control_planes, self.sample, self.joined)
+        chosen = choose_nodes(candidates, self.expected.control_planes, self.sample, self.joined, self.turn)
         return self.probe.rows(chosen, ready, late)
 
 

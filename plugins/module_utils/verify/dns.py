@@ -1,20 +1,32 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check whether the cluster's DNS would survive the loss of a node."""
+"""Check whether the cluster's DNS would survive the loss of a node, and whether it reaches its upstream servers."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, NextStep, Shell
-from ..common.report_rows import Row
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
+from ..common.report_rows import Row, names
 from ..kube.node import Node
 from ..kube.spread import has_other, replicas, single_node
+from .log_lines import last_errors
+from .repairs import RESTART_DNS
 
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
-RESTART = NextStep(Shell("kubectl -n kube-system rollout restart deployment coredns", CONTROLLER))
+# CoreDNS logs a failed exchange like this: "plugin/errors: 2 example.com. A: read udp SOURCE->UPSTREAM: i/o timeout".
+_FORWARD_ERROR = re.compile(r"plugin/errors: \d+ \S+ \w+: (?:read|write|dial) (?:udp|tcp) (?:\S+->)?(\S+): .*")
+UPSTREAM_STEP = NextStep(
+    Manual("Make the upstream server reachable from pods, or correct the nodes' /etc/resolv.conf"),
+    ", then ",
+    RESTART_DNS,
+    OR,
+    ". If CoreDNS forwards to the wrong address: ",
+    Shell("kubectl -n kube-system edit configmap coredns", CONTROLLER),
+)
 
 
 def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[Row]:
@@ -23,4 +35,14 @@ def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[
     if not node or not has_other(nodes, node):
         return []
     found = f"all {len(replicas(pods))} pods run on {node}: if this node fails, DNS is down for minutes"
-    return [Row("dns", "CoreDNS", "warn", found, NextStep("Spread them: ", RESTART))]
+    return [Row("dns", "CoreDNS", "warn", found, NextStep("Spread them: ", RESTART_DNS))]
+
+
+def check_forwarding(log: str) -> list[Row]:
+    """Only a warning: the log describes the past, and an air-gapped cluster needs no upstream server."""
+    upstreams = sorted(set(_FORWARD_ERROR.findall(log)))
+    if not upstreams:
+        return []
+    evidence = last_errors("\n".join(line for line in log.splitlines() if _FORWARD_ERROR.search(line)))[-1:]
+    found = "CoreDNS has failed to reach it in the last 10 minutes, so external names may not resolve"
+    return [Row("upstream dns", names(upstreams), "warn", found, UPSTREAM_STEP, evidence=tuple(evidence))]

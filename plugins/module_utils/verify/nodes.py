@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 
-from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, SetVariable, Shell, Wait
+from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.report_rows import Row, names
 from ..kube.node import Node
 from ..kube.workloads import LABEL
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE, ExpectedCluster, has_failed
+from .repairs import restart_unit
 
 
 def check_nodes(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> list[Row]:
@@ -54,13 +56,22 @@ def _without_network(row: Row) -> Row:
     return Row(row.check, row.subject, "warn", "not Ready: it has no pod network yet", step)
 
 
+def _not_ready_step(node: Node) -> NextStep:
+    if lacks_network(node.reason):
+        # The agent writes the CNI configuration when it starts.
+        agents = Shell(f"kubectl get pods -A --field-selector spec.nodeName={node.name}", CONTROLLER)
+        restart = Manual("delete the pod of the network's agent, so that it starts again")
+        return NextStep("List its pods with ", agents, ", and ", restart)
+    return restart_unit("containerd" if re.search("PLEG|container runtime", node.reason) else "kubelet", node.name)
+
+
 def _check_node(name: str, node: Node | None, expected: str) -> list[Row]:
     if node is None:
         step = NextStep("Run ", SITE)
         return [Row("nodes", name, "fail", "not in the cluster", step, SHORT_PATIENCE_SECONDS)]
     rows = []
     if not node.ready:
-        step = NextStep(f"Check the kubelet on {name}: ", Shell("journalctl -u kubelet", name))
+        step = _not_ready_step(node)
         rows.append(Row("nodes", name, "fail", f"not Ready: {node.reason}", step, PATIENCE_SECONDS))
     if node.version != expected:
         found = f"runs {node.version or 'an unknown version'}, expected {expected}"

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
 from ..common.report_rows import Row
 from ..errors import KubeadmError
 from ..kube.admission import is_denial
@@ -19,5 +20,19 @@ def error_row(namespace: str, error: KubeadmError) -> Row:
         found = f"DNS, Services and the pod network were not tested: {error.found}"
         step = "Exempt the namespaces quorum-verify-* from the admission policy, or set verify_probe_pods: false"
         return Row(CHECK, namespace, "warn", found, step)
-    step = "Check the API server. The message shows which request it rejected"
-    return Row(CHECK, namespace, "fail", error.found or error.what, step, SHORT_PATIENCE_SECONDS)
+    found = error.found or error.what
+    return Row(CHECK, namespace, "fail", found, rejection_step(found), SHORT_PATIENCE_SECONDS)
+
+
+def rejection_step(message: str) -> str:
+    if "failed calling webhook" in message:
+        configurations = Shell("kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations", CONTROLLER)
+        return NextStep(
+            "Repair the webhook's server",
+            OR,
+            ". If it is gone, find its configuration with ",
+            configurations,
+            " and ",
+            Manual("delete it"),
+        )
+    return "Check the API server. The message shows which request it rejected"

@@ -1,11 +1,12 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The temporary objects of the verification: a namespace, a Service, and a pod on each chosen node."""
+"""The temporary objects of the verification: a namespace, a Service, a pod on each chosen node, a Deployment."""
 
 from __future__ import annotations
 
 from typing import Any
+from urllib.parse import urlencode
 
 from ..kube import agnhost
 from ..kube.drain_plan import PROBE_LABEL as LABEL
@@ -14,6 +15,9 @@ Object = dict[str, Any]
 
 PORT = agnhost.PORT
 SERVICE = "probe"
+WORKLOAD = "workload"
+WORKLOAD_SELECTOR = urlencode({"labelSelector": f"{LABEL}={WORKLOAD}"})
+PROBE_SELECTOR = urlencode({"labelSelector": f"{LABEL}=probe"})
 
 
 def namespace_object(name: str) -> Object:
@@ -41,3 +45,11 @@ def pod_object(name: str, node: str, image: str) -> Object:
         "restartPolicy": "Always",
     }
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {LABEL: "probe"}}, "spec": spec}
+
+
+def deployment_object(image: str) -> Object:
+    """No node has the label that its pod selects."""
+    labels = {LABEL: WORKLOAD}
+    pod = {**agnhost.pod_spec(agnhost.container(WORKLOAD, image)), "nodeSelector": labels}
+    spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": WORKLOAD}, "spec": spec}

@@ -12,8 +12,8 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
-from typing import Any, Protocol
+from dataclasses import dataclass, field, replace
+from typing import Any, Protocol, TypeVar
 from urllib.parse import urlencode
 
 from ..common import polling
@@ -23,8 +23,12 @@ from ..errors import ApiError, KubeadmError, UnreachableError
 from ..kube.agnhost import network_policy
 from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
+from .dns import UPSTREAM_STEP
+from .etcd_start import DOCS
+from .log_lines import shortened
 from .probe_errors import error_row
-from .probe_manifests import PORT, SERVICE, Object, namespace_object, pod_object, service_object
+from .probe_manifests import PORT, PROBE_SELECTOR, SERVICE, Object, namespace_object, pod_object, service_object
+from .repairs import RESTART_DNS, repair_for, restart_agent
 
 POD_UNREACHABLE = "the API server cannot reach the pod"
 MAX_PARALLEL_TESTS = 6
@@ -43,6 +47,15 @@ NO_NETWORK = NextStep(
     ". If the machines are only slow, wait longer: ",
     Rerun(verify_timeout="1200"),
 )
+NO_DNS = NextStep("Restart CoreDNS: ", RESTART_DNS, OR, ", or check the Service kube-dns and policies for port 53")
+LARGE_PACKETS, UPSTREAM = "large packets", "upstream dns"
+# This is larger than a jumbo frame, and travels in both directions.
+PAYLOAD = "x" * 10000
+SMALL_MTU = (
+    "Small packets arrive, so the path drops packets of the pod network's MTU. Compare the MTUs of the nodes and of "
+    f"the network between them. See {DOCS}#large-packets-are-lost"
+)
+Item = TypeVar("Item")
 
 
 class ProbeApi(Protocol):
@@ -63,6 +76,8 @@ class ProbeSpec:
     image: str
     dns_domain: str = "cluster.local"
     at_once: int = 6  # how many pods may start or terminate at the same time
+    large_packets: bool = False
+    external_name: str = ""  # a name outside the cluster that must resolve
 
 
 @dataclass(frozen=True)
@@ -91,13 +106,15 @@ class ProbePod:
             next(iter(others), ""),
         )
 
-    def row(self, image: str) -> Row:
-        """Explain why the pod is not ready."""
+    def row(self, image: str, events: Sequence[str] = ()) -> Row:
+        """Explain why the pod is not ready. events: the messages of its warnings."""
         pulls = "image" in self.waiting.lower() or "pull" in self.waiting.lower()
         step = f"Make {image} available on {self.node}, or set another image with kube_verify_image" if pulls else ""
         found = "the node is not Ready" if self.address else self.waiting
+        step = step or repair_for(events, "kubelet", self.node) or ""
         step = step or (NO_NETWORK if found == CREATING else f"Check containerd and the kubelet on {self.node}")
-        return Row("probe pods", self.node, "fail", found, step, SHORT_PATIENCE_SECONDS if pulls else PATIENCE_SECONDS)
+        patience = SHORT_PATIENCE_SECONDS if pulls else PATIENCE_SECONDS
+        return Row("probe pods", self.node, "fail", found, step, patience, tuple(map(shortened, events[-1:])))
 
 
 @dataclass(frozen=True)
@@ -110,32 +127,43 @@ class ConnectionTest:
     host: str
     port: int
     step: str
+    request: str = "hostname"
 
 
 def choose_nodes(
-    nodes: Sequence[Node], control_planes: Sequence[str], sample: int, joined: Collection[str] = ()
+    nodes: Sequence[Node], control_planes: Sequence[str], sample: int, joined: Collection[str] = (), turn: int = 0
 ) -> list[str]:
-    """A sample of the nodes. If there are new nodes, only those, and one other node as their peer."""
+    """A sample of the nodes. If there are new nodes, only those, and one other node as their peer.
+
+    turn: shifts the sample, so that runs with different turns cover all nodes.
+    """
     new = [node for node in nodes if node.name in joined]
     if not new:
-        return _spread(nodes, control_planes, sample)
+        return _spread(nodes, control_planes, sample, turn)
     other = _spread([node for node in nodes if node.name not in joined], control_planes, 1)
     return [*_spread(new, control_planes, max(1, sample - len(other))), *other][:sample]
 
 
-def _spread(nodes: Sequence[Node], control_planes: Sequence[str], sample: int) -> list[str]:
+def _spread(nodes: Sequence[Node], control_planes: Sequence[str], sample: int, turn: int = 0) -> list[str]:
     """Take nodes from each role and zone in turn, so that a small sample covers them all."""
     pools: dict[tuple[bool, str], list[str]] = {}
     for node in sorted(nodes, key=lambda seen: seen.name):
         pools.setdefault((node.name not in control_planes, node.zone), []).append(node.name)
     # The roles take turns within a zone: a control plane, a worker, then a control plane of the next zone.
     order = sorted(pools, key=lambda key: (sorted({zone for _role, zone in pools}).index(key[1]), key[0]))
+    if len(nodes) > sample:
+        # Dividing the turn lets every node of every pool come first.
+        order, pools = _rotated(order, turn), {key: _rotated(pool, turn // len(order)) for key, pool in pools.items()}
     chosen: list[str] = []
     while len(chosen) < sample and any(pools.values()):
         for key in order:
             if pools[key] and len(chosen) < sample:
                 chosen.append(pools[key].pop(0))
     return chosen
+
+
+def _rotated(items: list[Item], turn: int) -> list[Item]:
+    return items[turn % len(items) :] + items[: turn % len(items)]
 
 
 def connection_tests(
@@ -146,20 +174,42 @@ def connection_tests(
     tested = []
     for pod, peer in zip(pods, [*pods[1:], *pods[:1]]):
         if pod != peer:
-            step = f"Check the CNI on {pod.node} and {peer.node}, and firewalls between them (flannel: UDP 8472)"
+            step: str = (
+                f"Check the CNI on {pod.node} and {peer.node}, and firewalls between them (flannel: UDP 8472). "
+                f"See {DOCS}#pods-cannot-reach-each-other"
+            )
             tested += [
                 ConnectionTest("pod network", f"{pod.node} -> {peer.node}{family}", pod.name, address, PORT, step)
                 for address, family in _by_family([peer.address, peer.second])
             ]
-        step = f"Check kube-proxy on {pod.node}, or Cilium if it replaces kube-proxy"
+        step = NextStep(
+            "Restart kube-proxy: ",
+            restart_agent("kube-proxy", pod.node),
+            OR,
+            ", or check Cilium if it replaces kube-proxy",
+        )
         tested += [
             ConnectionTest("service", f"{pod.node}{family}", pod.name, address, 80, step)
             for address, family in _by_family(cluster_ips)
         ]
-        tested.append(
-            ConnectionTest("dns", pod.node, pod.name, name, 80, "Check CoreDNS: its pods and the Service kube-dns")
-        )
+        tested.append(ConnectionTest("dns", pod.node, pod.name, name, 80, NO_DNS))
     return tested
+
+
+def further_tests(passed: Sequence[ConnectionTest], spec: ProbeSpec) -> list[ConnectionTest]:
+    """The tests that only make sense where a simpler one has passed."""
+    tests = [
+        replace(test, check=LARGE_PACKETS, step=SMALL_MTU, request=f"echo?msg={PAYLOAD}")
+        for test in passed
+        if test.check == "pod network" and spec.large_packets
+    ]
+    lookups = [test for test in passed if test.check == "dns" and spec.external_name]
+    # The pod resolves the name before it rejects this invalid request, so it never connects to that host.
+    name = f"{spec.external_name.rstrip('.')}."
+    tests += [
+        ConnectionTest(UPSTREAM, spec.external_name, test.source, name, 80, UPSTREAM_STEP, "%") for test in lookups[:1]
+    ]
+    return tests
 
 
 def _by_family(addresses: Sequence[str]) -> list[tuple[str, str]]:
@@ -197,10 +247,12 @@ class ProbePods:
         api = self.connect()
         try:
             self._create(api, late)
-            pods = [ProbePod.parse(raw) for raw in api.get(self._path("pods")).get("items") or []]
+            pods = [ProbePod.parse(raw) for raw in api.get(self._path(f"pods?{PROBE_SELECTOR}")).get("items") or []]
             self._serving = {pod.name for pod in pods if pod.address}
             tested = [pod for pod in pods if pod.node in ready or not late]
-            waiting = [pod.row(self.spec.image) for pod in tested if not pod.address or pod.node not in ready]
+            stuck = [pod for pod in tested if not pod.address or pod.node not in ready]
+            events = self._warnings(api) if stuck else {}
+            waiting = [pod.row(self.spec.image, events.get(pod.name, ())) for pod in stuck]
             waiting += self._postponed()
             if not tested:
                 return [
@@ -235,6 +287,17 @@ class ProbePods:
 
     def _path(self, kind: str) -> str:
         return f"{NAMESPACES}/{self.spec.namespace}/{kind}"
+
+    @property
+    def has_pods(self) -> bool:
+        return any(name in self._created for name, _node in self._pods())
+
+    def _warnings(self, api: ProbeApi) -> dict[str, list[str]]:
+        """The messages of each pod's warning events, the oldest first."""
+        messages: dict[str, list[str]] = {}
+        for event in api.get(self._path("events?fieldSelector=type%3DWarning")).get("items") or []:
+            messages.setdefault(event["involvedObject"].get("name", ""), []).append(event.get("message", ""))
+        return messages
 
     def _postponed(self) -> list[Row]:
         """Nodes whose pod has not been created yet."""
@@ -273,10 +336,10 @@ class ProbePods:
         spec = service.get("spec") or {}
         cluster_ips = [str(one) for one in spec.get("clusterIPs") or [spec.get("clusterIP", "")]]
         tested = connection_tests(pods, cluster_ips, self.spec.dns_domain, self.spec.namespace)
-        todo = [test for test in tested if (test.check, test.subject) not in self._done]
-        with ThreadPoolExecutor(max_workers=MAX_PARALLEL_TESTS) as pool:
-            results = list(zip(todo, pool.map(self._run_test, todo)))
-        self._done |= {(test.check, test.subject) for test, error in results if not error}
+        results = self._run_tests(tested)
+        further = further_tests([test for test in tested if (test.check, test.subject) in self._done], self.spec)
+        results += self._run_tests(further)
+        tested += further
         rows = [Row("probe pods", names(pod.node for pod in pods), "ok", f"{len(pods)} running")]
         for check in dict.fromkeys(test.check for test in tested):
             bad = [
@@ -288,12 +351,21 @@ class ProbePods:
             rows += bad or [Row(check, names(subjects), "ok", f"{len(subjects)} of {len(subjects)} responded")]
         return rows
 
+    def _run_tests(self, tests: Sequence[ConnectionTest]) -> list[tuple[ConnectionTest, str]]:
+        """Run the tests that have not passed yet, and return each with its error."""
+        todo = [test for test in tests if (test.check, test.subject) not in self._done]
+        with ThreadPoolExecutor(max_workers=MAX_PARALLEL_TESTS) as pool:
+            errors = [error.replace(PAYLOAD, "...") for error in pool.map(self._run_test, todo)]
+        self._done |= {(test.check, test.subject) for test, error in zip(todo, errors) if not error}
+        return list(zip(todo, errors))
+
     def _run_test(self, test: ConnectionTest) -> str:
         """Return the error, or "" if the connection succeeds."""
-        query = {"host": test.host, "port": test.port, "request": "hostname", "protocol": "http", "tries": 1}
+        query = {"host": test.host, "port": test.port, "request": test.request, "protocol": "http", "tries": 1}
         path = f"{self._path('pods')}/{test.source}:{PORT}/proxy/dial?{urlencode(query)}"
         try:
-            return connection_error(self.connect().get(path))
+            response = self.connect().get(path)
+            return "" if test.check == UPSTREAM else connection_error(response)
         except (ApiError, UnreachableError) as exc:
             if isinstance(exc, ApiError) and exc.status == BAD_REQUEST:
                 # The response of the pod itself, for example that the name did not resolve.
@@ -302,5 +374,5 @@ class ProbePods:
 
 
 def _step(test: ConnectionTest, error: str) -> str:
-    unreached = error.startswith(POD_UNREACHABLE)
+    unreached = error.startswith(POD_UNREACHABLE) and test.check != LARGE_PACKETS
     return "Check the CNI between the control planes and that node" if unreached else test.step

@@ -1,14 +1,25 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Warn about admission webhooks that could block a cold start."""
+"""Warn about admission webhooks that could block a cold start, and fail for those that block workloads now."""
 
 from __future__ import annotations
 
-from ..common.next_steps import read_step
-from ..common.report_rows import Row
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell, read_step
+from ..common.report_rows import Row, names
 from ..errors import ApiError, UnreachableError
-from ..kube.webhooks import CHECK, Get, read_blocking_webhooks
+from ..kube.webhooks import CHECK, COLD_START, CREATE, NEW_NAMESPACES, Get, Write, read_blocking_webhooks, read_webhooks
+from .checks import PATIENCE_SECONDS
+
+# A webhook that intercepts none of these concerns only its own application.
+ESSENTIAL = (
+    Write("", "pods", CREATE, ("default",)),
+    Write("", "services", CREATE, ("default",)),
+    Write("apps", "deployments", CREATE, ("default",)),
+    Write("apps", "replicasets", CREATE, ("default",)),
+    NEW_NAMESPACES,
+    *COLD_START,
+)
 
 
 def check_webhooks(get: Get) -> list[Row]:
@@ -19,3 +30,21 @@ def check_webhooks(get: Get) -> list[Row]:
         ]
     except (ApiError, UnreachableError) as exc:
         return [Row(CHECK, "cluster", "warn", f"not checked: {exc.what}: {exc.found}", exc.next_step)]
+
+
+def check_admission(get: Get) -> list[Row]:
+    """A webhook that fails closed and has no endpoint rejects every request that it intercepts."""
+    rows = []
+    for hook in read_webhooks(get):
+        blocked = dict.fromkeys(hook.intercepted(ESSENTIAL))
+        if hook.backend and not hook.backend.ready and blocked:
+            service = f"{hook.backend.namespace}/{hook.backend.name}"
+            step = NextStep(
+                Manual(f"Repair the pods of {service}"),
+                OR,
+                ", or let requests pass without this policy: ",
+                Shell(hook.bypass, CONTROLLER),
+            )
+            found = f"its Service {service} has no ready endpoint, so it rejects {names(blocked)}"
+            rows.append(Row("admission", hook.spec["name"], "fail", found, step, PATIENCE_SECONDS))
+    return rows

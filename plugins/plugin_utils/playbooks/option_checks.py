@@ -14,6 +14,7 @@ from typing import Any
 from ansible.module_utils.common.validation import check_type_bool, check_type_float, check_type_int
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.validators import DNS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS
 
 
@@ -76,6 +77,7 @@ TYPES: dict[str, Check] = {
 FORMATS: dict[str, Check] = {
     "batch": (_is_batch, "a number of nodes or a percentage"),
     "batch_by_pool": (_is_batch_by_pool, "a mapping of groups to batch sizes, such as {ingress: 1, general: 25%}"),
+    "dns_name": (lambda value: bool(DNS.fullmatch(str(value).removesuffix("."))), "a DNS name"),
     "output_directory": (lambda value: _is_writable(value, is_directory=True), "a writable directory"),
     "output_file": (lambda value: _is_writable(value, is_directory=False), "a file in an existing, writable directory"),
     "static_pods": (

@@ -13,8 +13,11 @@ Options:
     cni: The pod network.
     joined: Nodes that have just joined.
     scope: The hosts of a run that concerns only some machines. Such a run does not check the backups.
+    imported: Whether another playbook ends with this one.
+    read_hosts: The hosts that were read again, if that playbook has chosen them.
 
 Results:
+    diagnosis: `full`, or `advisory` at the end of another playbook, or `none` if that has changed no host.
     version: The version to expect.
     image: The default image of the probe pods.
     timeout: The default number of seconds to wait for the cluster to settle.
@@ -32,6 +35,7 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import ADVISORY, FULL, NONE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
@@ -40,6 +44,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status im
 SPEC: dict[str, Any] = {
     "cluster": {"type": "dict", "required": True},
     "version": {"type": "str", "required": True},
+    "imported": {"type": "bool", "default": False},
+    "read_hosts": {"type": "list", "elements": "str"},
     "running_version": {"type": "bool", "default": False},
     "image_repository": {"type": "str", "required": True},
     "cni": {"type": "str", "required": True},
@@ -67,6 +73,13 @@ def etcd_host(members: Sequence[str], task_vars: Mapping[str, Any]) -> str:
     return [*responding, *(name for name in members if name == seed), *outside, ""][0]
 
 
+def diagnosis_depth(read_hosts: Sequence[str] | None, *, imported: bool) -> str:
+    """A playbook must not fail for a problem that it did not cause, and one that changes nothing must stay fast."""
+    if not imported:
+        return FULL
+    return ADVISORY if read_hosts is None or read_hosts else NONE
+
+
 def _has_failed(result: Mapping[str, Any]) -> bool:
     return bool(result.get("failed") or result.get("unreachable"))
 
@@ -81,6 +94,7 @@ class Step(PlanAction):
         etcd = etcd_from_plan(layout["etcd_hosts"], hostvars, task_vars["groups"])
         return {
             "version": version,
+            "diagnosis": diagnosis_depth(options["read_hosts"], imported=options["imported"]),
             "image": probe_image(options["image_repository"], version),
             "timeout": CILIUM_SETTLE_SECONDS if options["cni"] == "cilium" and options["joined"] else SETTLE_SECONDS,
             "etcd": etcd,

@@ -27,6 +27,7 @@ Options:
         Certificates are checked as in `certificate_report`.
     certificate_warn_days: Warn about certificates that expire within this many days.
     certificate_fail_days: Fail if a certificate expires within this many days.
+    diagnosis: How the hosts' `health` facts count: `full`, `advisory` (they never cause a failure) or `none`.
     output: With `table`, print a table. With `json`, print the JSON document as a single line that starts with
         `{"verify":`.
     output_file: Path of a file on the controller to which the JSON document is written. If empty, no file is written.
@@ -45,12 +46,14 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import KEY, read_step
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import COLUMNS, Row, names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.host_rules import Offset
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import check_address, lost_addresses
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import causes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import (
     HostResults,
     check_etcd,
@@ -62,6 +65,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     has_failed,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import check_backends, fail_removed
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -98,6 +102,7 @@ SPEC: dict[str, Any] = {
     "certificate_register": {"type": "str", "default": VERIFY_CERTIFICATES},
     "certificate_warn_days": {"type": "float", "default": 30.0},
     "certificate_fail_days": {"type": "float", "default": 7.0},
+    "diagnosis": {"type": "str", "choices": causes.DEPTHS, "default": causes.FULL},
     "output": {"type": "str", "choices": ["table", "json"], "default": "table"},
     "output_file": {"type": "path", "default": ""},
 }
@@ -120,8 +125,19 @@ def collect_nodes(
     return nodes, errors
 
 
+def collect_clocks(play_hosts: list[str], hostvars: Mapping[str, Any], registers: list[str]) -> dict[str, Offset]:
+    """The offset of each host's clock from the controller's, from the same results as collect_nodes."""
+    offsets = {}
+    for name in play_hosts:
+        result = result_of(untemplated(hostvars, name), registers)
+        epoch, clock = ((result.get("node") or {}).get("time") or {}).get("epoch"), result.get("clock")
+        if epoch and clock:
+            offsets[name] = (epoch - clock["received"], epoch - clock["sent"])
+    return offsets
+
+
 def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dict[str, Any]], list[str]]:
-    """All rows, and notes about what was not checked."""
+    """All rows, and notes about what was not checked. Pass the rows through causes_first before they are shown."""
     cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
     rows = check_hosts(hosts) + check_stopped_pods(hosts) + check_services(hosts)
     rows += check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
@@ -136,9 +152,12 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     if addons and "rows" not in addons and not addons.get("skipped"):
         rows.append(_failed_call("add-ons", addons, "Check kube_addons in the inventory"))
     rows += backup_status.check_backups(args.get("backups") or {}, time.time())
+    depth = args.get("diagnosis", causes.NONE)
+    diagnosis = [] if depth == causes.NONE else diagnose_hosts(hosts, args["control_planes"], args["etcd_members"])
+    rows += causes.advisory(diagnosis) if depth == causes.ADVISORY else diagnosis
     listed = [row.result() for row in rows]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
-    listed += [{key: value if key == KEY else str(value) for key, value in row.items()} for row in returned]
+    listed += [with_kubelet_log({**row, **{key: str(row[key]) for key in COLUMNS}}, hosts) for row in returned]
     expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
     unchecked = [name for name in expected if name not in hosts.results]
     notes = [str(note) for result in (cluster, addons) for note in result.get("notes") or []]
@@ -205,10 +224,14 @@ class Step(PlanAction):
         options["backends"] = registered(options["balancers"], task_vars["hostvars"], options["balancer_register"])
         backup_hosts = dict.fromkeys((*options["etcd_members"], *options["control_planes"]))
         options["backups"] = registered(backup_hosts, task_vars["hostvars"], options["backup_register"])
-        rows, notes = check_cluster(options, HostResults(results, nodes, tuple(options["balancers"]), errors, machines))
+        clocks = collect_clocks(task_vars["ansible_play_hosts_all"], task_vars["hostvars"], options["node_register"])
+        hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks)
+        rows, notes = check_cluster(options, hosts)
         rows += check_addresses(nodes, results, task_vars)
         rows += check_unfinished(results, task_vars)
         rows += judge_certificates(options, task_vars["ansible_play_hosts_all"], task_vars["hostvars"])
+        rows = causes.causes_first(rows)
+        notes += causes.untested(rows)
         seconds = {**(options["cluster"].get("seconds") or {}), **(options["addons"].get("seconds") or {})}
         document = self.messages.complete(verify_table.document(rows, notes, seconds))
         as_json = options["output"] == "json"

@@ -12,9 +12,10 @@ from itertools import zip_longest
 from typing import Any
 
 from ...module_utils.common.next_steps import read_step
+from ...module_utils.common.report_rows import names
 from ...module_utils.common.text_tables import aligned, wrap
 
-Row = Mapping[str, str]
+Row = Mapping[str, Any]
 
 STATUSES = ("ok", "warn", "fail")
 MARKS = {"ok": "ok", "warn": "WARN", "fail": "FAIL"}
@@ -30,8 +31,17 @@ def table(rows: Sequence[Row], notes: Sequence[str], last: str = "") -> str:
     """Return an aligned table, with failures last so that they stay on screen. `last` replaces the verdict line."""
     ordered = sorted(rows, key=lambda row: STATUSES.index(row["status"]))
     cells = [("STATUS", "CHECK", "SUBJECT", "FOUND")]
+    blocked: dict[tuple[str, str], list[str]] = {}
     for row in ordered:
-        cells += _lines(row)
+        if "blocked_by" in row:
+            blocked.setdefault((row["check"], row["blocked_by"]), []).append(row["subject"])
+        else:
+            cells += _lines(row, MARKS[row["status"]])
+    # Symptoms are merged and have no details, so that they do not push their cause off the screen.
+    for (check, cause), subjects in blocked.items():
+        cells += _lines(
+            {"check": check, "subject": names(subjects), "found": f"by {cause}", "next_step": ""}, "BLOCKED"
+        )
     return "\n".join([*aligned(cells), *(f"note: {note}" for note in notes), last or verdict(rows)])
 
 
@@ -59,11 +69,13 @@ def one_line(value: Mapping[str, Any]) -> str:
     return json.dumps(value, separators=(",", ":"))
 
 
-def _lines(row: Row) -> list[tuple[str, str, str, str]]:
+def _lines(row: Row, mark: str) -> list[tuple[str, str, str, str]]:
     found = textwrap.wrap(row["found"], FOUND_WIDTH) or [""]
+    for line in row.get("evidence") or ():
+        found += textwrap.wrap(line, FOUND_WIDTH, initial_indent="| ", subsequent_indent="|   ")
     if row["next_step"]:
         found += wrap(read_step(row), FOUND_WIDTH, initial_indent="-> ", subsequent_indent="   ")
     subject = textwrap.wrap(row["subject"], SUBJECT_WIDTH) or [""]
     paired = list(zip_longest(subject, found, fillvalue=""))
-    heads = [(MARKS[row["status"]], row["check"])] + [("", "")] * (len(paired) - 1)
-    return [(mark, check, left, right) for (mark, check), (left, right) in zip(heads, paired)]
+    heads = [(mark, row["check"])] + [("", "")] * (len(paired) - 1)
+    return [(*head, *pair) for head, pair in zip(heads, paired)]

@@ -71,7 +71,9 @@ def test_short_lived_kubelet_certificate() -> None:
     over = the_row("w1", "kubelet-client", not_before=at(-0.96), not_after=at(0.04))
     assert over.status == "fail"
     assert "restart the kubelet" in over.next_step
-    assert "rejoin the node" in over.next_step
+    assert "If it has expired, run ansible-playbook quorum.kubeadm.renew_certificates" in over.next_step
+    expired = the_row("w1", "kubelet-client", not_before=at(-2), not_after=at(-1))
+    assert expired.next_step == "run ansible-playbook quorum.kubeadm.renew_certificates -i INVENTORY"
 
 
 @pytest.mark.parametrize(

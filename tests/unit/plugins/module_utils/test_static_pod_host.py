@@ -24,6 +24,8 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.component_health import health_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest_flags import flag
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import static_pod_host as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
 from tests.unit.plugins.module_utils.certificates import self_signed
@@ -76,7 +78,7 @@ def host_in_a_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> subj
     ],
 )
 def test_flags_are_found_by_exact_name(name: str, value: str) -> None:
-    assert subject.flag(MANIFEST, name) == value
+    assert flag(MANIFEST, name) == value
 
 
 @pytest.mark.parametrize(
@@ -100,7 +102,7 @@ def test_flags_are_found_by_exact_name(name: str, value: str) -> None:
 )
 def test_health_url_of_a_component(component: str, flags: list[str], url: str) -> None:
     manifest = "".join(f"    - --{flag}\n" for flag in flags)
-    assert subject.health_url(component, manifest) == url
+    assert health_url(component, manifest) == url
 
 
 # Health checks

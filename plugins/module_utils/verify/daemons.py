@@ -1,0 +1,83 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that the daemons of a host work: the runtime, the kubelet, kube-proxy, the control plane and etcd. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ..common.next_steps import OR, Manual, NextStep, SetVariable, Shell
+from ..common.report_rows import Row
+from .causes import hint, suspect
+from .host_health import HostHealth
+from .repairs import repair_for, restart_agent, restart_static_pod, restart_unit, rewrite_manifest
+
+CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+# The limit of the alert EtcdSlowDisk, rounded up to a bucket of etcd's histogram.
+SLOW_FSYNC_SECONDS = 0.128
+SLOW_FSYNC_SHARE = 0.01
+# A member that has just started has only the syncs of its catching up.
+ENOUGH_FSYNCS = 1000
+# A rolling operation moves the leadership once for each member.
+USUAL_LEADER_CHANGES = 6
+LEADER_CHANGES_PER_HOUR = 3
+FASTER_DISK = NextStep(
+    Manual("Give etcd a dedicated SSD, or move other disk load off this machine"),
+    OR,
+    ". To tolerate the delays, see ",
+    SetVariable("etcd_profile").saying("etcd_profile"),
+)
+
+
+def check_daemons(host: HostHealth) -> Iterator[Row]:
+    """Most rows are suspects: a host is read only once, and a daemon may just be restarting."""
+    name = host.name
+    for process, pid in host.suspended.items():
+        step = NextStep(f"On {name}: ", Shell(f"kill -CONT {pid}", name))
+        yield Row("daemons", name, "fail", f"{process} is suspended by a signal", step)
+    for unit in ("containerd", "kubelet"):
+        if unit in host.errors:
+            yield suspect(unit, name, host.errors[unit], restart_unit(unit, name), host.logs.get(unit, ()))
+    if error := host.errors.get("kube-proxy"):
+        yield _proxy_row(name, error)
+    if error := host.errors.get("api"):
+        step = NextStep(Manual(f"Check the routes, the firewall and name resolution on {name}", name))
+        yield suspect("api access", name, f"from this host, the API {error}", step)
+
+
+def _proxy_row(name: str, error: str) -> Row:
+    step = NextStep("Restart it: ", restart_agent("kube-proxy", name))
+    if error.startswith("responds"):
+        return Row("kube-proxy", name, "fail", f"runs, but does not apply changes of Services: it {error}", step)
+    # Its health endpoint can be configured to listen elsewhere.
+    return (hint if "refused" in error else suspect)("kube-proxy", name, error, step)
+
+
+def check_static_pods(host: HostHealth, control_planes: Sequence[str], etcd_members: Sequence[str]) -> Iterator[Row]:
+    kubernetes = host.facts.kubernetes
+    if host.name not in control_planes or not host.is_node:
+        return
+    for component in (*(["etcd"] if host.name in etcd_members else []), *CONTROL_PLANE):
+        check = "etcd process" if component == "etcd" else component
+        if component in host.errors:
+            log = host.logs.get(component, ())
+            step = repair_for(log, component, host.name) or restart_static_pod(component, host.name)
+            yield suspect(check, host.name, host.errors[component], step, log)
+        elif component not in (*kubernetes.manifests, *kubernetes.stopped_pods.components):
+            found = f"/etc/kubernetes/manifests/{component}.yaml is missing"
+            yield Row(check, host.name, "fail", found, rewrite_manifest(component, host.name))
+
+
+def check_etcd_speed(host: HostHealth) -> Iterator[Row]:
+    """Only warnings, because these figures describe the past."""
+    metrics, hours = host.etcd, host.etcd.uptime / 3600
+    total = max(metrics.fsyncs.values(), default=0)
+    slow = total - metrics.fsyncs.get(SLOW_FSYNC_SECONDS, total)
+    if total >= ENOUGH_FSYNCS and slow > total * SLOW_FSYNC_SHARE:
+        found = f"{100 * slow / total:.0f} % of its disk syncs took over {SLOW_FSYNC_SECONDS * 1000:.0f} ms"
+        yield Row("etcd speed", host.name, "warn", f"{found} in the {hours:.1f} hours since its start", FASTER_DISK)
+    if metrics.leader_changes > USUAL_LEADER_CHANGES + LEADER_CHANGES_PER_HOUR * hours:
+        found = f"it has seen {metrics.leader_changes} leader changes in the {hours:.1f} hours since its start"
+        step = "Check the members' disks and CPU load, and the network between them"
+        yield Row("etcd speed", host.name, "warn", found, step)

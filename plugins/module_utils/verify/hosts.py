@@ -1,0 +1,42 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Diagnose all hosts whose `health` facts were read. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ..common.report_rows import Row, names
+from .checks import HostResults
+from .daemons import check_daemons, check_etcd_speed, check_static_pods
+from .host_health import parse_health, read_log
+from .machines import check_clocks, check_disks, check_kernel, check_memory, check_mtus
+
+# The kubelet knows more about these failures than the API does.
+KUBELET_CHECKS = ("nodes", "probe pods")
+
+
+def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_members: Sequence[str]) -> list[Row]:
+    hosts = [parse_health(name, node) for name, node in results.results.items() if node and node.get("health")]
+    machines = [row for host in hosts for check in (check_disks, check_memory, check_kernel) for row in check(host)]
+    machines += check_clocks({host.name: results.clocks[host.name] for host in hosts if host.name in results.clocks})
+    daemons = [row for host in hosts for row in check_daemons(host)]
+    daemons += [row for host in hosts for row in check_static_pods(host, control_planes, etcd_members)]
+    rows = [*machines, *daemons, *check_mtus(hosts), *(row for host in hosts for row in check_etcd_speed(host))]
+    summaries = (
+        ("machines", machines, "disks, memory, clocks and kernel settings"),
+        ("daemons", daemons, "all respond"),
+    )
+    for check, checked, found in summaries:
+        if hosts and all(row.status == "ok" for row in checked):
+            rows.append(Row(check, names(host.name for host in hosts), "ok", found))
+    return rows
+
+
+def with_kubelet_log(row: Mapping[str, Any], results: HostResults) -> dict[str, Any]:
+    """Add the kubelet's last errors to a failure of its node that has no evidence yet."""
+    needs_log = row["status"] == "fail" and row["check"] in KUBELET_CHECKS and not row["found"].startswith("runs ")
+    log = read_log(results.results.get(row["subject"]), "kubelet") if needs_log else ()
+    return {**row, "evidence": row.get("evidence") or list(log)} if log else dict(row)

@@ -1,0 +1,130 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the resources and kernel settings of the machines. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+
+from ..common.kubelet_values import hard_thresholds
+from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
+from ..common.report_rows import Row
+from ..site import host_rules
+from ..site.facts import FileSystem
+from .causes import hint, suspect
+from .host_health import HostHealth
+from .repairs import free_space, turn_off_swap
+
+# etcd allocates its write-ahead log in files of this size.
+FULL_MIB = 64
+FULL_INODES = 100
+NEARLY_FULL_PERCENT = 90
+# A large disk that is nearly full still has room for a long time.
+PLENTY_BYTES = 10 << 30
+# The kubelet's default eviction threshold.
+LOW_MEMORY_MIB = 100
+NEARLY_ALL_CONNECTIONS = 0.9
+SKEW_WARNING_SECONDS = 2.0
+# From here on, Leases look expired, and new tokens are soon not valid yet.
+SKEW_FAILURE_SECONDS = 30.0
+# flannel connects pods to this bridge. Replies from a Service on the same node pass only through it.
+POD_BRIDGE = "cni0"
+
+
+def check_disks(host: HostHealth) -> list[Row]:
+    """Report the worst problem of each file system."""
+    rows: dict[str, Row] = {}
+    for path, disk in host.disks.items():
+        if row := _unusable_disk(host.name, path, disk):
+            rows.setdefault(disk.mount, row)
+    thresholds = hard_thresholds(host.kubelet_config) if host.is_node else {}
+    for shortage in host_rules.eviction_shortages(host.disks, thresholds):
+        step = free_space(shortage.mount, host.name)
+        rows.setdefault(shortage.mount, suspect("disks", host.name, shortage.found, step))
+    for disk in host.disks.values():
+        if disk.used_percent > NEARLY_FULL_PERCENT and disk.free_bytes < PLENTY_BYTES:
+            found = f"{disk.mount} is {disk.used_percent:.0f} % full"
+            rows.setdefault(disk.mount, Row("disks", host.name, "warn", found, free_space(disk.mount, host.name)))
+    return list(rows.values())
+
+
+def _unusable_disk(name: str, path: str, disk: FileSystem) -> Row | None:
+    if not disk.writable:
+        return Row("disks", name, "fail", *host_rules.read_only(path, disk))
+    if disk.total_bytes and disk.free_bytes >> 20 < FULL_MIB and disk.used_percent > NEARLY_FULL_PERCENT:
+        found = f"{path} is full: {disk.free_bytes >> 20} MiB free on {disk.mount}"
+        return Row("disks", name, "fail", found, free_space(disk.mount, name))
+    if disk.inodes_total and disk.inodes_free < FULL_INODES:
+        usage = Shell(f"du -x --inodes --max-depth=3 {disk.mount} | sort -n | tail", name)
+        step = NextStep("Find the files with ", usage, ", and ", Manual("delete them"))
+        return Row("disks", name, "fail", f"{path} is full: {disk.inodes_free} inodes free on {disk.mount}", step)
+    return None
+
+
+def check_memory(host: HostHealth) -> Iterator[Row]:
+    if host.memory_available_mib is not None and host.memory_available_mib < LOW_MEMORY_MIB:
+        largest = Shell("ps -eo rss,pid,comm --sort=-rss | head", host.name)
+        step = NextStep("Find the largest processes with ", largest, ", and ", Manual("stop them or add memory"))
+        yield suspect("memory", host.name, f"only {host.memory_available_mib} MiB are available", step)
+    if host.is_node and host.facts.swap and host.kubelet_config.get("failSwapOn", True):
+        found = f"swap is on ({', '.join(host.facts.swap)}), and the kubelet does not start with swap enabled"
+        yield suspect("memory", host.name, found, turn_off_swap(host.name))
+
+
+def check_kernel(host: HostHealth) -> Iterator[Row]:
+    for name in _needed_sysctls(host):
+        if host.sysctls.get(name) == "0":
+            step = NextStep(
+                f"On {host.name}: ",
+                Shell(f"sysctl -w {name}=1", host.name),
+                ". Look in /etc/sysctl.d for what has turned it off",
+            )
+            yield Row("kernel", host.name, "fail", f"{name} is 0, so the traffic of pods is not routed", step)
+    if host.connections > host.connection_limit * NEARLY_ALL_CONNECTIONS > 0:
+        found = f"the conntrack table has {host.connections} of {host.connection_limit} entries, and drops the rest"
+        command = Shell(f"sysctl -w net.netfilter.nf_conntrack_max={2 * host.connection_limit}", host.name)
+        step = NextStep(f"On {host.name}: ", command, ". To keep it, raise kube-proxy's conntrack.min")
+        yield suspect("kernel", host.name, found, step)
+
+
+def _needed_sysctls(host: HostHealth) -> list[str]:
+    if not host.is_node:
+        return []
+    addresses = host.facts.kubernetes.node_ip
+    has_bridge = any(address.interface == POD_BRIDGE for address in host.facts.addresses)
+    needs = {
+        "net.ipv4.ip_forward": "." in addresses or not addresses,
+        "net.ipv6.conf.all.forwarding": ":" in addresses,
+        "net.bridge.bridge-nf-call-iptables": has_bridge and "." in addresses,
+        "net.bridge.bridge-nf-call-ip6tables": has_bridge and ":" in addresses,
+    }
+    return [name for name, is_needed in needs.items() if is_needed]
+
+
+def check_clocks(offsets: Mapping[str, host_rules.Offset]) -> Iterator[Row]:
+    for skew in host_rules.clock_skews(offsets, SKEW_WARNING_SECONDS):
+        status = "fail" if abs(skew.ahead) > SKEW_FAILURE_SECONDS else "warn"
+        yield Row("clocks", skew.host, status, skew.found, host_rules.SYNCHRONIZE)
+
+
+def check_mtus(hosts: Sequence[HostHealth]) -> Iterator[Row]:
+    """Different MTUs can work, so they are reported only if large packets are lost."""
+    interfaces = {
+        host.name: interface
+        for host in hosts
+        if (interface := host.facts.interface_with(host.facts.kubernetes.node_ip.partition(",")[0])) and interface.mtu
+    }
+    counts = Counter(interface.mtu for interface in interfaces.values())
+    usual = max(counts, key=lambda mtu: (counts[mtu], mtu), default=0)
+    for name, interface in interfaces.items():
+        if interface.mtu != usual:
+            step = NextStep(
+                f"If its network allows that, on {name}: ",
+                Shell(f"ip link set dev {interface.interface} mtu {usual}", name),
+                OR,
+                ". Otherwise give all nodes the smallest MTU, and run ",
+                Playbook("reboot"),
+            )
+            yield hint("mtu", name, f"{interface.interface} has MTU {interface.mtu}, other nodes have {usual}", step)

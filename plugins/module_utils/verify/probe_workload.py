@@ -1,0 +1,56 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that the controllers turn a Deployment into a pod, and that a scheduler considers that pod.
+
+The pod selects no node, so the test starts no container and needs no free capacity.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.report_rows import Row
+from ..errors import ApiError, UnreachableError
+from ..kube.admission import is_denial
+from ..kube.node import condition
+from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS
+from .log_lines import shortened
+from .probe_errors import rejection_step
+from .probe_manifests import WORKLOAD, WORKLOAD_SELECTOR, deployment_object
+from .probe_pods import NAMESPACES, ProbeApi, ProbeSpec
+
+Object = Mapping[str, Any]
+
+
+def probe_workload(api: ProbeApi, spec: ProbeSpec) -> Row:
+    """One round, in the namespace of the probe pods."""
+    deployments = f"/apis/apps/v1/namespaces/{spec.namespace}/deployments"
+    try:
+        listed = api.get(deployments).get("items") or [api.create(deployments, deployment_object(spec.image))]
+        pods = api.get(f"{NAMESPACES}/{spec.namespace}/pods?{WORKLOAD_SELECTOR}").get("items") or []
+    except (ApiError, UnreachableError) as exc:
+        return _rejected(exc.found or exc.what)
+    return check_workload(listed[0], pods)
+
+
+def check_workload(deployment: Object, pods: Sequence[Object]) -> Row:
+    if any(condition(pod, "PodScheduled") for pod in pods):
+        return Row(WORKLOAD, "Deployment", "ok", "its pod was created and reached the scheduler")
+    if not pods and (failure := condition(deployment, "ReplicaFailure").get("message")):
+        return _rejected(failure)
+    component = "kube-scheduler" if pods else "kube-controller-manager"
+    found = f"{component} has not processed {'its pod' if pods else 'it'}"
+    step = NextStep(
+        "Read its log: ", Shell(f"kubectl -n kube-system logs -l component={component} --prefix", CONTROLLER)
+    )
+    return Row(WORKLOAD, "Deployment", "fail", found, step, PATIENCE_SECONDS)
+
+
+def _rejected(message: str) -> Row:
+    if is_denial(message):
+        step = "Exempt the namespaces quorum-verify-* from the admission policy"
+        return Row(WORKLOAD, "Deployment", "warn", f"not tested: {shortened(message)}", step)
+    return Row(WORKLOAD, "Deployment", "fail", shortened(message), rejection_step(message), SHORT_PATIENCE_SECONDS)

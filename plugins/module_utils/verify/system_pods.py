@@ -1,0 +1,75 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the pods that the cluster itself needs: the node agents and CoreDNS. The user's pods are not checked. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any
+
+from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
+from ..common.report_rows import Row
+from ..kube.node import Node, condition, is_ready
+from .causes import hint
+from .checks import PATIENCE_SECONDS
+from .log_lines import last_errors, shortened
+from .nodes import lacks_network
+from .repairs import AGENTS, RESTART_DNS, repair_for, restart_agent
+
+Object = Mapping[str, Any]
+# Returns the end of a pod's log, or "" if it cannot be read.
+ReadLog = Callable[[Object], str]
+CHECK = "system pods"
+# Pods that fail on many nodes usually share one cause.
+LOGS_READ = 2
+
+
+def is_complete(daemon_set: Object, node_count: int) -> bool:
+    """Whether it has a ready pod on every node, so that its pods need not be listed."""
+    return bool((daemon_set.get("status") or {}).get("numberReady", 0) >= node_count)
+
+
+def _state(pod: Object) -> str:
+    status = pod.get("status") or {}
+    containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
+    states = [state for entry in containers if not entry.get("ready") for state in (entry.get("state") or {}).values()]
+    for state in (*states, condition(pod, "PodScheduled"), status):
+        if state.get("reason"):
+            return shortened(f"{state['reason']}: {state['message']}" if state.get("message") else state["reason"])
+    return f"{status.get('phase') or 'Pending'}, but not ready"
+
+
+def check_agent(agent: str, pods: Sequence[Object], nodes: Sequence[Node], read_log: ReadLog) -> Iterator[Row]:
+    """The pods of a node whose kubelet is down are left out, because their status says nothing."""
+    ready = {pod["spec"].get("nodeName") for pod in pods if is_ready(pod)}
+    by_node = {pod["spec"].get("nodeName"): pod for pod in pods}
+    failing = [node.name for node in nodes if node.name not in ready and (node.ready or lacks_network(node.reason))]
+    for number, node in enumerate(failing):
+        if pod := by_node.get(node):
+            log = last_errors(read_log(pod), or_last_line=True) if number < LOGS_READ else []
+            restart = NextStep("Restart it: ", restart_agent(agent, node))
+            step = repair_for([_state(pod), *log], "", node) or restart
+            yield Row(CHECK, node, "fail", f"{agent}: {_state(pod)}", step, PATIENCE_SECONDS, tuple(log))
+        else:
+            describe = Shell(f"kubectl -n {AGENTS[agent][0]} describe daemonset {agent}", CONTROLLER)
+            step = NextStep("Check its node selector, tolerations and events: ", describe)
+            yield hint(CHECK, node, f"{agent} has no pod on this node", step)
+
+
+def check_coredns(deployment: Object, pods: Sequence[Object], read_log: ReadLog) -> Iterator[Row]:
+    current = [pod for pod in pods if not pod["metadata"].get("deletionTimestamp")]
+    failing = [pod for pod in current if not is_ready(pod)]
+    if deployment["spec"].get("replicas") == 0:
+        scale = Shell("kubectl -n kube-system scale deployment coredns --replicas=2", CONTROLLER)
+        # Another DNS server may have replaced it.
+        yield hint("coredns", "CoreDNS", "is scaled to 0 replicas", NextStep(scale))
+    elif failing:
+        log = last_errors(read_log(failing[0]), or_last_line=True)
+        found = f"{len(current) - len(failing)} of {len(current)} pods are ready: {_state(failing[0])}"
+        edit = Shell("kubectl -n kube-system edit configmap coredns", CONTROLLER)
+        step = NextStep("Restart it: ", RESTART_DNS, OR, ". If it rejects its configuration: ", edit)
+        if any("Corefile" in line or "plugin/loop" in line for line in log):
+            step = NextStep("Correct its configuration with ", edit, ", then ", RESTART_DNS)
+        status = "fail" if failing == current else "warn"
+        yield Row("coredns", "CoreDNS", status, found, step, PATIENCE_SECONDS, tuple(log))
