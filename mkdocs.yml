@@ -83,6 +83,7 @@ nav:
       - teams.md
   - Recover:
       - troubleshooting.md
+      - diagnosis.md
       - alerts.md
       - disaster-recovery.md
       - faults.md

@@ -178,5 +178,5 @@ def test_verify_sees_the_whole_cluster(site: Site) -> None:
     found = {row["check"]: row["status"] for row in run.verify["rows"]}
     with site.api() as api:
         assert api.ready_nodes() == ["cp1", "cp2", "cp3", "w1", "w2"]
-    for check in ("nodes", "etcd", "vip", "api", "dns", "pod network", "service"):
+    for check in ("nodes", "etcd", "vip", "api", "dns", "pod network", "service", "large packets", "scheduling"):
         assert found[check] == "ok", run.verify

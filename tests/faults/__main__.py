@@ -34,6 +34,7 @@ from tests.faults import (
     anywhere,
     colocated,
     conformance,
+    diagnosis,
     drills,
     endpoint,
     etcd_truth,
@@ -348,6 +349,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     ),
     "conformance": conformant,
     "vm": virtual,
+    "diagnosis": in_parts(diagnosis.MACHINES, upgrades.CPUS, diagnosis.rows),
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(
         ordinary_cases.MACHINES, ordinary.CPUS, lambda site, only: ordinary.OrdinaryCampaign(site, only).rows(), KIND

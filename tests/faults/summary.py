@@ -71,6 +71,7 @@ SUBJECTS = {
     "networks": "flannel and Cilium with IPv4, IPv6 and dual-stack; migration",
     "conformance": "The Kubernetes conformance suite",
     "vm": "A worker in an emulated VM",
+    "diagnosis": "`verify` names the cause of each fault, and its next step repairs it",
     "zones": "Loss of a zone",
     "ordinary": "Common host and inventory setups",
     "secrets": "Search for leaked keys and tokens after each playbook",

@@ -50,11 +50,13 @@ TRAFFIC = ("pod network", "large packets", "service", "dns", "upstream dns")
 PODS = ("system pods", "nodes", "node conditions", "probe pods", *TRAFFIC)
 CONTROL_PLANE = ("etcd process", "etcd", "kube-apiserver", "api", "kube-controller-manager", "kube-scheduler")
 NODE = ("containerd", "kubelet", "kube-proxy", *CONTROL_PLANE, *PODS)
-MACHINE = ("balancer services", "services", *NODE)
+MACHINE = ("balancer services", "runtime service", "services", *NODE)
 LEADERS = ("controllers", "scheduling")
 NEW_PODS = ("workload", "probe pods", *ADDONS)
 WRITES = ("kube-controller-manager", "kube-scheduler", *LEADERS, "nodes", "system pods", "coredns", *NEW_PODS)
 API = ("kube-apiserver", "api", "api endpoint", "api access", "vip", "vip endpoint", *WRITES)
+# One that only expires soon breaks nothing yet.
+INVALID_CERTIFICATE = "expired|not valid before|is absent|is damaged|not signed"
 
 LAYERS = (
     Layer("hosts", MACHINE),
@@ -64,7 +66,7 @@ LAYERS = (
     Layer("memory", MACHINE),
     Layer("clocks", ("certificates", *MACHINE), LEADERS),
     Layer("kernel", ("probe pods", *TRAFFIC)),
-    Layer("certificates", NODE, ("api endpoint",), pattern="expired|not valid before|is absent|is damaged|not signed"),
+    Layer("certificates", ("services", *NODE), ("api endpoint",), pattern=INVALID_CERTIFICATE),
     Layer("balancer services", (), ("vip", "vip endpoint"), "services", "haproxy|keepalived"),
     Layer("suspended balancer", (), ("vip", "vip endpoint"), "daemons", "haproxy|keepalived"),
     Layer("runtime service", ("services", *NODE), check="services", pattern="containerd"),

@@ -25,8 +25,8 @@ LEADER_CHANGES_PER_HOUR = 3
 FASTER_DISK = NextStep(
     Manual("Give etcd a dedicated SSD, or move other disk load off this machine"),
     OR,
-    ". To tolerate the delays, see ",
-    SetVariable("etcd_profile").saying("etcd_profile"),
+    ". To tolerate the delays, ",
+    SetVariable("etcd_profile", "high_latency"),
 )
 
 

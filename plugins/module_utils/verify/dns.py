@@ -19,6 +19,7 @@ from .repairs import RESTART_DNS
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
 # CoreDNS logs a failed exchange like this: "plugin/errors: 2 example.com. A: read udp SOURCE->UPSTREAM: i/o timeout".
 _FORWARD_ERROR = re.compile(r"plugin/errors: \d+ \S+ \w+: (?:read|write|dial) (?:udp|tcp) (?:\S+->)?(\S+): .*")
+_IGNORED = re.compile(r" HINFO: .*i/o timeout")
 UPSTREAM_STEP = NextStep(
     Manual("Make the upstream server reachable from pods, or correct the nodes' /etc/resolv.conf"),
     ", then ",
@@ -40,9 +41,11 @@ def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[
 
 def check_forwarding(log: str) -> list[Row]:
     """Only a warning: the log describes the past, and an air-gapped cluster needs no upstream server."""
-    upstreams = sorted(set(_FORWARD_ERROR.findall(log)))
+    # CoreDNS looks for loops with an HINFO query when it starts, and some working servers ignore that.
+    errors = "\n".join(line for line in log.splitlines() if _FORWARD_ERROR.search(line) and not _IGNORED.search(line))
+    upstreams = sorted(set(_FORWARD_ERROR.findall(errors)))
     if not upstreams:
         return []
-    evidence = last_errors("\n".join(line for line in log.splitlines() if _FORWARD_ERROR.search(line)))[-1:]
+    evidence = last_errors(errors)[-1:]
     found = "CoreDNS has failed to reach it in the last 10 minutes, so external names may not resolve"
     return [Row("upstream dns", names(upstreams), "warn", found, UPSTREAM_STEP, evidence=tuple(evidence))]

@@ -60,7 +60,7 @@ def parse_health(name: str, node: Mapping[str, Any]) -> HostHealth:
     return HostHealth(
         facts=parse_node_info(name, node),
         disks=parse_disks(health["disks"]),
-        memory_available_mib=health["memory_available_mib"],
+        memory_available_mib=health.get("memory_available_mib"),
         connections=health["conntrack"][0],
         connection_limit=health["conntrack"][1],
         sysctls=node["kernel"]["sysctls"],

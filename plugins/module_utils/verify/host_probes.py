@@ -90,7 +90,9 @@ def _probes(
         check = _silence if name in ("etcd", "kube-apiserver") else _unhealthy
         # A manual edit can leave a port that is not a number. The component then does not run.
         with suppress(ValueError):
-            probes[name] = partial(check, health_url(name, manifest))
+            url = health_url(name, manifest)
+            # Without quorum, etcd would answer the usual request only after its own timeout.
+            probes[name] = partial(check, f"{url}&serializable=true" if name == "etcd" else url)
     if "containerd" in running:
         probes["containerd"] = partial(_runtime_error, host)
     if "kubelet" in running:

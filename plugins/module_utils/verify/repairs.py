@@ -42,7 +42,8 @@ def rewrite_manifest(component: str, host: str) -> NextStep:
     undo = Manual(f"Undo the last change to /etc/kubernetes/manifests/{component}.yaml on {host}", host)
     if component in ("etcd", "kube-apiserver"):
         return NextStep(undo, OR, ", or rebuild the machine: ", rebuild(host))
-    return NextStep(undo, OR, ", or write it again from the inventory: ", Playbook("rolling_restart", nodes=host))
+    rewrite = Playbook("rolling_restart", nodes=host)
+    return NextStep(undo, OR, ". If another control plane works, you can also write it from the inventory: ", rewrite)
 
 
 def restart_static_pod(component: str, host: str) -> NextStep:

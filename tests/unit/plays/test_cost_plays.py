@@ -37,6 +37,7 @@ def test_site_without_changes_reads_each_host_once(tmp_path: Path) -> None:
     assert plays.play("site") == 0, plays.output
     # The real host_config finds the load balancers' receipts and does not connect.
     assert remote_calls(plays) == {"node_info": 7, "host_config": 2}
+    assert [call.arguments["diagnosis"] for call in plays.of("cluster_verify")] == ["none"]
     tasks = tasks_by_host(plays)
     assert (tasks["w1"], tasks["w2"]) == (1, 1), "a task on every worker costs minutes in a large cluster"
     assert sum(tasks.values()) <= 40

@@ -14,6 +14,8 @@ import pytest
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_plan import diagnosis_depth
+from tests.unit.plugins.module_utils.test_verify_hosts import HEALTHY
 
 ACTIVE = {"active": "active"}
 NODE = {"addresses": [], "units": {"containerd": ACTIVE, "kubelet": ACTIVE}}
@@ -202,3 +204,26 @@ def test_addons_that_could_not_be_checked_fail_and_skipped_ones_do_not(monkeypat
     assert result["msg"].endswith("add-ons")
     assert "no jmespath" in printed
     assert not run(monkeypatch, args(addons={"changed": False, "skipped": True}), registered())[0].get("failed")
+
+
+@pytest.mark.parametrize(("diagnosis", "statuses"), [("full", ["fail"]), ("advisory", ["warn"]), ("none", [])])
+def test_only_verify_itself_fails_for_the_diagnosis(
+    monkeypatch: pytest.MonkeyPatch, diagnosis: str, statuses: list[str]
+) -> None:
+    def read_at(epoch: float) -> dict[str, Any]:
+        return {"node": {**HEALTHY, **NODE, "time": {"epoch": epoch}}, "clock": {"sent": 5000.0, "received": 5001.0}}
+
+    hosts = registered(cp1=read_at(5000.5), w1=read_at(9000.0))
+    result, printed = run(monkeypatch, args(diagnosis=diagnosis, output="json"), hosts)
+    rows = [row for row in json.loads(printed)["verify"]["rows"] if row["check"] == "clocks"]
+    assert [row["status"] for row in rows] == statuses
+    assert bool(result.get("failed")) is (diagnosis == "full")
+    assert "suspect" not in printed
+
+
+@pytest.mark.parametrize(
+    ("imported", "read_hosts", "depth"),
+    [(False, None, "full"), (True, None, "advisory"), (True, ["w1"], "advisory"), (True, [], "none")],
+)
+def test_the_depth_of_the_diagnosis(imported: bool, read_hosts: list[str] | None, depth: str) -> None:
+    assert diagnosis_depth(read_hosts, imported=imported) == depth

@@ -11,6 +11,8 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.health import build_sample
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.member_probe import MemberProbe
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import ZONE_LABEL, Node, read_node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import checks as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import (
@@ -255,3 +257,15 @@ def test_a_row_as_a_result_has_no_more_than_its_columns() -> None:
         "found": "Ready",
         "next_step": "",
     }
+
+
+@pytest.mark.parametrize(
+    ("alarm", "status", "found"), [("NONE", "warn", "uses 2030 MiB"), ("NOSPACE", "fail", "alarm")]
+)
+def test_a_full_etcd_leads_only_to_free_etcd_space(alarm: str, status: str, found: str) -> None:
+    listed = {"members": [{"ID": str(number), "name": f"cp{number}", "clientURLs": ["x"]} for number in (1, 2, 3)]}
+    probe = MemberProbe(status={"dbSize": 2030 << 20, "dbSizeQuota": 2048 << 20}, serves_reads=True)
+    sample = build_sample(listed, dict.fromkeys("123", probe), [(identity, alarm) for identity in "123"])
+    rows = [row for row in subject.check_etcd(sample.result(), ["cp1", "cp2", "cp3"]) if row.status != "ok"]
+    assert [row.subject for row in rows if row.status == status and found in row.found] == ["cp1", "cp2", "cp3"]
+    assert all("free_etcd_space" in row.next_step for row in rows)

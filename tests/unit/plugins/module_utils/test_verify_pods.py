@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiEr
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import old_probes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import probe_pods as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_workload import check_workload, probe_workload
 from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 NAMESPACE = "quorum-verify-1"
@@ -327,3 +328,61 @@ def test_old_namespaces_of_killed_runs_are_deleted(item: dict[str, Any], seconds
     api.add("/api/v1/namespaces", item)
     assert old_probes.delete_old_namespaces(api, OLD_EPOCH + seconds) == left
     assert api.deleted == [f"/api/v1/namespaces/{name}" for name in left]
+
+
+def test_the_turns_cover_all_nodes() -> None:
+    nodes = [node(f"w{number}", "abc"[number % 3]) for number in range(18)] + [node("cp1", "a")]
+    samples = [subject.choose_nodes(nodes, ["cp1"], 2, turn=turn) for turn in range(24)]
+    assert {name for sample in samples for name in sample} == {known.name for known in nodes}
+    assert {len(set(sample)) for sample in samples} == {2}
+
+
+def test_the_event_of_a_stuck_pod_is_its_evidence_and_selects_the_repair(api: ProbeCluster) -> None:
+    api.stuck["w1"] = "ContainerCreating"
+    message = "open /run/flannel/subnet.env: no such file or directory"
+    api.on("GET */events", [{"involvedObject": {"name": "probe-1"}, "message": message}])
+    (row,) = start(api).rows(["cp1", "w1"], READY, late=False)
+    assert row.evidence == (message,)
+    assert "delete pod -l app=flannel --field-selector spec.nodeName=w1" in row.next_step
+
+
+def test_large_packets_are_sent_only_where_small_ones_arrive(api: ProbeCluster) -> None:
+    api.deaf["probe-1", "10.244.0.0"] = {"errors": ["no route"]}
+    api.on(
+        "GET */proxy/dial",
+        lambda request: {"errors": [f"{asked}: timeout"]} if len(asked := request.query["request"]) > 9000 else None,
+    )
+    rows = subject.ProbePods(lambda: api, replace(SPEC, large_packets=True)).rows(["cp1", "w1"], READY, late=False)
+    assert [(row.check, row.subject, row.found) for row in rows if row.status == "fail"] == [
+        ("pod network", "w1 -> cp1", "no route"),
+        ("large packets", "cp1 -> w1", "echo?msg=...: timeout"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("answer", "status"),
+    [({"errors": ["invalid URL escape"]}, "ok"), (ApiError("x", status=400, found="server misbehaving"), "fail")],
+)
+def test_an_external_name_must_only_resolve(api: ProbeCluster, answer: Any, status: str) -> None:
+    api.deaf["probe-0", "example.test."] = answer
+    rows = subject.ProbePods(lambda: api, replace(SPEC, external_name="example.test")).rows(["cp1"], READY, late=False)
+    assert (rows[-1].check, rows[-1].subject, rows[-1].status) == ("upstream dns", "example.test", status)
+
+
+def test_a_deployment_must_pass_the_controllers_and_the_scheduler() -> None:
+    api = FakeApi()
+    assert probe_workload(api, SPEC).found == "kube-controller-manager has not processed it"
+    (deployment,) = api.objects.values()
+    pod = {"metadata": {"name": "workload-1", **deployment["spec"]["template"]["metadata"]}, "status": {}}
+    api.add(f"{BASE}/pods", pod)
+    assert probe_workload(api, SPEC).found == "kube-scheduler has not processed its pod"
+    pod["status"] = {"conditions": [{"type": "PodScheduled", "status": "False"}]}
+    assert probe_workload(api, SPEC).status == "ok"
+    assert len(api.writes) == 1
+
+
+@pytest.mark.parametrize(("message", "status"), [("denied the request", "warn"), ("failed calling webhook", "fail")])
+def test_a_deployment_that_admission_rejects(message: str, status: str) -> None:
+    assert probe_workload(FakeApi().on("POST *", reply(403, {"message": message})), SPEC).status == status
+    deployment = {"status": {"conditions": [{"type": "ReplicaFailure", "message": message}]}}
+    assert check_workload(deployment, []).status == status

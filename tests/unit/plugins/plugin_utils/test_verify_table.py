@@ -59,3 +59,15 @@ def test_the_document_is_one_line_that_can_be_found() -> None:
         }
     }
     assert subject.document([OK, WARN], [], {})["verify"]["ok"] is True
+
+
+def test_a_cause_has_its_evidence_and_its_symptoms_are_merged() -> None:
+    symptom = {**FAIL, "check": "dns", "blocked_by": "api (cp2)"}
+    rows = [{**FAIL, "evidence": ["panic"]}, {**symptom, "subject": "w1"}, {**symptom, "subject": "w2"}]
+    assert subject.table(rows, []).splitlines()[1:] == [
+        "FAIL     api    cp2      refused",
+        "                         | panic",
+        "                         -> Look at cp2",
+        "BLOCKED  dns    w1, w2   by api (cp2)",
+        "verify: failed (0 ok, 0 warnings, 3 failed)",
+    ]

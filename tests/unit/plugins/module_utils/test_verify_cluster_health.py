@@ -1,0 +1,200 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The diagnosis through the API: leaders, node conditions, system pods, admission, aggregated APIs and DNS."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cluster_health as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.dns import check_forwarding
+from tests.unit.doubles.api import START, FakeApi, reply
+
+Objects = dict[str, Any]
+EXPECTED = ExpectedCluster("1.36.3", ("cp1",), ("w1",))
+SYSTEM = "/api/v1/namespaces/kube-system/pods"
+CRASHING = {"state": {"waiting": {"reason": "CrashLoopBackOff"}}}
+
+
+def ago(seconds: int) -> str:
+    return format_time(START - timedelta(seconds=seconds))
+
+
+def node(name: str, spec: Objects | None = None, message: str = "", **conditions: str) -> Objects:
+    listed = [
+        {"type": kind, "status": value, "message": message} for kind, value in {"Ready": "True", **conditions}.items()
+    ]
+    return {f"/api/v1/nodes/{name}": {"metadata": {"name": name}, "spec": spec or {}, "status": {"conditions": listed}}}
+
+
+def lease(component: str, age: int) -> Objects:
+    spec = {"holderIdentity": "cp1_1234", "leaseDurationSeconds": 15, "renewTime": ago(age)}
+    return {f"{subject.LEADER_LEASES}/{component}": {"metadata": {"name": component}, "spec": spec}}
+
+
+def pod(name: str, labels: Mapping[str, str], *command: str, ready: bool = False, **container: Any) -> Objects:
+    status = {
+        "conditions": [{"type": "Ready", "status": str(ready)}],
+        "containerStatuses": [{"name": name, "ready": ready, **container}],
+    }
+    spec = {"nodeName": "w1", "containers": [{"name": name, "command": command}]}
+    metadata = {"name": name, "namespace": "kube-system", "labels": labels}
+    return {f"{SYSTEM}/{name}": {"metadata": metadata, "spec": spec, "status": status}}
+
+
+def restarted(count: int, age: int, reason: str = "Error") -> Objects:
+    last = {"terminated": {"exitCode": 1, "reason": reason, "finishedAt": ago(age)}}
+    return pod("kube-scheduler", {"tier": "control-plane"}, restartCount=count, lastState=last)
+
+
+def api_service(status: str, reason: str) -> Objects:
+    conditions = [{"type": "Available", "status": status, "reason": reason, "message": "details"}]
+    spec = {"service": {"namespace": "default", "name": "gone"}}
+    service = {"metadata": {"name": "v1.gone.test"}, "spec": spec, "status": {"conditions": conditions}}
+    return {f"{subject.API_SERVICES}/v1.gone.test": service}
+
+
+def terminating(age: int) -> Objects:
+    status = {"phase": "Terminating", "conditions": [{"status": "True", "message": "finalizers remain"}]}
+    return {"/api/v1/namespaces/old": {"metadata": {"name": "old", "deletionTimestamp": ago(age)}, "status": status}}
+
+
+def webhook(resource: str, **more: Any) -> Objects:
+    rule = {"apiGroups": ["*"], "operations": ["CREATE"], "resources": [resource]}
+    hook = {
+        "name": "policy.test",
+        "clientConfig": {"service": {"namespace": "a", "name": "b"}},
+        "rules": [rule],
+        **more,
+    }
+    path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/policy"
+    return {path: {"metadata": {"name": "policy"}, "webhooks": [hook]}}
+
+
+HEALTHY = {
+    **node("cp1", {"taints": [{"key": "node-role.kubernetes.io/control-plane"}]}),
+    **node("w1", DiskPressure="False"),
+    **lease("kube-scheduler", 2),
+    **lease("kube-controller-manager", 2),
+    **pod("coredns-1", {"k8s-app": "kube-dns"}, ready=True),
+    subject.COREDNS: {"metadata": {"name": "coredns"}, "spec": {"replicas": 2}},
+    "/api/v1/namespaces/default": {"metadata": {"name": "default"}, "status": {"phase": "Active"}},
+}
+BROKEN_PROXY = {
+    "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy": {"status": {"numberReady": 1}},
+    **pod("kube-proxy-1", {"k8s-app": "kube-proxy"}, state=CRASHING["state"]),
+}
+BROKEN_DNS = pod("coredns-1", {"k8s-app": "kube-dns"}, state=CRASHING["state"])
+
+
+def problems(change: Objects, expected: ExpectedCluster = EXPECTED, log: str = "Error: no") -> list[tuple[str, ...]]:
+    api = FakeApi({**HEALTHY, **change}).read_only().on("GET */log", Response(200, "OK", log.encode(), {}))
+    return [
+        (row.check, row.status, f"{row.found} {' '.join(row.evidence)} -> {row.next_step}")
+        for row in subject.check_cluster_health(api, expected)
+        if row.status != "ok"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("change", "check", "status", "words"),
+    [
+        (lease("kube-scheduler", 60), "scheduling", "fail", "no leader for 60 s, so new pods stay Pending"),
+        (lease("kube-controller-manager", 60), "controllers", "fail", "component=kube-controller-manager"),
+        (restarted(9, 120), "restarts", "warn", "kube-scheduler has restarted 9 times, last 2 min ago"),
+        (node("w1", DiskPressure="True"), "node conditions", "fail", "vacuum-size"),
+        (node("w1", MemoryPressure="True"), "node conditions", "fail", "--sort=-rss"),
+        (node("w1", PIDPressure="True"), "node conditions", "fail", "--sort=-nlwp"),
+        (node("w1", NetworkUnavailable="True"), "node conditions", "fail", "reboot -i INVENTORY -e nodes=w1"),
+        (node("w1", KernelDeadlock="True"), "node conditions", "warn", "journalctl -k"),
+        (node("w1", {"unschedulable": True}), "capacity", "fail", "kubectl uncordon w1"),
+        (api_service("False", "ServiceNotFound"), "aggregated apis", "fail", "details -> Its Service is gone"),
+        (
+            api_service("False", "MissingEndpoints"),
+            "aggregated apis",
+            "fail",
+            "Repair the pods of the Service default/",
+        ),
+        (terminating(700), "namespaces", "warn", "finalizers remain"),
+        (webhook("pods"), "admission", "fail", "a/b has no ready endpoint, so it rejects pods"),
+        (webhook("deployments"), "admission", "fail", "kubectl patch validatingwebhookconfiguration policy"),
+        (BROKEN_PROXY, "system pods", "fail", "kube-proxy: CrashLoopBackOff Error: no -> Restart it: kubectl"),
+        (BROKEN_DNS, "coredns", "fail", "0 of 1 pods are ready: CrashLoopBackOff Error: no -> Restart it"),
+        (pod("coredns-2", {"k8s-app": "kube-dns"}), "coredns", "warn", "1 of 2 pods are ready"),
+    ],
+)
+def test_a_problem_of_the_cluster(change: Objects, check: str, status: str, words: str) -> None:
+    ((found_check, found_status, text),) = problems(change)
+    assert (found_check, found_status) == (check, status)
+    assert words in text
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {},
+        lease("kube-scheduler", 40),
+        {
+            **lease("kube-scheduler", 9999),
+            **pod("s", {"tier": "control-plane"}, "kube-scheduler", "--leader-elect=false"),
+        },
+        restarted(2, 60),
+        restarted(9, 7200),
+        restarted(9, 60, "Unknown"),
+        node("w1", EtcdIsVoter="True"),
+        {**node("w1", {"unschedulable": True}), **node("w2")},
+        node("outside", DiskPressure="True"),
+        api_service("True", "Passed"),
+        terminating(30),
+        webhook("certificates"),
+        webhook("pods", failurePolicy="Ignore"),
+        webhook("pods", namespaceSelector={"matchLabels": {"mesh": "on"}}),
+        webhook("pods", objectSelector={"matchLabels": {"mesh": "on"}}),
+        pod("shop", {"app": "shop"}, state=CRASHING["state"]),
+        {**BROKEN_PROXY, **node("w1", Ready="Unknown")},
+    ],
+)
+def test_no_false_alarm(change: Objects) -> None:
+    assert problems(change) == []
+
+
+def test_coredns_may_wait_for_the_users_own_pod_network() -> None:
+    change = {**BROKEN_DNS, **node("w1", message="NetworkPluginNotReady", Ready="False")}
+    assert problems(change, replace(EXPECTED, pod_network=False)) == []
+    assert [check for check, *_rest in problems(change)] == ["coredns"]
+
+
+def test_a_rejected_corefile_is_not_repaired_by_a_restart() -> None:
+    ((_check, _status, text),) = problems(BROKEN_DNS, log="/etc/coredns/Corefile:3 - Error during parsing")
+    assert "-> Correct its configuration with kubectl -n kube-system edit configmap coredns" in text
+
+
+@pytest.mark.parametrize(("code", "status"), [(403, "warn"), (500, "fail")])
+def test_an_incomplete_diagnosis_is_reported(code: int, status: str) -> None:
+    api = FakeApi(HEALTHY).on("GET */apiservices", reply(code))
+    row = subject.check_cluster_health(api, EXPECTED)[-1]
+    assert (row.check, row.status) == ("api", status)
+
+
+@pytest.mark.parametrize(
+    ("error", "upstreams"),
+    [
+        ("example.test. A: read udp 10.244.0.2:4000->192.0.2.53:53: i/o timeout", ["192.0.2.53:53"]),
+        ("1.2. HINFO: read udp [fd00::2]:4000->[fd00::53]:53: read: connection refused", ["[fd00::53]:53"]),
+        ("example.test. A: dial tcp 192.0.2.53:53: connect: no route to host", ["192.0.2.53:53"]),
+        ("1.2. HINFO: read udp 10.244.0.2:4000->192.0.2.53:53: i/o timeout", []),
+        ("example.test. A: dns: overflow unpacking uint16", []),
+    ],
+)
+def test_forwarding_errors_name_the_upstream_server(error: str, upstreams: list[str]) -> None:
+    rows = check_forwarding(f"[INFO] ready\n[ERROR] plugin/errors: 2 {error}\n")
+    assert [(row.subject, row.status) for row in rows] == [(upstream, "warn") for upstream in upstreams]
