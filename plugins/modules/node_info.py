@@ -260,7 +260,7 @@ def upgrade_facts(host: Host, pid: int, version: str | None) -> dict[str, Any]:
 
 
 def health_facts(host: Host, node: dict[str, Any]) -> dict[str, Any]:
-    from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.host_probes import read_health  # noqa: PLC0415 - see above
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.host.health_probes import read_health  # noqa: PLC0415 - see above
 
     return read_health(host, node)
 

@@ -121,8 +121,12 @@ API_SERVICE = {
     "kind": "APIService",
     "metadata": {"name": "v1.gone.example.com"},
     "spec": {
-        "group": "gone.example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100,
-        "insecureSkipTLSVerify": True, "service": GONE,
+        "group": "gone.example.com",
+        "version": "v1",
+        "groupPriorityMinimum": 100,
+        "versionPriority": 100,
+        "insecureSkipTLSVerify": True,
+        "service": GONE,
     },
 }
 WEBHOOK = {

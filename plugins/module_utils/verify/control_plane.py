@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any
 
+from ..common.log_lines import shortened
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
 from ..common.report_rows import Row, names
 from ..common.times import try_parse_time
@@ -16,7 +17,6 @@ from ..host.component_health import LOG_PATTERN
 from ..kube.node import condition
 from ..kube.node_heartbeat import lease_age
 from .checks import PATIENCE_SECONDS
-from .log_lines import shortened
 
 Object = Mapping[str, Any]
 # The check, and what stops without a leader, by component.

@@ -17,6 +17,7 @@ from typing import Any, Protocol, TypeVar
 from urllib.parse import urlencode
 
 from ..common import polling
+from ..common.log_lines import shortened
 from ..common.next_steps import OR, NextStep, Rerun, Shell
 from ..common.report_rows import Row, names
 from ..errors import ApiError, KubeadmError, UnreachableError
@@ -25,7 +26,6 @@ from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .dns import UPSTREAM_STEP
 from .etcd_start import DOCS
-from .log_lines import shortened
 from .probe_errors import error_row
 from .probe_manifests import PORT, PROBE_SELECTOR, SERVICE, Object, namespace_object, pod_object, service_object
 from .repairs import RESTART_DNS, repair_for, restart_agent

@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..common.log_lines import shortened
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row
 from ..errors import ApiError, UnreachableError
 from ..kube.admission import is_denial
 from ..kube.node import condition
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS
-from .log_lines import shortened
 from .probe_errors import rejection_step
 from .probe_manifests import WORKLOAD, WORKLOAD_SELECTOR, deployment_object
 from .probe_pods import NAMESPACES, ProbeApi, ProbeSpec

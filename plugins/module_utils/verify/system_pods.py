@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ..common.log_lines import last_errors, shortened
 from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.report_rows import Row
 from ..kube.node import Node, condition, is_ready
 from .causes import hint
 from .checks import PATIENCE_SECONDS
-from .log_lines import last_errors, shortened
 from .nodes import lacks_network
 from .repairs import AGENTS, RESTART_DNS, repair_for, restart_agent
 

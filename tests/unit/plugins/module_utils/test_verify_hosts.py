@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.log_lines import last_errors
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host import health_probes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import host_probes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults, check_services
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.log_lines import last_errors
 
 GIB = 1 << 30
 DISK = {"mount": "/var", "total_bytes": 50 * GIB, "free_bytes": 25 * GIB, "inodes_total": 10**6, "inodes_free": 10**5}
@@ -231,8 +231,8 @@ def test_what_is_read_on_a_host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     for path, text in files.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(text)
-    monkeypatch.setattr(host_probes, "probe", lambda url, _seconds: (401 if "192.0.2.10" in url else 500, None))
-    facts = host_probes.read_health(QuietHost(str(tmp_path)), HEALTHY)
+    monkeypatch.setattr(health_probes, "probe", lambda url, _seconds: (401 if "192.0.2.10" in url else 500, None))
+    facts = health_probes.read_health(QuietHost(str(tmp_path)), HEALTHY)
     assert facts["errors"] == {
         "containerd": "does not respond: timed out after 10 s",
         "kube-controller-manager": "responds with 500 at https://127.0.0.1:10257/healthz",
@@ -253,4 +253,4 @@ def test_etcd_metrics_are_parsed() -> None:
         "process_start_time_seconds 1e+03\n"
     )
     expected = {"uptime": 60.0, "leader_changes": 3, "fsyncs": {"0.128": 90, "+Inf": 1200000}}
-    assert host_probes.parse_etcd_metrics(text, 1060.0) == expected
+    assert health_probes.parse_etcd_metrics(text, 1060.0) == expected

@@ -16,13 +16,13 @@ from functools import partial
 from typing import Any
 
 from ..common.http_client import Connection, answered, probe, ready_url
+from ..common.log_lines import last_errors
 from ..common.paths import STATIC_PODS
-from ..host.component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
-from ..host.facts import read_disk
-from ..host.host import Host
-from ..host.kernel import read_sysctl
-from ..host.kubelet_dropins import read_effective_config
-from .log_lines import last_errors
+from .component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
+from .facts import read_disk
+from .host import Host
+from .kernel import read_sysctl
+from .kubelet_dropins import read_effective_config
 
 DISKS = ("/etc", "/var/lib/containerd", "/var/lib/etcd", "/var/lib/kubelet", "/var/log")
 KUBELET_FIELDS = ("evictionHard", "mergeDefaultEvictionSettings", "failSwapOn")

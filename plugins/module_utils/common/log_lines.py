@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from ..common.secret_flags import shown_line
+from .secret_flags import shown_line
 
 LINES, WIDTH = 3, 400
 # The errors of klog, zap, logrus, CoreDNS, HAProxy, systemd and the Go runtime.
