@@ -42,6 +42,7 @@ EDGE = {
     "host/container_cgroups",
     "host/file_cache",
     "host/files",
+    "host/health_probes",
     "host/host",
     "host/kubelet_validation",
     "host/live_settings",
