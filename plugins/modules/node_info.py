@@ -79,6 +79,12 @@ options:
         M(quorum.kubeadm.etcd_info).
     type: bool
     default: false
+  etcd_disk:
+    description:
+      - If the host is neither a node nor an etcd member yet, measure the disk of C(/var/lib/etcd) for at most a second.
+        This writes 230 kB to a file without a name.
+    type: bool
+    default: false
   receipts:
     description: Check the receipts of earlier calls, see the option O(quorum.kubeadm.host_config#module:receipt).
     type: bool
@@ -159,6 +165,7 @@ node:
     - C(firewall) (C(chains) with the rules that decide on connections to the host and through it, C(client), the
       address that Ansible comes from), null if nothing is closed.
     - C(etcd) (C(etcd) as M(quorum.kubeadm.etcd_info) returns it, or C(error)), null without O(etcd).
+    - C(etcd_sync_ms), the 90th percentile of C(fdatasync), null unless O(etcd_disk) has measured it.
     - C(running), what runs on a control plane and what its cluster has stored, and C(desired), see O(desired).
     - C(arp) (address, interface, answered, mac, error), C(vrrp) (source, vrid, priority, vip).
     - C(health), null without O(health). C(disks), C(memory_available_mib), C(conntrack) (entries and limit),
@@ -222,6 +229,7 @@ SPEC: dict[str, Any] = {
     "settle_seconds": {"type": "float", "default": 0.0},
     "settled": {"type": "str", "default": ""},
     "etcd": {"type": "bool", "default": False},
+    "etcd_disk": {"type": "bool", "default": False},
     "receipts": {"type": "bool", "default": False},
     "upgrade": {"type": "bool", "default": False},
     "health": {"type": "bool", "default": False},
@@ -271,6 +279,8 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     network = host_net.read_network(host)
     background = network_probes.BackgroundProbes()
     host_queries.query_servers(background, params)
+    if params.get("etcd_disk"):
+        host_queries.query_etcd_disk(background, host)
     running = start_reading_settings(host, background) if params.get("desired") else None
     valid_receipts = receipts.proven(host, PLANNERS) if params["receipts"] else {}
     if params["settled"] not in valid_receipts:
@@ -302,6 +312,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
     node["kubernetes"]["busy"] = busy
     asked = {"etcd": answers.get("etcd"), "arp": answers.get("arp"), "vrrp": answers.get("vrrp", [])}
+    node["etcd_sync_ms"] = answers.get("disk")
     return {**node, **asked, "running": running(answers) if running else None}
 
 

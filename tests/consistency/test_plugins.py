@@ -40,6 +40,7 @@ EDGE = {
     "firewall/host",
     "host/atomic_write",
     "host/container_cgroups",
+    "host/disk_latency",
     "host/file_cache",
     "host/files",
     "host/health_probes",

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .input_types import as_dict
+from .unchecked import number
 from .validators import CHECK_NAME, NotAllowedError, text, truth, whole
 
 PERCENT = re.compile(r"(\d{1,3}(?:\.\d{1,3})?)%", re.ASCII)
@@ -29,7 +30,9 @@ KUBELET_DEFAULTS: dict[str, Any] = {
     "failSwapOn": True,
     "failCgroupV1": True,
     "resolvConf": "",
+    "maxPods": 110,
 }
+MAX_PODS_FLAG = re.compile(r"--max[-_]pods[= ](\d+)", re.ASCII)
 
 
 def amount(value: Any, total: int) -> int:
@@ -73,13 +76,17 @@ def kubelet_config(value: Any) -> dict[str, Any]:
         "failSwapOn": truth(config["failSwapOn"]),
         "failCgroupV1": truth(config["failCgroupV1"]),
         "resolvConf": str(config["resolvConf"] or ""),
+        # The kubelet reads 0 as its default. The checks of its fields report a value that is not a number.
+        "maxPods": number(config["maxPods"]) or KUBELET_DEFAULTS["maxPods"],
     }
 
 
-def node_config(value: Any) -> dict[str, Any]:
+def node_config(value: Any, extra_args: Any = None) -> dict[str, Any]:
     """Those of the same fields that one node sets. Invalid ones are left to the checks of kubelet_config."""
     found = {}
     for key in KUBELET_DEFAULTS:
         with contextlib.suppress(KeyError, ValueError):
             found[key] = kubelet_config({key: as_dict(value)[key]})[key]
+    for flag in MAX_PODS_FLAG.finditer(str(extra_args)):
+        found["maxPods"] = int(flag.group(1))
     return found

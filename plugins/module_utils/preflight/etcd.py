@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Preflight checks of etcd: groups, number of members, versions, removals."""
+"""Preflight checks of etcd: groups, number of members, versions, removals, disks."""
 
 from __future__ import annotations
 
@@ -16,6 +16,9 @@ from ..site.etcd_actions import GONE, JOIN, LEAVE
 from ..site.etcd_plan import EXTERNAL, NEW_MEMBER
 from ..site.inputs import CONTROL_PLANE, ETCD, WORKER
 from .context import Check, PreflightContext
+
+# etcd's recommended limit for the 99th percentile. A short sample is compared at the 90th, which is less noisy.
+SLOW_SYNC_MS = 10
 
 
 def groups(context: PreflightContext) -> Iterator[Finding]:
@@ -120,4 +123,23 @@ def joining_versions(context: PreflightContext) -> Iterator[Finding]:
         yield from (fatal(name, "etcd-version", found, step) for name in joining)
 
 
-CHECKS: tuple[Check, ...] = (groups, unchanged_topology, member_count, removals, member_versions, joining_versions)
+def disk_latency(context: PreflightContext) -> Iterator[Finding]:
+    for host, node in context.hosts_with_facts():
+        if node.etcd_sync_ms is not None and node.etcd_sync_ms > SLOW_SYNC_MS:
+            found = (
+                f"the disk of /var/lib/etcd is too slow for etcd: 1 in 10 writes takes {node.etcd_sync_ms:.0f} ms "
+                f"or more to sync, but 99 in 100 should take less than {SLOW_SYNC_MS} ms"
+            )
+            step = "Mount a dedicated SSD at /var/lib/etcd. Otherwise expect API timeouts and leader elections"
+            yield warning(host.name, "etcd-disk", found, step)
+
+
+CHECKS: tuple[Check, ...] = (
+    groups,
+    unchanged_topology,
+    member_count,
+    removals,
+    member_versions,
+    joining_versions,
+    disk_latency,
+)

@@ -35,6 +35,8 @@ SIZES = {
 }
 # The largest difference between the pod CIDR's prefix length and the node mask size that kubeadm accepts.
 LARGEST_DIFFERENCE = 16
+# No pod gets a subnet's first address, its gateway's or its last.
+RESERVED_ADDRESSES = 3
 
 
 def _primary_families(context: PreflightContext) -> Iterator[tuple[str, int]]:
@@ -111,7 +113,7 @@ def calico(context: PreflightContext) -> Iterator[Finding]:
         )
 
 
-def _node_prefixes(context: PreflightContext, version: int) -> tuple[int, int]:
+def node_prefixes(context: PreflightContext, version: int) -> tuple[int, int]:
     """The node mask size as kubeadm reads it, and as the controller manager reads it."""
     flags, sizes = context.inputs.rules.controller_manager_args, SIZES[version]
     given = [int(flags[name]) if flags.get(name, "").isdigit() else 0 for name in sizes.flags]
@@ -125,19 +127,54 @@ def pod_network_size(context: PreflightContext) -> Iterator[Finding]:
 
 def _pod_network_size(context: PreflightContext, pods: Network) -> Iterator[Finding]:
     count = sum(host.is_kubernetes for host in context.inputs.hosts.values())
-    by_kubeadm, prefix = _node_prefixes(context, pods.version)
+    by_kubeadm, prefix = node_prefixes(context, pods.version)
     fits = 0 if pods.prefixlen > min(by_kubeadm, prefix) else 2 ** (prefix - pods.prefixlen)
     if fits < count:
-        sizes = SIZES[pods.version]
         found = f"kube_pod_cidr {pods} has room for {fits} nodes (a /{prefix} each), but the inventory has {count}"
-        step = "Use a larger pod CIDR or smaller per-node subnets, for example with "
-        step += (
-            f"kube_control_plane_controller_manager_args: {{{sizes.flags[0]}: {min(prefix + 2, sizes.largest_node)}}}"
-        )
-        yield fatal("", "network-size", found, step)
+        yield fatal("", "network-size", found, _room_step(context, pods, count))
     if by_kubeadm - pods.prefixlen > LARGEST_DIFFERENCE:
         found = f"kube_pod_cidr {pods} contains more than 65,536 /{by_kubeadm} subnets, which is too many for kubeadm"
         yield fatal("", "network-size", found, "Use a smaller pod CIDR or larger per-node subnets")
+
+
+def _pod_addresses(pods: Network, prefix: int) -> int:
+    return max((1 << max(pods.max_prefixlen - prefix, 0)) - RESERVED_ADDRESSES, 0)
+
+
+def _pod_limits(context: PreflightContext) -> dict[str, int]:
+    """maxPods of each node, if pods get their addresses from the node's subnet. Calico has its own allocator."""
+    hosts = () if context.inputs.cni == CALICO else context.kubernetes_hosts()
+    return {host.name: context.kubelet_config(host.name)["maxPods"] for host, _node in hosts}
+
+
+def _room_step(context: PreflightContext, pods: Network, nodes: int) -> str:
+    """Smaller subnets are offered only together with the maxPods that fits them."""
+    sizes, node_bits = SIZES[pods.version], (nodes - 1).bit_length()
+    largest_prefix = min(node_prefixes(context, pods.version)[1] - node_bits, *node_prefixes(context, pods.version))
+    larger = NextStep(SetVariable("kube_pod_cidr"), f" to a /{largest_prefix} or larger")
+    prefix = pods.prefixlen + node_bits
+    if prefix > sizes.largest_node:
+        return larger
+    addresses = _pod_addresses(pods, prefix)
+    smaller = f", or use smaller subnets: kube_control_plane_controller_manager_args: {{{sizes.flags[0]}: {prefix}}}"
+    if addresses < max(_pod_limits(context).values(), default=0):
+        smaller += f" with kube_control_plane_kubelet_config: {{maxPods: {addresses}}}"
+    return NextStep(larger, OR, smaller)
+
+
+def pods_per_node(context: PreflightContext) -> Iterator[Finding]:
+    """The scheduler fills a node up to maxPods, even if it has no address left. Only a warning: that can be lowered."""
+    for pods in context.inputs.pod_networks:
+        prefix = node_prefixes(context, pods.version)[1]
+        addresses = _pod_addresses(pods, prefix)
+        for name, limit in _pod_limits(context).items():
+            if limit > addresses:
+                found = (
+                    f"maxPods is {limit}, but the node's /{prefix} has addresses for {addresses} pods. "
+                    "Further pods would stay in ContainerCreating"
+                )
+                step = f"Lower maxPods to {addresses} in kubelet_config, or wherever the inventory sets it"
+                yield warning(name, "max-pods", found, step)
 
 
 def service_network_size(context: PreflightContext) -> Iterator[Finding]:
@@ -186,6 +223,7 @@ CHECKS: tuple[Check, ...] = (
     both_families,
     calico,
     pod_network_size,
+    pods_per_node,
     service_network_size,
     default_routes,
     advertised_routes,

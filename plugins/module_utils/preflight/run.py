@@ -32,6 +32,7 @@ from .calico import check_calico
 from .context import PreflightContext
 from .forecast import after_removal
 from .kubelet import check_cloud_provider
+from .kubespray import check_variables as check_kubespray_variables
 from .pod_network import check_pod_network
 
 CHECKS = (
@@ -104,6 +105,10 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     if plan.state == NEW:
         joining = (host.name for host, _node in context.kubernetes_hosts())
         others += check_cloud_provider({name: raw_inputs["hosts"][name] for name in joining}, addons)
+    # A restored or half-built cluster already has its settings.
+    creates = plan.state == NEW and not inputs.rules.restores and not plan.ca_pem
+    ignored = (host.get("kubespray") or {} for host in (raw_inputs.get("hosts") or {}).values())
+    others += check_kubespray_variables(ignored, raw_inputs.get("cluster") or {}, creates=creates)
     others += _check_backups(raw_inputs, raw_nodes, inputs)
     if foreign.is_only_cluster:
         return PreflightResult(inputs, plan, tuple(sorted({*findings, *others}, key=_order)), {})

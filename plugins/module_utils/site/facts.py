@@ -174,6 +174,8 @@ class NodeInfo:
     receipts: Mapping[str, str] = field(default_factory=dict)
     etcd: EtcdStatus | None = None
     etcd_stopped: bool = False
+    # The latency of the disk that etcd will use. It is measured only on a fresh machine.
+    etcd_sync_ms: float | None = None
     kubernetes: KubernetesFacts = KubernetesFacts()
     settings: ControlPlaneSettings | None = None
     # Firewall chains that may block ports, and the address that Ansible connects from.
@@ -332,6 +334,7 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         },
         etcd=parse_etcd_status(raw.get("etcd")),
         etcd_stopped=is_stopped(raw.get("units")),
+        etcd_sync_ms=raw.get("etcd_sync_ms"),
         kubernetes=parse_kubernetes(read.mapping(raw.get("kubernetes"))),
         settings=parse_settings(raw),
         firewall=parse_chains(read.rows(read.mapping(raw.get("firewall")).get("chains"))),

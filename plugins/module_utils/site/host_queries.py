@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The queries that node_info runs in the background: to API servers, to etcd, and in the network segment."""
+"""The queries that node_info runs in the background: to API servers, etcd, its disk and the network segment."""
 
 from __future__ import annotations
 
@@ -13,9 +13,12 @@ from typing import Any
 from ..errors import InputError
 from ..host import network as host_net
 from ..host import network_probes as host_probe
+from ..host.host import Host
 
 # A node or an external etcd member has one of these files.
 IN_SERVICE = ("/etc/kubernetes/kubelet.conf", "/etc/etcd/etcd.env")
+ETCD_DATA = "/var/lib/etcd"
+DISK_TIMEOUT = 3.0
 
 
 def check_options(params: dict[str, Any]) -> None:
@@ -47,6 +50,14 @@ def query_servers(background: host_probe.BackgroundProbes, params: dict[str, Any
         no_response = {"msg": "the etcd on this host did not respond in time"}
         query = partial(probe_etcd, *host_probe.ETCD_FILES)
         background.start("etcd", query, no_response, 3 * host_probe.ETCD_TIMEOUT)
+
+
+def query_etcd_disk(background: host_probe.BackgroundProbes, host: Host) -> None:
+    """A host that is in service is never measured: the test would compete with etcd, and slow down every run."""
+    if not any(map(host.exists, (*IN_SERVICE, f"{ETCD_DATA}/member"))):
+        from ..host.disk_latency import sync_milliseconds  # noqa: PLC0415 - only fresh machines need it
+
+        background.start("disk", partial(sync_milliseconds, host.real(ETCD_DATA)), 1000 * DISK_TIMEOUT, DISK_TIMEOUT)
 
 
 def query_network(background: host_probe.BackgroundProbes, params: dict[str, Any], network: dict[str, Any]) -> None:

@@ -241,7 +241,7 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
         inputs=str(raw.get("inputs") or ""),
         firewall=parse_firewall_settings(raw.get("firewall") or {}),
         swap=parsed["kube_host_swap"],
-        kubelet_config=node_config(raw.get("kubelet_config")),
+        kubelet_config=node_config(raw.get("kubelet_config"), raw.get("kubelet_extra_args")),
     )
 
 

@@ -59,6 +59,7 @@ Results:
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 from collections.abc import Iterable, Mapping
@@ -75,6 +76,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubespray
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.context import PreflightContext
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.fixed_settings import describe_fixed_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
@@ -186,6 +190,15 @@ def read_kubeconfig(
     return {"ca_pem": ca_pem, "api_version": version} if version else {}
 
 
+def read_kubespray(variables: Mapping[str, Any], names: Iterable[str]) -> dict[str, Any]:
+    """A template that needs kubespray's defaults or filters is skipped, because no role reads it."""
+    values = {}
+    for name in kubespray.recognized(names):
+        with contextlib.suppress(AnsibleError):
+            values[name] = plain(variables[name])
+    return values
+
+
 def read_host(
     variables: Mapping[str, Any], facts: Mapping[str, Any], groups: Iterable[str], in_play: bool
 ) -> dict[str, Any]:
@@ -204,7 +217,9 @@ def read_host(
     if in_play:
         host["values"], errors = role_arguments.read(variables)
         host["unreadable"] = {**errors, **host["unreadable"]}
-        host["unknown"] = role_arguments.unknown(str(name) for name in variables)
+        names = {str(name) for name in variables}
+        host["kubespray"] = kubespray.untranslated(read_kubespray(variables, names), host["values"])
+        host["unknown"] = role_arguments.unknown(names - kubespray.NAMES)
         host["similar"] = {name: role_arguments.similar(name) for name in host["unknown"]}
         if "kube_node_ip" not in variables:
             host["other_addresses"] = [name for name in OTHER_ADDRESSES if name in variables]
@@ -332,7 +347,9 @@ class Step(StepAction):
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
         pipelining = self._connection.transport != "ssh" or bool(self._connection.get_option("pipelining"))
         preflight = with_own_ca_findings(preflight, cluster, nodes, role_values, pipelining=pipelining)
-        plan = self._operation_plan(preflight, summary(known["pod_network"]))
+        plan = self._operation_plan(
+            preflight, summary(known["pod_network"]), {**role_values.get(preflight.plan.seed, {}), **cluster}
+        )
         # adopt has printed its own plan, which includes what site would warn about.
         if not options["report_only"] and not options["adopting"] and (preflight.fatal or not options["quiet"]):
             show_plan(self.messages, plan, len(preflight.plan.hosts))
@@ -363,7 +380,9 @@ class Step(StepAction):
 
         return plan_inputs.read_for_plan(read, nodes, connect)
 
-    def _operation_plan(self, preflight: PreflightResult, pod_network: str) -> OperationPlan:
+    def _operation_plan(
+        self, preflight: PreflightResult, pod_network: str, variables: Mapping[str, Any]
+    ) -> OperationPlan:
         """It has no groups, because site_schedule forms them."""
         site = preflight.plan
         values = {**site.as_dict(), "openings": preflight.openings}
@@ -371,4 +390,6 @@ class Step(StepAction):
             return OperationPlan(preflight.findings, values=values)
         text = report.plan_text(site.state, site.seed, site.etcd.describe(site.hosts), table_width(self._display))
         lines = [text, pod_network] if pod_network else [text]
+        if site.state == NEW and not preflight.inputs.rules.restores:
+            lines.append(describe_fixed_settings(PreflightContext(preflight.inputs, {}, site), variables))
         return OperationPlan(preflight.findings, lines, values=values)

@@ -30,3 +30,4 @@ kube_preflight_quiet: false
 kube_preflight_restores: ""
 kube_preflight_restore_ca: ""
 kube_preflight_upgrade: false
+kube_preflight_etcd_disk: false

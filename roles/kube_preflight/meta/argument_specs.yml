@@ -17,6 +17,10 @@ argument_specs:
         description: Also read the facts that an upgrade needs.
         type: bool
         default: false
+      kube_preflight_etcd_disk:
+        description: Measure the disk of C(/var/lib/etcd), unless the host is already a node or an etcd member.
+        type: bool
+        default: false
       kube_preflight_packages:
         description: Additional packages whose installed version is returned.
         type: list

@@ -16,6 +16,7 @@
       arp_probe: {address: kube_preflight_arp_address}
       vrrp_listen_seconds: kube_preflight_vrrp_listen_seconds
       settle_seconds: kube_preflight_settle_seconds
+      etcd_disk: kube_preflight_etcd_disk
       upgrade: kube_preflight_upgrade
   register: __kube_preflight_node
   ignore_unreachable: true

@@ -95,6 +95,21 @@ def test_new_cluster(tmp_path: Path) -> None:
     assert result["findings"] == []
     assert result["changed"] is False
     assert "cp1 starts a new cluster. 5 of 7 hosts join." in printed
+    assert "cannot be changed later: kube_cni flannel (vxlan): enforces no NetworkPolicy" in " ".join(printed.split())
+
+
+def test_kubespray_variables_are_read_from_the_inventory(tmp_path: Path) -> None:
+    world = existing()
+    world.cluster |= {"kubelet_max_pods": 200, "kube_pods_subnet": "{{ undefined_here }}", "dns_domain": "corp.local"}
+    world.cluster["kube_kubeadm_apiserver_extra_args"] = {"oidc-client-secret": "hunter2"}
+    code, printed, result = play(world, tmp_path)
+    assert code == 0, printed
+    assert [finding["found"] for finding in result["findings"]] == [
+        "kubespray's kube_kubeadm_apiserver_extra_args is ignored",
+        "kubespray's kubelet_max_pods is ignored",
+    ]
+    assert "hunter2" not in printed
+    assert "cannot be changed later" not in printed
 
 
 def test_the_inputs_of_every_host_are_told_and_prove_a_prepared_one(tmp_path: Path) -> None:
