@@ -84,6 +84,7 @@ nav:
   - Recover:
       - troubleshooting.md
       - diagnosis.md
+      - status.md
       - alerts.md
       - disaster-recovery.md
       - faults.md

@@ -202,6 +202,7 @@ plugin_routing:
     release_packages: *shared
     static_pods: *shared
     static_pods_hold: *shared
+    support_info: *shared
     thanos_bucket: *shared
     thanos_info: *shared
     web_request: *shared

@@ -11,7 +11,7 @@ from . import playbooks
 from .source import page, table
 
 CODE = re.compile(r"-e \w+=\w+|systemctl start [\w-]+|\b(?:upgrade|renew_certificates)\b")
-WITHOUT_LOCK = ("bundle", "certificates", "diff", "kubeconfig", "verify")
+WITHOUT_LOCK = ("bundle", "certificates", "diff", "kubeconfig", "status", "support_bundle", "verify")
 INTRO = """\
 # Unfinished operations
 

@@ -3,6 +3,7 @@
 #   start_playbook        the playbook whose argument specification applies
 #   version_required_by   the name of a playbook that needs an explicit kube_version
 #   version_required_on   the hosts of that playbook
+#   version_unused        do not look up the cluster's version, which waits for each dead control plane in turn
 #   __imported            true if another playbook has imported this one, and so has already run these plays
 
 - name: Start | Validate the options

@@ -22,7 +22,7 @@ LEVELS = (
     ("site",),
     ("operation",),
     ("certificates", "encryption", "reset", "snapshot", "verify"),
-    ("backup", "core_addons", "preflight", "removal", "upgrade"),
+    ("backup", "core_addons", "preflight", "removal", "status", "support", "upgrade"),
     ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
     ("adoption", "interrupted", "reconcile"),
 )

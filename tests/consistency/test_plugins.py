@@ -75,6 +75,7 @@ EDGE = {
     "software/fetch",
     "software/http_fetch",
     "software/release_files",
+    "support/host_files",
     "upgrade/host",
     "verify/web_request",
     "endpoint/host",

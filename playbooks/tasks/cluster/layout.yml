@@ -11,7 +11,9 @@
       etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
       version: "{{ kube_version | default(omit) }}"
       version_is_explicit: "{{ version_required_by is defined }}"
-      kubeconfig: "{{ omit if version_required_by is defined or version_snapshot is defined else kube_kubeconfig | default(omit) }}"
+      kubeconfig: >-
+        {{ omit if version_required_by is defined or version_snapshot is defined or version_unused is defined
+           else kube_kubeconfig | default(omit) }}
   register: __cluster
   run_once: true
 
@@ -35,5 +37,5 @@
 
 - name: cluster | layout | Read the cluster's version from the hosts
   ansible.builtin.include_tasks: version.yml
-  when: __cluster.hosts_without_version is truthy and __cluster.version is falsy
+  when: __cluster.hosts_without_version is truthy and __cluster.version is falsy and version_unused is not defined
   run_once: true

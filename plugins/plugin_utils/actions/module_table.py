@@ -25,6 +25,7 @@ READS = {
     "etcd_gate",
     "etcd_info",
     "machine_info",
+    "support_info",
     "thanos_bucket",
     "thanos_info",
     "web_request",

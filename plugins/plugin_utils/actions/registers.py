@@ -58,6 +58,12 @@ VERIFY_BALANCER = "__kube_verify_balancer"
 # Newest first.
 LATEST_FACTS = (VERIFY_FACTS, PREFLIGHT_FACTS)
 
+STATUS_FACTS = "__status_node"
+STATUS_CERTIFICATES = "__status_certificates"
+STATUS_BACKUP = "__status_backup"
+STATUS_REPORT = "__status_report"
+SUPPORT_PART = "__support_part"
+
 CERTIFICATES = "__kube_certificates_info"
 CERTIFICATE_METRICS = "__kube_certificates_metrics"
 

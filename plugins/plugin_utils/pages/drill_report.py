@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.report impor
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.last_drill import AS_EXPECTED
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.render import render
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import version_line
 
 TICK_STEPS = (1, 2, 5, 10, 20, 30, 60, 120, 300)
 MAX_TICKS = 8
@@ -56,7 +57,14 @@ def report_page(drill: Drill) -> str:
         "drill_report.html.j2",
         title=summary(drill),
         passed=drill["verdict"] == AS_EXPECTED,
-        facts=[drill["cluster"], drill["version"], format_minute(drill["at"]), f"by {drill['by']}", *plan["roles"]],
+        facts=[
+            drill["cluster"],
+            drill["version"],
+            format_minute(drill["at"]),
+            f"by {drill['by']}",
+            *plan["roles"],
+            version_line(),
+        ],
         explanation=[*drill["reasons"], drill["next_step"]],
         plan=plan,
         waits=_waits(drill),

@@ -38,6 +38,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import CERTIFICATE_METRICS, CERTIFICATES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import (
+    with_version,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
     certificates_of,
@@ -81,7 +84,7 @@ class Step(PlanAction):
         rows += check_certificates(found, ExpiryLimits(now, options["warn_days"], options["fail_days"]))
         rows += unwritten(hosts, task_vars["hostvars"], options["metrics_register"])
         shown = certificate_table.merge_rows(rows)
-        document = certificate_table.document(found, rows, shown, now)
+        document = with_version(certificate_table.document(found, rows, shown, now))
         verdict = certificate_table.verdict(shown, len(found), len(hosts))
         if options["output"] == "json":
             self.messages.display(verify_table.one_line(document))

@@ -34,6 +34,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.report import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drift.results import DriftCollector
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import (
+    with_version,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import write_document
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.table import one_line
 
@@ -73,7 +76,7 @@ class Step(PlanAction):
         notes = [f"hosts not read, because this run was limited: {names(outside)}"] if outside else []
         ignore = [pattern.strip() for pattern in options["ignore"] if pattern.strip()]
         report = DriftReport(list(dict.fromkeys(collector.found)), collector.unchecked, ignore, notes)
-        document = self.messages.complete(report.document())
+        document = self.messages.complete(with_version(report.document()))
         self.messages.display(one_line(document) if options["output"] == "json" else report.text())
         if options["output_file"]:
             write_document(options["output_file"], document, "The result of diff")

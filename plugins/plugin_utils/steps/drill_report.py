@@ -44,6 +44,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.last_drill import AS_EXPECTED, history_object
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.drill_report import report_page
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import (
+    version_line,
+    with_version,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import failure_reason
 
 SPEC: dict[str, Any] = {
@@ -96,10 +100,11 @@ class Step(PlanAction):
         about = {name: options[name] for name in ("cluster", "version")}
         about["by"] = f"{getpass.getuser()}@{socket.gethostname()}"
         alerts = report.parse_alerts(options["alerts"], failed_at)
-        document = report.document(found, about, alerts, options["earlier"])
+        document = with_version(report.document(found, about, alerts, options["earlier"]))
         drill = document["drill"]
         files = [] if self._task.check_mode else write_reports(options["directory"], document)
         color = constants.COLOR_OK if drill["verdict"] == AS_EXPECTED else constants.COLOR_ERROR
+        self.messages.display(version_line())
         self.messages.display(report.report_text(drill, files), color=color)
         entry = report.history_entry(found, drill["verdict"])
         return {

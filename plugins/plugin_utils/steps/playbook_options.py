@@ -36,6 +36,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES, deprecate
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import version_line
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import (
     GivenOptions,
@@ -48,6 +49,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_o
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
 
+# Their output begins with the collection's version. The other reports have it in their own title.
+REPORTS = ("certificates", "diff", "verify")
 SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}, "tags_only": {"type": "bool", "default": False}}
 
 MINIMUM_ANSIBLE = (2, 19)
@@ -106,6 +109,8 @@ class Step(StepAction):
             outcome = self._check(task_vars or {})
         except KubeadmError as exc:
             return result | {"changed": False, "failed": True} | exc.result()
+        if outcome.get("playbook") in REPORTS:
+            self.messages.display(version_line())
         return result | {"changed": False} | outcome
 
     def _check(self, variables: Mapping[str, Any]) -> dict[str, Any]:

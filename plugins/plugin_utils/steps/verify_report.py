@@ -77,6 +77,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     VERIFY_FACTS,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import with_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
     certificates_of,
@@ -233,7 +234,7 @@ class Step(PlanAction):
         rows = causes.causes_first(rows)
         notes += causes.untested(rows)
         seconds = {**(options["cluster"].get("seconds") or {}), **(options["addons"].get("seconds") or {})}
-        document = self.messages.complete(verify_table.document(rows, notes, seconds))
+        document = self.messages.complete(with_version(verify_table.document(rows, notes, seconds)))
         as_json = options["output"] == "json"
         self.messages.display(verify_table.one_line(document) if as_json else verify_table.table(rows, notes))
         if options["output_file"]:

@@ -1,0 +1,128 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Collect the API's part of a support bundle. Only what these tables list is collected."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from itertools import islice
+from typing import Any, Callable
+from urllib.parse import quote
+
+from ..common.text_tables import aligned
+from ..common.times import format_time, try_parse_time
+from ..common.unchecked import base64_text, mapping, rows
+from ..errors import ApiError, UnreachableError
+from ..kube.client import KubeApi
+from .contents import BundlePart, TimeSpan
+from .redaction import credentials_in
+
+# These are requested as the columns of `kubectl get -o wide`, which have no environment, arguments or annotations.
+TABLES = (
+    "/api/v1/namespaces",
+    "/api/v1/nodes",
+    "/api/v1/persistentvolumeclaims",
+    "/api/v1/persistentvolumes",
+    "/api/v1/pods",
+    "/api/v1/services",
+    "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations",
+    "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+    "/apis/apiregistration.k8s.io/v1/apiservices",
+    "/apis/apps/v1/daemonsets",
+    "/apis/apps/v1/deployments",
+    "/apis/certificates.k8s.io/v1/certificatesigningrequests",
+    "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
+    "/apis/policy/v1/poddisruptionbudgets",
+)
+AS_TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
+# The key to collect of each ConfigMap in kube-system.
+CONFIG_MAPS = {
+    "coredns": "Corefile",
+    "kube-proxy": "config.conf",
+    "kubeadm-config": "ClusterConfiguration",
+    "kubelet-config": "kubelet",
+}
+MOST_OBJECTS = 20000
+# These keys of a Secret hold ordinary words or public data, which must stay readable in the logs.
+PUBLIC_KEYS = (
+    "auth-extra-groups",
+    "ca.crt",
+    "description",
+    "expiration",
+    "namespace",
+    "tls.crt",
+    "token-id",
+    "username",
+)
+# A longer value is an archive, such as a Helm release. Its encoded form is recognized by its shape.
+LONGEST_SECRET = 16384
+
+
+def _table(api: KubeApi, path: str) -> str:
+    table = api.parsed(api.raw("GET", path, query={"limit": str(MOST_OBJECTS)}, accept=AS_TABLE), "GET", path)
+    lines = [["NAMESPACE", *(str(column["name"]).upper() for column in rows(table.get("columnDefinitions")))]]
+    for row in rows(table.get("rows")):
+        namespace = mapping(mapping(row.get("object")).get("metadata")).get("namespace", "-")
+        lines.append([namespace, *map(str, row["cells"])])
+    more = [f"[Only the first {MOST_OBJECTS} are listed]"] if mapping(table.get("metadata")).get("continue") else []
+    return "\n".join([*aligned(lines), *more, ""])
+
+
+def _event_line(event: Mapping[str, Any], span: TimeSpan) -> str:
+    """An event that repeats is included if its repetitions overlap the time span."""
+    first = try_parse_time(event.get("firstTimestamp") or event.get("eventTime"))
+    last = try_parse_time(mapping(event.get("series")).get("lastObservedTime") or event.get("lastTimestamp")) or first
+    if last is None or last.timestamp() < span.since or (first or last).timestamp() > span.until:
+        return ""
+    subject = mapping(event.get("involvedObject"))
+    name = "/".join(filter(None, (subject.get("namespace"), subject.get("name"))))
+    head = f"{format_time(last)} {event.get('type')} {event.get('reason')} {subject.get('kind')} {name}"
+    return f"{head} (x{event.get('count') or 1}): {' '.join(str(event.get('message', '')).split())}\n"
+
+
+def _events(api: KubeApi, span: TimeSpan) -> str:
+    return "".join(sorted(_event_line(event, span) for event in islice(api.pages("/api/v1/events"), MOST_OBJECTS)))
+
+
+def _config_map(api: KubeApi, name: str) -> str:
+    config_map = api.find(f"/api/v1/namespaces/kube-system/configmaps/{name}") or {}
+    text = str(mapping(config_map.get("data")).get(CONFIG_MAPS[name], ""))
+    # kubeadm stores a flag's name and value on separate lines. On one line, the name shows whether it is secret.
+    return re.sub(r"(?m)^( *- )name: (.*)\n *value: ", r"\1\2: ", text)
+
+
+def _readiness(api: KubeApi) -> str:
+    return api.raw("GET", "/readyz", query={"verbose": "true"}, retry=False).body.decode("utf-8", "replace")
+
+
+def _secret_values(api: KubeApi, namespace: str) -> Iterator[str]:
+    for secret in api.pages(f"/api/v1/namespaces/{quote(namespace, safe='')}/secrets"):
+        for key, value in mapping(secret.get("data")).items():
+            if key not in PUBLIC_KEYS and len(value) <= LONGEST_SECRET:
+                text = base64_text(value)
+                yield from (text.strip(), *credentials_in(text))
+
+
+def collect_cluster(api: KubeApi, span: TimeSpan, namespaces: Sequence[str]) -> tuple[BundlePart, list[str]]:
+    """Also returns the values of the Secrets that the pods of these namespaces can log, so that they can be removed."""
+    part, secrets = BundlePart(), []
+    readers: dict[str, Callable[[], str]] = {
+        "readyz.txt": partial(_readiness, api),
+        "events.txt": partial(_events, api, span),
+        **{f"{path.rpartition('/')[2]}.txt": partial(_table, api, path) for path in TABLES},
+        **{f"configmaps/{name}.txt": partial(_config_map, api, name) for name in CONFIG_MAPS},
+    }
+    try:
+        for namespace in namespaces:
+            secrets += _secret_values(api, namespace)
+        for name, read in readers.items():
+            try:
+                part.files[name] = read()
+            except ApiError as exc:
+                part.gaps.append(f"{name}: {exc.found}")
+    except (ApiError, UnreachableError) as exc:
+        part.gaps.append(f"{exc.what}: {exc.found}")
+    return part, secrets

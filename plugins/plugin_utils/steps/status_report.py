@@ -1,0 +1,136 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Print the state of the cluster on one screen. The problems are those that the rules of `verify` find. Never fails.
+
+Options:
+    layout: The `layout` result of `cluster_layout`.
+    cluster_name: The name of the cluster.
+    vip: The VIP of the API.
+    cluster: Registered result of `cluster_verify`, even if it failed.
+    certificate_warn_days: Warn about certificates that expire within this many days.
+    certificate_fail_days: Report a failure if a certificate expires within this many days.
+    output: With `table`, print the overview. With `json`, print one line that starts with `{"status":`.
+    output_file: Path of a file on the controller to which the JSON document is written.
+
+Results:
+    status: The body of the JSON document.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict
+from datetime import datetime, timezone
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import counted
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
+from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview import describe_host, screen, summarize
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import causes_first, problems
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    STATUS_BACKUP,
+    STATUS_CERTIFICATES,
+    STATUS_FACTS,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.table import first_end
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import collection_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.progress.text import CONTROL_CHARACTERS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import certificates_of, write_document
+
+SPEC: dict[str, Any] = {
+    "layout": {"type": "dict", "required": True},
+    "cluster_name": {"type": "str", "required": True},
+    "vip": {"type": "str", "required": True},
+    "cluster": {"type": "dict", "required": True},
+    **{
+        name: verify_report.SPEC[name]
+        for name in ("certificate_warn_days", "certificate_fail_days", "output", "output_file")
+    },
+}
+PROBLEMS_SHOWN = 5
+
+
+def best_etcd_view(nodes: Mapping[str, Any]) -> Mapping[str, Any]:
+    """A member that is cut off sees fewer healthy voters than the others do."""
+    views = [node["etcd"] for node in nodes.values() if node and node.get("etcd")]
+    return max(views, key=lambda view: (view.get("etcd") or {}).get("healthy_voters", -1), default={})
+
+
+def diagnose(
+    options: Mapping[str, Any], hosts: HostResults, task_vars: Mapping[str, Any]
+) -> tuple[list[dict[str, Any]], list[str]]:
+    """All rows, and notes about what was not checked."""
+    layout, hostvars, names = options["layout"], task_vars["hostvars"], list(hosts.results)
+    backups = {name: result_of(untemplated(hostvars, name), [STATUS_BACKUP]) for name in names}
+    inputs = {
+        **options,
+        "control_planes": layout["control_planes"],
+        "etcd_members": layout["etcd_hosts"],
+        "etcd": best_etcd_view(hosts.results),
+        "backups": {name: result for name, result in backups.items() if result and not result.get("skipped")},
+        "certificate_register": STATUS_CERTIFICATES,
+        "diagnosis": "full",
+    }
+    rows, notes = verify_report.check_cluster(inputs, hosts)
+    if set(layout["etcd_hosts"]).isdisjoint(names):
+        rows = [row for row in rows if row["check"] != "etcd"]
+    rows += verify_report.check_addresses(hosts.nodes, hosts.results, task_vars)
+    rows += verify_report.check_unfinished(hosts.results, task_vars)
+    rows += verify_report.judge_certificates(inputs, names, hostvars)
+    return causes_first(rows), notes
+
+
+def problems_text(rows: Sequence[Mapping[str, Any]], notes: Sequence[str]) -> str:
+    if not rows:
+        return "\n".join([*(f"note: {note}" for note in notes), "status: no problems found"])
+    counts = verify_table.counts(rows)
+    verdict = f"status: {counted(counts['fail'], 'failure')}, {counted(counts['warn'], 'warning')}"
+    more = f". The first {PROBLEMS_SHOWN} are shown, and verify lists all" if len(rows) > PROBLEMS_SHOWN else ""
+    return verify_table.table(rows[:PROBLEMS_SHOWN], notes, verdict + more)
+
+
+class Step(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        layout, hostvars = options["layout"], task_vars["hostvars"]
+        names = sorted(task_vars["ansible_play_hosts_all"], key=natural)
+        nodes, errors = verify_report.collect_nodes(names, hostvars, [STATUS_FACTS])
+        clocks = verify_report.collect_clocks(names, hostvars, [STATUS_FACTS])
+        balancers, machines = tuple(layout["load_balancers"]), tuple(layout["etcd_machines"])
+        rows, notes = diagnose(
+            options, HostResults(nodes, tuple(layout["nodes"]), balancers, errors, machines, clocks), task_vars
+        )
+        etcd, current = best_etcd_view(nodes).get("etcd") or {}, problems(rows)
+        api_nodes = {node["name"]: node for node in options["cluster"].get("nodes") or ()}
+        hosts = [
+            describe_host(name, layout["host_roles"][name], nodes[name], api_nodes.get(name, {}), etcd)
+            for name in names
+        ]
+        certificates, _missing = certificates_of(names, hostvars, STATUS_CERTIFICATES)
+        expiry = first_end(certificates, datetime.now(timezone.utc)) if certificates else ""
+        status = {
+            "collection_version": collection_version(),
+            "cluster": options["cluster_name"],
+            "time": format_time(time.time()),
+            "ok": not any(row["status"] == "fail" for row in rows),
+            "summary": summarize(hosts, nodes, etcd, rows, expiry),
+            "hosts": [asdict(host) for host in hosts],
+            "problems": current,
+            "notes": notes,
+        }
+        document = self.messages.complete({"status": status})
+        text = "\n".join([*screen(status), "", problems_text(current, notes)])
+        as_json = options["output"] == "json"
+        self.messages.display(verify_table.one_line(document) if as_json else CONTROL_CHARACTERS.sub("", text))
+        if options["output_file"]:
+            write_document(options["output_file"], document, "The result of status")
+        return {"status": document["status"]}

@@ -1,0 +1,36 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Collect a host's part of a support bundle, and keep it on the controller for `support_archive`.
+
+Options:
+    request: The result of `support_plan`.
+
+Results:
+    problem: Why the host could not be read, if so.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.collection import (
+    CollectingStep,
+    module_arguments,
+    staged_path,
+)
+
+SPEC: dict[str, Any] = {"request": {"type": "dict", "required": True}}
+
+
+class Step(CollectingStep):
+    SIDE_EFFECTS = True
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        result = self.call_module(module_arguments(options["request"]), task_vars)
+        if "problem" in result:
+            return result
+        staged_path(task_vars["inventory_hostname"]).write_text(result["part"], encoding="ascii")
+        return {}
