@@ -87,19 +87,32 @@
     - name: Backups | Configure the timer
       ansible.builtin.include_tasks: ../tasks/backup/program.yml
 
-- name: Certificates | Configure the renewal timer
-  hosts: "{{ groups['kube_site_renewal_timer'] | default([]) }}"
+- name: Timers | Configure certificate renewal and etcd defragmentation
+  hosts: "{{ groups['kube_site_renewal_timer'] | default([]) + groups['kube_site_defrag_timer'] | default([]) }}"
   gather_facts: false
   vars:
     kube_certificates_host_roles: "{{ __cluster.host_roles[inventory_hostname] }}"
     kube_certificates_renewal_endpoints: "{{ __cluster.api_urls }}"
     kube_certificates_renewal_balanced: "{{ __cluster.load_balancers is truthy }}"
   tasks:
-    - name: Certificates | Configure the timer
+    - name: Timers | Configure the renewal timer
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_certificates
         tasks_from: timer
         rolespec_validate: false
+      when: inventory_hostname in groups['kube_site_renewal_timer'] | default([])
+
+    - name: Timers | Stop here unless the inventory sets etcd_defrag_timer
+      ansible.builtin.meta: end_host
+      when: inventory_hostname not in groups['kube_site_defrag_timer'] | default([])
+
+    - name: Timers | Configure the defragmentation timer
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: defrag_timer
+        rolespec_validate: false
+      vars:
+        etcd_defrag_api_urls: "{{ __cluster.api_urls }}"
 
 # Add-ons run on workers, so this comes after the joins. A broken one must not leave the cluster without its timers.
 - name: Add-ons | Apply the add-ons and wait until they are healthy

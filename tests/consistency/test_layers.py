@@ -21,7 +21,7 @@ LEVELS = (
     ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
     ("site",),
     ("operation",),
-    ("certificates", "encryption", "reset", "snapshot", "verify"),
+    ("certificates", "defrag", "encryption", "reset", "snapshot", "verify"),
     ("backup", "core_addons", "preflight", "removal", "status", "support", "upgrade"),
     ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
     ("adoption", "interrupted", "reconcile"),

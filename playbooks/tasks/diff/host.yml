@@ -44,6 +44,15 @@
         kube_certificates_renewal_balanced: "{{ __cluster.load_balancers is truthy }}"
       when: inventory_hostname in __cluster.control_planes and 'kube_certificates_renewal_timer' in hostvars[inventory_hostname]
 
+    - name: diff | host | Compare the defragmentation timer
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: defrag_timer
+        rolespec_validate: false
+      vars:
+        etcd_defrag_api_urls: "{{ __cluster.api_urls }}"
+      when: inventory_hostname in __cluster.control_planes and 'etcd_defrag_timer' in hostvars[inventory_hostname]
+
     # On the other hosts, the receipts prove that these roles have nothing to do.
     - name: diff | host | Compare the services
       when: inventory_hostname not in __plan.prepared

@@ -17,6 +17,7 @@ MARK_WITHIN_BYTES = 300
 KUBELET, CONTAINERD, ETCD = "kubelet.service", "containerd.service", "etcd.service"
 HAPROXY, KEEPALIVED = "haproxy.service", "keepalived.service"
 RENEWAL, RENEWAL_RESUME = "quorum-kubeadm-certificates.timer", "quorum-kubeadm-certificates-resume.service"
+DEFRAG = "quorum-kubeadm-defrag.timer"
 # An interrupted drill must be stopped, or it would restart static pods and services.
 DRILL, DRILL_TIMER = "quorum-kubeadm-drill.service", "quorum-kubeadm-drill.timer"
 EVICTION_GUARD = "quorum-kubeadm-eviction-guard.service"
@@ -29,6 +30,7 @@ UNIT_FILES = {
     DRILL: f"/etc/systemd/system/{DRILL}",
     RENEWAL: f"/etc/systemd/system/{RENEWAL}",
     RENEWAL_RESUME: f"/etc/systemd/system/{RENEWAL_RESUME}",
+    DEFRAG: f"/etc/systemd/system/{DEFRAG}",
     EVICTION_GUARD: f"/etc/systemd/system/{EVICTION_GUARD}",
     STATIC_PODS: f"/etc/systemd/system/{STATIC_PODS}",
     KUBELET: "/etc/systemd/system/kubelet.service",
@@ -54,6 +56,8 @@ MARKED = (
     "/etc/systemd/system/quorum-kubeadm-certificates.service",
     UNIT_FILES[RENEWAL_RESUME],
     UNIT_FILES[RENEWAL],
+    "/etc/systemd/system/quorum-kubeadm-defrag.service",
+    UNIT_FILES[DEFRAG],
     UNIT_FILES[DRILL_TIMER],
     UNIT_FILES[DRILL],
     UNIT_FILES[EVICTION_GUARD],
@@ -83,6 +87,7 @@ MARKED = (
 _UNMARKED_FILES = (
     "/etc/quorum-kubeadm/certificate-renewal.json",
     "/usr/local/lib/quorum-kubeadm/certificates.pyz",
+    "/usr/local/lib/quorum-kubeadm/defrag.pyz",
     "/usr/local/lib/quorum-kubeadm/drill.pyz",
     EVICTION_GUARD_PROGRAM,
     STATIC_PODS_PROGRAM,

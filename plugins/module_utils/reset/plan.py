@@ -38,6 +38,7 @@ def plan(facts: ResetFacts, *, stamp: str, delete_data: bool = False) -> tuple[R
         _stop(facts, owned.DRILL),
         _stop(facts, owned.RENEWAL),
         _stop(facts, owned.RENEWAL_RESUME),
+        _stop(facts, owned.DEFRAG),
         _stop(facts, owned.EVICTION_GUARD),
         _stop(facts, owned.STATIC_PODS),
         *_services(facts),

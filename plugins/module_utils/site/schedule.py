@@ -36,9 +36,10 @@ class SiteRequest:
     # Import the images while preparing the hosts, instead of while the first control plane starts.
     images_early: bool = False
     check_mode: bool = False
-    # Hosts whose inventory sets etcd_backup_enabled or kube_certificates_renewal_timer, to true or to false.
+    # Hosts whose inventory sets the variable that enables each timer, to true or to false.
     with_backups: Collection[str] = ()
     with_renewal_timer: Collection[str] = ()
+    with_defrag_timer: Collection[str] = ()
 
 
 class SiteSchedule:
@@ -80,6 +81,7 @@ class SiteSchedule:
             "stale_node": joining if request.restores else set(),
             "backups": configured.intersection(request.with_backups),
             "renewal_timer": configured.intersection(request.with_renewal_timer),
+            "defrag_timer": configured.intersection(request.with_defrag_timer),
             "monitored": monitored,
         }
 

@@ -71,6 +71,8 @@ COMMANDS = {
 POD_LOGS = "/var/log/pods"
 COMMAND_SECONDS, JOURNAL_SECONDS = 5, 30
 NOT_INSTALLED = 127
+# journalctl fails with this if a pattern matches no unit.
+NO_SUCH_UNIT = "Failed to add filter for units"
 # A journal entry has at least this many bytes, so more entries than the limit divided by it cannot fit.
 ENTRY_BYTES = 100
 # The runtime splits a long line into records with the tag P, which could split a secret too.
@@ -85,7 +87,7 @@ def _paths(host: Host, patterns: Iterable[str]) -> list[str]:
 def _run(host: Host, commands: dict[str, list[str]], seconds: float, gaps: list[str]) -> Iterator[tuple[str, str]]:
     for name, argv in commands.items():
         result = host.run(argv, seconds)
-        if result.code not in (0, NOT_INSTALLED):
+        if result.code not in (0, NOT_INSTALLED) and NO_SUCH_UNIT not in result.err:
             gaps.append(f"{name}: {' '.join(result.err.split())}")
         if result.out:
             yield name, result.out

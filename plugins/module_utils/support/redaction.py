@@ -17,12 +17,13 @@ from ..addons.secret_values import SHORTEST_GUESS
 from ..common.unchecked import base64_text
 
 _NAME = (
-    r"(?:passw(?:or)?d|passphrase|secret|token|credentials?|auth|authorization|headers?"
+    r"(?:passw(?:or)?d|passphrase|secret|token|credentials?|auth|authorization|header"
     r"|(?:api|access|private|secret|certificate|client|encryption)[-_]?key(?:[-_]?(?:data|id))?)"
 )
 # A quote may be escaped, because logs embed JSON in strings.
 _QUOTE = r"""\\*["']"""
-_VALUE = r"""(?!(?:true|false|null)\b)(?P<secret>(?<=")[^"\n]+|(?<=')[^'\n]+|[^\s"'\\{\[(][^\s"']*)"""
+# Switches and the paths of key files are no secrets.
+_VALUE = r"""(?!(?:true|false|null)\b|/etc/|/var/)(?P<secret>(?<=")[^"\n]+|(?<=')[^'\n]+|[^\s"'\\{\[(][^\s"']*)"""
 # These find one credential, in the group `secret`.
 CREDENTIALS = tuple(
     re.compile(pattern)

@@ -39,6 +39,7 @@ DIFF_AUDIT_POLICY = "__diff_audit_policy"
 # whose receipts prove that they have nothing to do.
 DIFF_TASKS = {
     "backups": "__etcd_backup_config_result",
+    "defrag-timer": "__etcd_defrag_timer",
     "firewall": "__diff_firewall",
     "renewal-timer": "__kube_certificates_timer",
 }

@@ -79,6 +79,7 @@ def parse_request(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> S
         with_renewal_timer=[
             name for name in layout["control_planes"] if "kube_certificates_renewal_timer" in hostvars[name]
         ],
+        with_defrag_timer=[name for name in layout["control_planes"] if "etcd_defrag_timer" in hostvars[name]],
     )
 
 

@@ -36,3 +36,6 @@ etcd_recover_token: ""
 etcd_recover_service: true
 etcd_restore_sha256: ""
 etcd_restore_service: true
+etcd_defrag_timer: false
+etcd_defrag_schedule: "*-*-* 03:30:00 UTC"
+etcd_defrag_api_urls: []

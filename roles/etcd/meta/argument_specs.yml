@@ -204,6 +204,22 @@ argument_specs:
         description: Number of this cluster's snapshots to keep. V(0) keeps all.
         type: int
         default: 3
+  defrag_timer:
+    short_description: (Internal) Install the defragmentation timer on a control plane
+    options:
+      etcd_defrag_timer:
+        description: Enable the defragmentation timer on the control planes. If the inventory does not set this, C(site) leaves it unchanged.
+        type: bool
+        default: false
+      etcd_defrag_schedule:
+        description: Schedule of the defragmentation timer, in systemd C(OnCalendar) format.
+        type: str
+        default: "*-*-* 03:30:00 UTC"
+      etcd_defrag_api_urls:
+        description: URLs of the API, the VIP first. The timer takes the run lock there.
+        type: list
+        elements: str
+        default: []
   remove:
     short_description: Remove a member
     description:

@@ -179,8 +179,11 @@ def test_machines_of_an_external_etcd_are_renewed_and_restarted_behind_their_gat
 def test_site_brings_the_timer_to_control_planes_where_the_inventory_speaks_of_it(plays: Rehearsal) -> None:
     plays.variables = {"kube_certificates_renewal_timer": True, "kube_certificates_renewal_within_days": 45}
     # The timer shares the Lease with playbooks, which also hold it through a jump host.
-    plays.variables["kube_api_via"] = "cp1"
+    plays.variables |= {"kube_api_via": "cp1", "etcd_defrag_timer": True}
     assert plays.play("site") == 0, plays.output
+    defrag = [call for call in plays.of("host_config") if "quorum-kubeadm-defrag.timer" in str(call.arguments)]
+    assert {call.host: call.arguments["units"][0]["state"] for call in defrag} == dict.fromkeys(PLANES, "started")
+    assert f"defrag.pyz https://{VIP}:6443 https://" in defrag[0].arguments["files"][1]["content"]
     calls = [call for call in plays.of("host_config") if "quorum-kubeadm-certificates.timer" in str(call.arguments)]
     assert sorted(call.host for call in calls) == sorted(PLANES)
     files = {entry["path"]: entry for entry in calls[0].arguments["files"]}

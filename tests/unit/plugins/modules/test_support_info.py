@@ -85,6 +85,7 @@ SHAPED = [
 USEFUL = [
     "- --authorization-mode=Node,RBAC",
     "- --enable-bootstrap-token-auth=true",
+    "- --kubelet-client-key=/etc/kubernetes/pki/apiserver-kubelet-client.key",
     "- --tls-private-key-file=/etc/kubernetes/pki/apiserver.key",
     "authorization:\n  mode: Webhook",
     f"StopContainer for {'0123abcd' * 8} failed",

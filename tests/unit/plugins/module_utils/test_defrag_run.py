@@ -1,0 +1,93 @@
+"""The defragmentation timer acts only when it is safe, worthwhile, and holds the run lock."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.run import NOTHING, defragment_if_worthwhile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import build_program
+from tests.unit.plugins.module_utils.test_etcd_maintenance_plan import Etcd
+
+
+@dataclass
+class ScriptedLease:
+    holder: str = ""
+    lost_after: int = 100
+    on_acquire: Callable[[], None] = lambda: None
+    calls: list[str] = field(default_factory=list)
+
+    def acquire(self) -> str:
+        self.calls.append("acquire")
+        self.on_acquire()
+        return self.holder
+
+    def require(self) -> None:
+        if self.calls.count("require") == self.lost_after:
+            raise RefusedError("The lock is lost")
+        self.calls.append("require")
+
+    def release(self) -> None:
+        self.calls.append("release")
+
+
+def run(etcd: Etcd, lock: ScriptedLease) -> list[str]:
+    return defragment_if_worthwhile(etcd.world(), etcd.look, lock)
+
+
+def test_members_take_turns_with_the_leader_last() -> None:
+    etcd, lock = Etcd(), ScriptedLease()
+    assert [line.split()[0] for line in run(etcd, lock)[:4]] == ["defragment", "defragment", "transfer", "defragment"]
+    assert list(etcd.sizes.values()) == [[50, 50]] * 3
+    assert lock.calls == ["acquire", *["require"] * 4, "release"]
+
+
+@pytest.mark.parametrize(
+    "etcd",
+    [
+        Etcd(size=99, used=1),
+        Etcd(used=141),
+        Etcd(dead=(3,)),
+        Etcd(1),
+        Etcd(2),
+        Etcd(alarms=((2, "NOSPACE"),)),
+        Etcd(learner=4),
+    ],
+    ids=["small", "mostly used", "member down", "one member", "two members", "alarm", "learner"],
+)
+def test_nothing_happens_unless_it_is_safe_and_worthwhile(etcd: Etcd) -> None:
+    lock = ScriptedLease()
+    (line,) = run(etcd, lock)
+    assert line.startswith(("Skipped", NOTHING))
+    assert (etcd.done, lock.calls) == ([], ["release"])
+
+
+def test_another_run_comes_first() -> None:
+    etcd = Etcd()
+    assert "upgrade by alice" in run(etcd, ScriptedLease("upgrade by alice"))[0]
+    assert not etcd.done
+
+
+def test_the_plan_is_made_again_under_the_lock() -> None:
+    etcd = Etcd()
+    assert run(etcd, ScriptedLease(on_acquire=lambda: etcd.dead.add(3)))[0].startswith("Skipped")
+    assert not etcd.done
+
+
+def test_a_lost_lock_stops_before_the_next_member() -> None:
+    etcd, lock = Etcd(), ScriptedLease(lost_after=1)
+    with pytest.raises(RefusedError, match="lost"):
+        run(etcd, lock)
+    assert (len(etcd.done), lock.calls[-1]) == (1, "release")
+
+
+def test_the_tool_starts_without_the_collection(tmp_path: Path) -> None:
+    (tmp_path / "defrag.pyz").write_bytes(build_program("defrag.main"))
+    usage = subprocess.check_output([sys.executable, "-IS", str(tmp_path / "defrag.pyz"), "--help"], text=True)
+    assert "the VIP first" in usage
