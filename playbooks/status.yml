@@ -15,12 +15,12 @@
 - name: Status | Read the hosts and the cluster
   hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
-  ignore_unreachable: true
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Status | Read whatever responds
       # A host with a dead disk can accept a connection and then never answer.
       timeout: "{{ (60 * kube_timeout_factor | float) | int }}"
+      ignore_unreachable: true
       ignore_errors: true # noqa: ignore-errors - the report lists all failures together
       block:
         # The only task that tries every host, so dead machines cost one SSH timeout in total.

@@ -29,7 +29,7 @@
         name: support_plan
         args:
           since: "{{ lookup('quorum.kubeadm.option', 'support_since') }}"
-          until: "{{ lookup('quorum.kubeadm.option', 'support_end', default=omit) }}"
+          end: "{{ lookup('quorum.kubeadm.option', 'support_end', default=omit) }}"
           max_mib: "{{ lookup('quorum.kubeadm.option', 'support_max_mib') }}"
           namespaces: "{{ lookup('quorum.kubeadm.option', 'support_namespaces', default=omit) }}"
           directory: "{{ lookup('quorum.kubeadm.option', 'support_directory', default=omit) }}"

@@ -26,7 +26,7 @@
     kube_preflight_groups: "{{ __cluster.members }}"
     kube_preflight_etcd_remove: "{{ __cluster.etcd_leaving }}"
     kube_preflight_etcd_disk: >-
-      {{ inventory_hostname in __cluster.etcd_hosts and kube_control_plane_etcd_external | default({}) is falsy }}
+      {{ inventory_hostname in __cluster.etcd_hosts and kube_control_plane_etcd_external | default({}) | quorum.kubeadm.as_dict is falsy }}
     kube_preflight_restores: "{{ site_restores | default('') }}"
     kube_preflight_kubelet_config: >-
       {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config

@@ -55,7 +55,7 @@ SPEC: dict[str, Any] = {
         for name in ("certificate_warn_days", "certificate_fail_days", "output", "output_file")
     },
 }
-PROBLEMS_SHOWN = 5
+PROBLEMS_SHOWN = 3
 
 
 def best_etcd_view(nodes: Mapping[str, Any]) -> Mapping[str, Any]:

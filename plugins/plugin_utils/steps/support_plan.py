@@ -5,7 +5,7 @@
 
 Options:
     since: The start of the time span, as an age or a time.
-    until: Its end. Empty for now.
+    end: Its end. Empty for now.
     max_mib: The size limit.
     namespaces: More namespaces whose pod logs are collected.
     directory: Where the archive is written.
@@ -38,7 +38,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.archive imp
 
 SPEC: dict[str, Any] = {
     "since": {"type": "str", "required": True},
-    "until": {"type": "str", "default": ""},
+    "end": {"type": "str", "default": ""},
     "max_mib": {"type": "int", "required": True},
     "namespaces": {"type": "raw", "default": []},
     "directory": {"type": "path", "default": "."},
@@ -67,7 +67,7 @@ def parse_namespaces(value: Any) -> list[str]:
 
 def make_request(options: Mapping[str, Any], hosts: int, now: float) -> dict[str, Any]:
     since = parse_moment("support_since", options["since"], now)
-    until = min(parse_moment("support_end", options["until"], now), now) if options["until"] else now
+    until = min(parse_moment("support_end", options["end"], now), now) if options["end"] else now
     if since >= until:
         found = f"it starts at {format_time(since)} and ends at {format_time(until)}"
         raise InputError("The time span is empty", where="support_since", found=found, next_step="Start earlier")

@@ -243,12 +243,12 @@ def test_the_module_reports_a_missing_kubeconfig(tmp_path: Path) -> None:
 
 
 def request(directory: Path, /, **options: Any) -> dict[str, Any]:
-    defaults = {"since": "2h", "until": "", "max_mib": 8, "namespaces": [], "directory": str(directory)}
+    defaults = {"since": "2h", "end": "", "max_mib": 8, "namespaces": [], "directory": str(directory)}
     return make_request(defaults | {"cluster_name": "prod"} | options, 7, NOW)
 
 
 def test_a_request_takes_ages_and_times(tmp_path: Path) -> None:
-    planned = request(tmp_path, until=STAMP, namespaces="traefik,velero")
+    planned = request(tmp_path, end=STAMP, namespaces="traefik,velero")
     assert (planned["since"], planned["until"], planned["part_bytes"]) == (NOW - 7200, NOW - 60, MIB)
     assert planned["namespaces"] == ["kube-flannel", "kube-system", "traefik", "velero"]
 
@@ -257,8 +257,8 @@ def test_a_request_takes_ages_and_times(tmp_path: Path) -> None:
     ("options", "where"),
     [
         ({"since": "2"}, "support_since"),
-        ({"until": "yesterday"}, "support_end"),
-        ({"until": "3h"}, "support_since"),
+        ({"end": "yesterday"}, "support_end"),
+        ({"end": "3h"}, "support_since"),
         ({"namespaces": "../*"}, "support_namespaces"),
         ({"directory": __file__}, "support_directory"),
     ],
