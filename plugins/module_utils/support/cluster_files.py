@@ -108,7 +108,8 @@ def _secret_values(api: KubeApi, namespace: str) -> Iterator[str]:
 
 def collect_cluster(api: KubeApi, span: TimeSpan, namespaces: Sequence[str]) -> tuple[BundlePart, list[str]]:
     """Also returns the values of the Secrets that the pods of these namespaces can log, so that they can be removed."""
-    part, secrets = BundlePart(), []
+    part = BundlePart()
+    secrets: list[str] = []
     readers: dict[str, Callable[[], str]] = {
         "readyz.txt": partial(_readiness, api),
         "events.txt": partial(_events, api, span),
