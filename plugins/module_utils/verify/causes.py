@@ -70,6 +70,8 @@ LAYERS = (
     Layer("balancer services", (), ("vip", "vip endpoint"), "services", "haproxy|keepalived"),
     Layer("suspended balancer", (), ("vip", "vip endpoint"), "daemons", "haproxy|keepalived"),
     Layer("runtime service", ("services", *NODE), check="services", pattern="containerd"),
+    # Nothing starts a service that was stopped, so no other failure explains it.
+    Layer("stopped services", NODE, check="services", pattern="is inactive|is not installed"),
     Layer("services", NODE),
     Layer("daemons", NODE),
     Layer("containerd", NODE),
@@ -97,6 +99,7 @@ LAYERS = (
     Layer("proxy pods", ("service", "dns"), check="system pods", pattern=": kube-proxy"),
     Layer("system pods", PODS),
     Layer("nodes", PODS, pattern="not Ready|not in the cluster"),
+    Layer("unfinished", (), ("capacity",)),
     Layer("capacity", (), ("coredns", *ADDONS)),
     Layer("admission", (), ("coredns", *NEW_PODS)),
     Layer("workload", (), ADDONS),

@@ -21,6 +21,8 @@ from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS, QUOTA_PREFIX
 from ..host.stopped_pods import StoppedPods
 from ..kube import eviction_guard
+from ..site.evidence import traces
+from ..site.facts import parse_kubernetes
 from ..site.host_rules import Offset
 from .host_health import read_log
 from .repairs import repair_for
@@ -189,7 +191,7 @@ def check_services(hosts: HostResults) -> list[Row]:
                     ", then ",
                     Shell(f"systemctl start {unit}", name),
                 )
-                if state == "not installed":
+                if state == "not installed" or (unit in NODE_UNITS and _is_fresh(node or {})):
                     step = NextStep(
                         "If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name)
                     )
@@ -198,6 +200,11 @@ def check_services(hosts: HostResults) -> list[Row]:
                 step = repair_for(log[-1:], unit, name) or step
                 rows.append(Row("services", name, "fail", f"{unit} is {state}", step, evidence=log))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
+
+
+def _is_fresh(node: Mapping[str, Any]) -> bool:
+    """A machine that was reset, or made from an image, has the services but nothing to start them for."""
+    return "kubernetes" in node and not traces(parse_kubernetes(node["kubernetes"]))
 
 
 def check_eviction_guard(hosts: HostResults) -> list[Row]:

@@ -30,6 +30,12 @@ def is_complete(daemon_set: Object, node_count: int) -> bool:
     return bool((daemon_set.get("status") or {}).get("numberReady", 0) >= node_count)
 
 
+def _runs(pod: Object) -> bool:
+    """The Ready condition can lag behind after a node was unreachable, so the containers decide."""
+    containers = (pod.get("status") or {}).get("containerStatuses") or ()
+    return bool(containers) and all(container.get("ready") for container in containers)
+
+
 def _state(pod: Object) -> str:
     status = pod.get("status") or {}
     containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
@@ -42,7 +48,7 @@ def _state(pod: Object) -> str:
 
 def check_agent(agent: str, pods: Sequence[Object], nodes: Sequence[Node], read_log: ReadLog) -> Iterator[Row]:
     """The pods of a node whose kubelet is down are left out, because their status says nothing."""
-    ready = {pod["spec"].get("nodeName") for pod in pods if is_ready(pod)}
+    ready = {pod["spec"].get("nodeName") for pod in pods if _runs(pod)}
     by_node = {pod["spec"].get("nodeName"): pod for pod in pods}
     failing = [node.name for node in nodes if node.name not in ready and (node.ready or lacks_network(node.reason))]
     for number, node in enumerate(failing):

@@ -41,6 +41,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
 
@@ -200,7 +201,7 @@ def check_addresses(
 
 def check_unfinished(results: Mapping[str, Any], task_vars: Mapping[str, Any]) -> list[dict[str, str]]:
     playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
-    return [row.result() for row in warning_rows(playbook, find_unfinished(results))]
+    return [replace(row, suspect=True).result() for row in warning_rows(playbook, find_unfinished(results))]
 
 
 def registered(names: Iterable[str], hostvars: Mapping[str, Any], register: str) -> dict[str, Any]:

@@ -102,6 +102,14 @@ CASES = {
         [fail("certificates", "w1", "kubelet-client: expires in 2 days"), NOT_READY],
         ["fail nodes w1", "fail certificates w1"],
     ),
+    "each stopped service needs its own start": (
+        [fail("services", "w1", "kubelet is inactive"), fail("services", "w1", "containerd is inactive"), NOT_READY],
+        ["fail services w1", "fail services w1", "fail nodes w1 < services (w1)"],
+    ),
+    "an unfinished operation has cordoned the workers": (
+        [fail("capacity", "w1"), suspect("unfinished", "cp1, w1")],
+        ["fail unfinished cp1, w1", "fail capacity w1 < unfinished (cp1, w1)"],
+    ),
     "a wrong version is not a symptom": (
         [fail("nodes", "w1", "runs v1.35.4, expected v1.36.3"), suspect("kubelet", "w1")],
         ["warn kubelet w1", "fail nodes w1"],

@@ -161,6 +161,7 @@ def test_a_problem_of_the_cluster(change: Objects, check: str, status: str, word
         webhook("pods", objectSelector={"matchLabels": {"mesh": "on"}}),
         pod("shop", {"app": "shop"}, state=CRASHING["state"]),
         {**BROKEN_PROXY, **node("w1", Ready="Unknown")},
+        {**BROKEN_PROXY, **pod("kube-proxy-2", {"k8s-app": "kube-proxy"}, ready=True)},
     ],
 )
 def test_no_false_alarm(change: Objects) -> None:

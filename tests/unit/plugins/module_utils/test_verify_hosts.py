@@ -164,6 +164,12 @@ def test_a_crashing_service_gets_the_repair_for_its_error(state: str, step: str)
     assert bool(row.evidence) is (state == "activating")
 
 
+def test_the_services_of_a_wiped_machine_are_not_started() -> None:
+    units = {"kubelet": {"active": "inactive"}, "containerd": {"active": "active"}}
+    (row,) = check_services(HostResults({"cp2": {"units": units, "kubernetes": {"kubelet_conf": None}}}, ("cp2",)))
+    assert "replace_node -i INVENTORY -e nodes=cp2" in row.next_step
+
+
 def test_a_node_that_is_not_ready_gets_its_kubelets_errors() -> None:
     hosts = HostResults({"w1": merge(HEALTHY, health(logs={"kubelet": ["no route"]}))})
     row = {"check": "nodes", "subject": "w1", "status": "fail", "found": "not Ready"}
