@@ -79,12 +79,22 @@ options:
         M(quorum.kubeadm.etcd_info).
     type: bool
     default: false
+  etcd_disk:
+    description:
+      - If the host is neither a node nor an etcd member yet, measure the disk of C(/var/lib/etcd) for at most a second.
+        This writes 230 kB to a file without a name.
+    type: bool
+    default: false
   receipts:
     description: Check the receipts of earlier calls, see the option O(quorum.kubeadm.host_config#module:receipt).
     type: bool
     default: false
   upgrade:
     description: Also return the facts that an upgrade needs. See C(upgrade) in the result.
+    type: bool
+    default: false
+  health:
+    description: Also probe the host's daemons, and read the errors in their logs. See C(health) in the result.
     type: bool
     default: false
   desired:
@@ -155,8 +165,12 @@ node:
     - C(firewall) (C(chains) with the rules that decide on connections to the host and through it, C(client), the
       address that Ansible comes from), null if nothing is closed.
     - C(etcd) (C(etcd) as M(quorum.kubeadm.etcd_info) returns it, or C(error)), null without O(etcd).
+    - C(etcd_sync_ms), the 90th percentile of C(fdatasync), null unless O(etcd_disk) has measured it.
     - C(running), what runs on a control plane and what its cluster has stored, and C(desired), see O(desired).
     - C(arp) (address, interface, answered, mac, error), C(vrrp) (source, vrid, priority, vip).
+    - C(health), null without O(health). C(disks), C(memory_available_mib), C(conntrack) (entries and limit),
+      C(kubelet_config) (eviction and swap), C(suspended) (process IDs by name), C(errors) and C(logs) by daemon,
+      C(etcd_metrics) (C(uptime), C(leader_changes), C(fsyncs)).
     - C(upgrade), null without O(upgrade). C(static_pods) by name, of etcd and Kubernetes' components (C(image), and
       C(args), the whole command line, null if the manifest cannot be read).
     - C(upgrade.kubelet). C(environment) by path of the file (flags in it), C(config) (C(/var/lib/kubelet/config.yaml)
@@ -215,8 +229,10 @@ SPEC: dict[str, Any] = {
     "settle_seconds": {"type": "float", "default": 0.0},
     "settled": {"type": "str", "default": ""},
     "etcd": {"type": "bool", "default": False},
+    "etcd_disk": {"type": "bool", "default": False},
     "receipts": {"type": "bool", "default": False},
     "upgrade": {"type": "bool", "default": False},
+    "health": {"type": "bool", "default": False},
     "desired": {"type": "str", "default": ""},
     "file_digests": {"type": "dict", "no_log": True},
     "host_paths": {"type": "list", "elements": "str", "default": []},
@@ -225,7 +241,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-# The next three functions import what they need, because every host would otherwise compile it on every call.
+# The next four functions import what they need, because every host would otherwise compile it on every call.
 
 
 def start_reading_settings(
@@ -251,12 +267,20 @@ def upgrade_facts(host: Host, pid: int, version: str | None) -> dict[str, Any]:
     return read_upgrade(host, pid, version)
 
 
+def health_facts(host: Host, node: dict[str, Any]) -> dict[str, Any]:
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.host.health_probes import read_health  # noqa: PLC0415 - see above
+
+    return read_health(host, node)
+
+
 def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     """Slow queries run in the background while the files are read."""
     busy = still_busy(params["settle_seconds"])
     network = host_net.read_network(host)
     background = network_probes.BackgroundProbes()
     host_queries.query_servers(background, params)
+    if params.get("etcd_disk"):
+        host_queries.query_etcd_disk(background, host)
     running = start_reading_settings(host, background) if params.get("desired") else None
     valid_receipts = receipts.proven(host, PLANNERS) if params["receipts"] else {}
     if params["settled"] not in valid_receipts:
@@ -283,10 +307,12 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     }
     pid, version = units["kubelet.service"].main_pid, node["kubernetes"]["kubelet_version"]
     node["upgrade"] = upgrade_facts(host, pid, version) if params["upgrade"] else None
+    node["health"] = health_facts(host, node) if params.get("health") else None
     answers = background.results()
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
     node["kubernetes"]["busy"] = busy
     asked = {"etcd": answers.get("etcd"), "arp": answers.get("arp"), "vrrp": answers.get("vrrp", [])}
+    node["etcd_sync_ms"] = answers.get("disk")
     return {**node, **asked, "running": running(answers) if running else None}
 
 

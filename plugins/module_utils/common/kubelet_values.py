@@ -11,18 +11,28 @@ from collections.abc import Mapping
 from typing import Any
 
 from .input_types import as_dict
+from .unchecked import number
 from .validators import CHECK_NAME, NotAllowedError, text, truth, whole
 
 PERCENT = re.compile(r"(\d{1,3}(?:\.\d{1,3})?)%", re.ASCII)
 QUANTITY = re.compile(r"(\d{1,15})(Ki|Mi|Gi|Ti|k|M|G|T)?", re.ASCII)
 UNITS = {"": 1, "k": 10**3, "M": 10**6, "G": 10**9, "T": 10**12, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
+# The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
+EVICTION = {
+    "nodefs.available": "10%",
+    "nodefs.inodesFree": "5%",
+    "imagefs.available": "15%",
+    "imagefs.inodesFree": "5%",
+}
 KUBELET_DEFAULTS: dict[str, Any] = {
     "evictionHard": {"nodefs.available": "10%", "imagefs.available": "15%"},
     "imageGCHighThresholdPercent": 85,
     "failSwapOn": True,
     "failCgroupV1": True,
     "resolvConf": "",
+    "maxPods": 110,
 }
+MAX_PODS_FLAG = re.compile(r"--max[-_]pods[= ](\d+)", re.ASCII)
 
 
 def amount(value: Any, total: int) -> int:
@@ -34,6 +44,15 @@ def amount(value: Any, total: int) -> int:
     if not found:
         raise NotAllowedError("an amount like 1Gi or 10%")
     return int(found.group(1)) * UNITS[found.group(2) or ""]
+
+
+def hard_thresholds(config: Mapping[str, Any]) -> dict[str, str]:
+    """The eviction thresholds of a kubelet that runs with this configuration, by signal."""
+    given = config.get("evictionHard")
+    if not isinstance(given, Mapping):
+        return dict(EVICTION)
+    defaults = EVICTION if config.get("mergeDefaultEvictionSettings") is True else {}
+    return {**defaults, **{str(signal): str(value) for signal, value in given.items()}}
 
 
 def thresholds(value: Any) -> dict[str, str]:
@@ -57,13 +76,17 @@ def kubelet_config(value: Any) -> dict[str, Any]:
         "failSwapOn": truth(config["failSwapOn"]),
         "failCgroupV1": truth(config["failCgroupV1"]),
         "resolvConf": str(config["resolvConf"] or ""),
+        # The kubelet reads 0 as its default. The checks of its fields report a value that is not a number.
+        "maxPods": number(config["maxPods"]) or KUBELET_DEFAULTS["maxPods"],
     }
 
 
-def node_config(value: Any) -> dict[str, Any]:
+def node_config(value: Any, extra_args: Any = None) -> dict[str, Any]:
     """Those of the same fields that one node sets. Invalid ones are left to the checks of kubelet_config."""
     found = {}
     for key in KUBELET_DEFAULTS:
         with contextlib.suppress(KeyError, ValueError):
             found[key] = kubelet_config({key: as_dict(value)[key]})[key]
+    for flag in MAX_PODS_FLAG.finditer(str(extra_args)):
+        found["maxPods"] = int(flag.group(1))
     return found

@@ -51,6 +51,9 @@ class FileSystem:
     total_bytes: int
     free_bytes: int
     writable: bool
+    # Both are 0 on a file system without a limit on inodes.
+    inodes_total: int = 0
+    inodes_free: int = 0
 
     @property
     def used_percent(self) -> float:
@@ -171,6 +174,8 @@ class NodeInfo:
     receipts: Mapping[str, str] = field(default_factory=dict)
     etcd: EtcdStatus | None = None
     etcd_stopped: bool = False
+    # The latency of the disk that etcd will use. It is measured only on a fresh machine.
+    etcd_sync_ms: float | None = None
     kubernetes: KubernetesFacts = KubernetesFacts()
     settings: ControlPlaneSettings | None = None
     # Firewall chains that may block ports, and the address that Ansible connects from.
@@ -221,13 +226,15 @@ def _addresses(rows: Any) -> tuple[InterfaceAddress, ...]:
     )
 
 
-def _disks(values: Mapping[str, Any]) -> dict[str, FileSystem]:
+def parse_disks(values: Mapping[str, Any]) -> dict[str, FileSystem]:
     return {
         str(path): FileSystem(
             read.text(entry.get("mount")),
             read.number(entry.get("total_bytes")) or 0,
             read.number(entry.get("free_bytes")) or 0,
             entry.get("writable") is not False,
+            read.number(entry.get("inodes_total")) or 0,
+            read.number(entry.get("inodes_free")) or 0,
         )
         for path, entry in values.items()
         if isinstance(entry, Mapping)
@@ -304,7 +311,7 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         delivered=read.mapping(raw.get("delivered")),
         epoch=float(clock["epoch"]) if isinstance(clock.get("epoch"), (int, float)) else None,
         synchronized=read.flag(clock.get("synchronized")),
-        disks=_disks(read.mapping(raw.get("disks"))),
+        disks=parse_disks(read.mapping(raw.get("disks"))),
         addresses=_addresses(raw.get("addresses")),
         default_route=bool(raw.get("default_route")) if raw.get("addresses") else None,
         ipv6_route=bool(raw.get("ipv6_route")) if raw.get("addresses") else None,
@@ -327,6 +334,7 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         },
         etcd=parse_etcd_status(raw.get("etcd")),
         etcd_stopped=is_stopped(raw.get("units")),
+        etcd_sync_ms=raw.get("etcd_sync_ms"),
         kubernetes=parse_kubernetes(read.mapping(raw.get("kubernetes"))),
         settings=parse_settings(raw),
         firewall=parse_chains(read.rows(read.mapping(raw.get("firewall")).get("chains"))),

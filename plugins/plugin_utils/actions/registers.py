@@ -39,6 +39,7 @@ DIFF_AUDIT_POLICY = "__diff_audit_policy"
 # whose receipts prove that they have nothing to do.
 DIFF_TASKS = {
     "backups": "__etcd_backup_config_result",
+    "defrag-timer": "__etcd_defrag_timer",
     "firewall": "__diff_firewall",
     "renewal-timer": "__kube_certificates_timer",
 }
@@ -57,6 +58,12 @@ VERIFY_CERTIFICATES = "__kube_verify_certificates"
 VERIFY_BALANCER = "__kube_verify_balancer"
 # Newest first.
 LATEST_FACTS = (VERIFY_FACTS, PREFLIGHT_FACTS)
+
+STATUS_FACTS = "__status_node"
+STATUS_CERTIFICATES = "__status_certificates"
+STATUS_BACKUP = "__status_backup"
+STATUS_REPORT = "__status_report"
+SUPPORT_PART = "__support_part"
 
 CERTIFICATES = "__kube_certificates_info"
 CERTIFICATE_METRICS = "__kube_certificates_metrics"
