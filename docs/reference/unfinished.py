@@ -29,7 +29,7 @@ RULES = """\
 - If several operations are unfinished, resume the first one in the table. The later ones never refuse its playbook.
 - `rotate_ca -e rotate_mode=extend` is never refused after a CA has expired, because the API is down.
 - `rotate_ca -e rotate_mode=leak` shuts out the leaked `admin.conf` before it checks this table.
-- `add_nodes` can set up a load balancer during a CA rotation or the response to a leak, which cannot finish without one.
+- `add_nodes` can set up a load balancer during a CA rotation or the response to a leak, because both need one.
 - A playbook reads the records of the hosts that it inspects, so a host that is down refuses nothing.
 - A permitted playbook still runs its own checks. It may refuse a node that the operation has left stopped or cordoned.
 

@@ -93,9 +93,9 @@ def with_credentials(
     hostvars: Mapping[str, Any],
 ) -> Plan:
     """The plan, refused if these hosts could not start or would be denied. An expiry may explain the other refusals."""
-    results = {name: data_result(options, hostvars[name]) for name in starting}
-    is_rotating = any(CA_ROTATION.name in result.get("unfinished", ()) for result in results.values())
-    refusals = [
+    results: dict[str, dict[str, Any]] = {name: data_result(options, hostvars[name]) for name in starting}
+    is_rotating: bool = any(CA_ROTATION.name in result.get("unfinished", ()) for result in results.values())
+    refusals: list[str] = [
         *expiry_problems(
             {name: result.get("expired", ()) for name, result in results.items()}, is_rotating=is_rotating
         ),
