@@ -24,6 +24,7 @@ from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
 from ..host.kubernetes import manifest_image, read_marker
 from ..host.manifest_flags import flag
+from ..host.stopped_pods import is_fenced
 from ..kube.client import KubeApi, open_api
 from ..kubeadm.static_pods import API
 from ..pod_network.migration import CILIUM_FILE, FLANNEL_FILE, LEFTOVERS, RENAMED_FLANNEL_FILE
@@ -66,7 +67,7 @@ def own_api(host: Host, timeout: float, *, dry_run: bool) -> KubeApi:
 def read_node(host: Host, connect: Callable[[], KubeApi]) -> dict[str, Any]:
     """The fields of RestoredNode. connect: opens this host's own API server."""
     manifest, networks, problem = read_manifests(host).get(API), None, ""
-    is_started = bool(manifest) and (read_marker(host) or {}).get("action") != "init"
+    is_started = bool(manifest) and (read_marker(host) or {}).get("action") != "init" and not is_fenced(host)
     if is_started:
         try:
             networks = read_networks(connect())

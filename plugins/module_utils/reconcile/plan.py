@@ -25,7 +25,7 @@ class RestoredNode:
     record: Mapping[str, Any] = field(default_factory=dict)
     # The provider that its new pods would use, if that is flannel or Cilium.
     cni: str = ""
-    # Whether it is a control plane with an API server's manifest, and no unfinished init.
+    # Whether it is a control plane with an API server's manifest, no unfinished init and no fenced pod.
     is_started: bool = False
     version: str = ""
     # The result of read_networks. None unless its own API server responds.
