@@ -84,7 +84,8 @@ def test_site_groups_follows_the_plan_and_the_software_delivery() -> None:
         site_groups(plan, cluster, shared=True)["cp1"]
     )
     assert "kube_site_fetch" not in site_groups(plan, cluster, fetched=False)["cp1"]
-    assert "kube_site_prepare" not in site_groups(plan, cluster, ["w1"])["cp1"]
+    limited = site_groups(plan, cluster, ["w1"])
+    assert ["kube_site_prepare" in limited[name] for name in ("w1", "cp1", "lb1")] == [True, True, False]
 
 
 def test_changed_hosts_are_those_that_joined_or_were_configured() -> None:
