@@ -22,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import RELOAD_HAPROXY
 from lab import faults, inventory, nodes, sshkey
 from lab.podman import containers, inside
-from lab.shell import parallel, say
+from lab.shell import parallel, say, wait_for
 from tests import failed_runs
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site, first_errors
@@ -173,12 +173,12 @@ class LabCluster:
         return any(parallel(lambda name: inside(self.settings, name, script, check=False), self.running()))
 
     def observe(self, is_expected: Callable[[Facts], bool]) -> Facts:
+        if self.has_killed:
+            wait_for("the modules of the killed run", lambda: not self._is_busy(), RUN_SECONDS, pause=POLL_SECONDS)
         deadline = time.monotonic() + SETTLE_SECONDS
-        while True:
-            is_busy, facts = self.has_killed and self._is_busy(), facts_of(self._read())
-            if time.monotonic() > deadline or (not is_busy and is_expected(facts)):
-                return facts
+        while not is_expected(facts := facts_of(self._read())) and time.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
+        return facts
 
 
 def _in_model_terms(step: NextStep) -> NextStep:
