@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, Unlist, Wipe
-from tests.model.invariants import ViolationError
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
@@ -69,6 +68,28 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "site-with-wiped-balancer-and-control-plane": (Wipe("lb1"), Wipe("cp3"), Play("site")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),
     "only-balancer-dies-during-leak": (*ONE_BALANCER, *UNFINISHED["leak"], Destroy("lb1")),
+    "balancer-dies-during-extension-and-upgrade": (
+        Create(encrypted=False),
+        *stopped("upgrade", "lb1: drain cp3"),
+        *stopped("extend-ca", "lb2: drain cp1"),
+        Destroy("lb1"),
+    ),
+    "certificates-expire-during-restore-cluster": (
+        *stopped("restore-cluster", "cp1: kubeadm writes the manifests"),
+        Age(400),
+    ),
+    "expired-worker-after-interrupted-restore-cluster": (
+        Create(encrypted=False, leader="cp1"),
+        *stopped("recover", "cp1: restore next to the old data"),
+        Age(400),
+        Age(3700),
+        *stopped("restore-cluster", "cp3: kubeadm downloads the CAs"),
+        *_in_turn("renew"),
+    ),
+    "expired-archive-is-restored-twice": (
+        Age(3700),
+        *_in_turn("restore-cluster", "replace-wiped-worker", "restore-cluster"),
+    ),
 }
 
 
@@ -95,36 +116,3 @@ def test_a_snapshot_that_shuts_out_admin_conf_is_restored_only_during_that_leak(
 def test_new_certificates_do_not_start_a_fenced_member(days: int, operation: str) -> None:
     machines = Scenario(*UNFINISHED["renewal"], *UNFINISHED["restore"], Age(days), *_in_turn(operation)).world.machines
     assert not any(machine.manifests() for machine in machines.values())
-
-
-# Dead ends that are not fixed yet. CONTRIBUTING.md lists them.
-OPEN: dict[str, tuple[Action, ...]] = {
-    "balancer-dies-during-extension-and-upgrade": (
-        Create(encrypted=False),
-        *stopped("upgrade", "lb1: drain cp3"),
-        *stopped("extend-ca", "lb2: drain cp1"),
-        Destroy("lb1"),
-    ),
-    "certificates-expire-during-restore-cluster": (
-        *stopped("restore-cluster", "cp1: kubeadm writes the manifests"),
-        Age(400),
-    ),
-    "expired-worker-after-interrupted-restore-cluster": (
-        Create(encrypted=False, leader="cp1"),
-        *stopped("recover", "cp1: restore next to the old data"),
-        Age(400),
-        Age(3700),
-        *stopped("restore-cluster", "cp3: kubeadm downloads the CAs"),
-        *_in_turn("renew"),
-    ),
-    "expired-archive-is-restored-twice": (
-        Age(3700),
-        *_in_turn("restore-cluster", "replace-wiped-worker", "restore-cluster"),
-    ),
-}
-
-
-@pytest.mark.xfail(reason="a dead end that is not fixed yet", raises=ViolationError, strict=True)
-@pytest.mark.parametrize("name", OPEN)
-def test_open_dead_end(name: str) -> None:
-    Scenario(*OPEN[name]).recovery()

@@ -111,7 +111,7 @@ def is_absent(machine: RotationMachine) -> bool:
 
 
 def _how_to_replace_balancer(machine: RotationMachine, repair: NextStep) -> NextStep:
-    """The only load balancer cannot be left out."""
+    """A load balancer is the only machine that can be added during a rotation."""
     add = NextStep(Playbook("add_nodes", nodes=machine.name), ", ", THEN_RERUN)
     if not machine.problem:
         return NextStep("Set it up again: ", add)
@@ -124,8 +124,10 @@ def check_absent(facts: RotationFacts) -> Iterator[Finding]:
     for machine in absent:
         vital_roles = [role for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) if role in machine.roles]
         repair = NextStep(Manual("Repair it", machine.name), ", ", THEN_RERUN)
-        if vital_roles == [LOAD_BALANCER] and not machine.is_node and not facts.having(LOAD_BALANCER):
+        if vital_roles == [LOAD_BALANCER] and not machine.is_node:
             step = _how_to_replace_balancer(machine, repair)
+            if facts.having(LOAD_BALANCER):
+                step = NextStep(step, OR, ". ", _how_to_leave_out("Or continue without it: ", facts, absent))
         elif any(not facts.having(role) for role in vital_roles):
             step = NextStep(repair, ". The cluster has no other machine with its role")
         elif machine.problem:

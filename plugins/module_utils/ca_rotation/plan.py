@@ -94,10 +94,14 @@ def _check_options(facts: RotationFacts, request: RotationRequest) -> list[Findi
 
 
 def _skipped(facts: RotationFacts, request: RotationRequest) -> list[str]:
-    """The hosts that an extension leaves out while the API is down. It keeps the keys, so they are not cut off."""
-    if _mode_of(facts, request) != EXTEND or not checks.is_outage(facts):
+    """The hosts that an extension leaves out. It keeps the keys, so they are not cut off."""
+    if _mode_of(facts, request) != EXTEND:
         return []
-    return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
+    if checks.is_outage(facts):
+        return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
+    # A half-joined control plane cannot be restarted. With a valid CA, it can finish its join afterwards.
+    joining = [plane for plane in facts.having(CONTROL_PLANE) if plane.marker == "join"]
+    return [plane.name for plane in joining if not plane.record and plane.name not in facts.expired]
 
 
 def _needs_recovery(facts: RotationFacts, skipped: list[str]) -> bool:
@@ -176,7 +180,7 @@ class _Planner:
         conflicts = checks.check_conflicts(facts, facts.rotation, request) if facts.rotation and not self.amends else ()
         return (
             list(checks.check_expiry(facts, request, self.subjects if self._extends else ()))
-            or ([] if self.outage else list(checks.check_absent(facts)))
+            or ([] if self.outage else list(checks.check_absent(self.inventory)))
             or list(conflicts)
         )
 
@@ -184,7 +188,7 @@ class _Planner:
         facts, request = self.facts, self.request
         for name in self.skipped:
             step = NextStep("When it is back, run ", self.inventory.command(rotate_mode=EXTEND))
-            yield warning(name, CHECK, "it is down or has not joined, so it keeps its expired CA", step)
+            yield warning(name, CHECK, "it is down or has not joined, so it keeps its previous CA", step)
         yield from checks.check_connections(facts)
         yield from checks.check_keys(facts, self.subjects)
         yield from () if self.outage else checks.check_manifests(facts)
@@ -323,8 +327,11 @@ class _Planner:
         down = [name for name in planes if self.outage or name in self.idle]
         due = {part: {name for stage in self.stages for name in self.pending(stage, part)} for part in PARTS}
         holders = {one.name for subject in self.subjects for one in facts.holders(subject)}
-        # No other operation can be finished, and no safety check can pass, before these hosts work again.
+        # No other operation can be finished before these hosts work again.
         is_emergency = self.outage or bool(facts.expired)
+        # No safety check can pass either, unless only workers or monitors have an expired CA.
+        servers = [machine.name for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) for machine in facts.having(role)]
+        skips_checks = self.outage or any(name in facts.expired for name in servers)
         return {
             "mode": self.mode,
             "subjects": list(self.subjects),
@@ -342,8 +349,8 @@ class _Planner:
             "undrained": [name for name in planes if name not in down] if facts.stage in PASS_OF else [],
             "locked": planes if self.outage or len(planes) < QUORUM_SURVIVES else [],
             # These hosts are checked before the first change, and again before each restart.
-            "checked_planes": [] if down or is_emergency else sorted(due[CONTROL_PLANE]),
-            "checked_members": [] if is_emergency else sorted(due[ETCD]),
+            "checked_planes": [] if down or skips_checks else sorted(due[CONTROL_PLANE]),
+            "checked_members": [] if skips_checks else sorted(due[ETCD]),
             "restarts_etcd": ETCD in restarted_pods(self.subjects) and self._is_stacked(),
             "token_secrets": self._reissues_token_secrets(),
             "summary": self.summary(),

@@ -249,5 +249,11 @@ def _differing_cas(copies: Sequence[CertificateStatus]) -> Iterator[Row]:
     for one in copies:
         if common not in one.bundle:
             found = f"{one.path} is a different CA than on {names(hosts)}"
-            step = f"find out which cluster {one.host} belongs to: these hosts do not trust each other's certificates"
+            step = NextStep(
+                Manual(f"find out which cluster {one.host} belongs to"),
+                ": with different keys, these hosts do not trust each other's certificates",
+                OR,
+                ". If the CA was only reissued, as restore_cluster does with an expired one, run ",
+                EXTEND,
+            )
             yield Row(one.name, one.host, FAIL, found, step)

@@ -16,7 +16,7 @@ from ..common.next_steps import THEN_RERUN, NextStep, Playbook, Rerun, fix_first
 from ..common.version import known_version
 from ..errors import RefusedError
 from ..host.operations import CA_ROTATION
-from .credentials import READMIT
+from .credentials import READMIT, expiry_problems
 from .data_dir_plan import initial_cluster
 from .keys import HostKeys, KeyPlan, plan_keys
 from .restore_facts import RestoreHost, find_progress, is_readable, usable_progress
@@ -167,6 +167,10 @@ def plan_cluster_restore(
     keys = _plan_keys(backup, request)
     problems = [*_version_problems(backup, request), *keys.refusals]
     problems += [] if progress.old_data_moved else revision_problems(hosts, backup.revision, progress.token, now)
+    # kubeadm keeps the certificates that an interrupted run has written.
+    for host in hosts:
+        if progress.complete and host.name == request.first:
+            problems += expiry_problems({host.name: host.expired}, is_rotating=CA_ROTATION.name in host.unfinished)
     if problems:
         raise RefusedError(
             NOT_RESTORED,

@@ -37,6 +37,7 @@ class RestoreHost(EtcdHost):
     stopped: tuple[str, ...] = ()  # static pods whose manifest has been moved aside
     outsiders: tuple[str, ...] = ()  # peer URLs of running members that are not in the inventory
     unfinished: tuple[str, ...] = ()  # names in the table of operations
+    expired: tuple[str, ...] = ()  # the expired certificates that etcd or the API server needs
 
     @property
     def can_run_etcd(self) -> bool:

@@ -105,6 +105,7 @@ def restore_host(
         has_etcd_service=bool(data.get("service")),
         components=tuple(pods.get("known") or ()),
         stopped=tuple(pods.get("held") or ()),
+        expired=tuple(data.get("expired") or ()),
         unfinished=tuple(data.get("unfinished") or ()),
         outsiders=outsiders(etcd_result(options, variables), set(addresses.values())),
     )
