@@ -21,6 +21,7 @@ from ..certificates.inventory import (
     CONTROL_PLANE,
     ETCD,
     FORMER_CAS,
+    KUBELET_PORT,
     ROTATION_RECORD,
     certificate_locations,
 )
@@ -105,7 +106,7 @@ def cluster_facts(host: Host | None = None) -> dict[str, Any]:
 
 def expired_certificates(host: Host, now: float) -> list[str]:
     """The names of those that etcd or the API server cannot work without."""
-    locations = certificate_locations((CONTROL_PLANE, ETCD))
+    locations = [location for location in certificate_locations((CONTROL_PLANE, ETCD)) if location.port != KUBELET_PORT]
     needed = [location for location in locations if location.kind == CA or location.port or location == API_ETCD_CLIENT]
     texts = {location.name: host.read_text(location.path) or "" for location in needed if location.path}
     return [name for name, text in texts.items() if _has_expired(text, now)]

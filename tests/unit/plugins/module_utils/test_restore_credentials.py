@@ -42,6 +42,8 @@ def test_only_certificates_that_a_start_needs_count(tmp_path: Path) -> None:
     (pki / "etcd").mkdir(parents=True)
     for name, days in (("ca", 9), ("etcd/peer", 1), ("front-proxy-client", 1)):
         self_signed(pki / f"{name}.crt", days)
+    (tmp_path / "var/lib/kubelet/pki").mkdir(parents=True)
+    self_signed(tmp_path / "var/lib/kubelet/pki/kubelet.crt", 1)
     (pki / "apiserver.crt").write_text("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
     assert expired_certificates(Host(str(tmp_path)), time.time() + 2 * 86400) == ["etcd-peer"]
 
