@@ -83,6 +83,8 @@ nav:
       - teams.md
   - Recover:
       - troubleshooting.md
+      - diagnosis.md
+      - status.md
       - alerts.md
       - disaster-recovery.md
       - faults.md

@@ -21,8 +21,8 @@ LEVELS = (
     ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
     ("site",),
     ("operation",),
-    ("certificates", "encryption", "reset", "snapshot", "verify"),
-    ("backup", "core_addons", "preflight", "removal", "upgrade"),
+    ("certificates", "defrag", "encryption", "reset", "snapshot", "verify"),
+    ("backup", "core_addons", "preflight", "removal", "status", "support", "upgrade"),
     ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
     ("adoption", "interrupted", "reconcile"),
 )

@@ -22,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import RELOAD_HAPROXY
 from lab import faults, inventory, nodes, sshkey
 from lab.podman import containers, inside
-from lab.shell import parallel, say
+from lab.shell import parallel, say, wait_for
 from tests import failed_runs
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site, first_errors
@@ -155,7 +155,7 @@ class LabCluster:
         # Listing the members is a linearizable read, so only those with quorum answer.
         lists = dict(self._answers(hosts, "etcd", f"{ETCDCTL} --dial-timeout=2s member list -w json"))
         names = {f"https://{self.settings.node(name).address}:2380": name for name in self.site.cluster.names}
-        listed = next(iter(lists.values()), {"members": []})["members"]
+        listed = next((answer["members"] for answer in lists.values()), ())
         voters = {names[member["peerURLs"][0]]: not member.get("isLearner") for member in listed}
         members = tuple(sorted((name, votes, name in lists) for name, votes in voters.items()))
         kubectl = f"kubectl --kubeconfig {ADMIN_CONF} --server https://{{address}}:6443 --request-timeout 5s"
@@ -173,12 +173,12 @@ class LabCluster:
         return any(parallel(lambda name: inside(self.settings, name, script, check=False), self.running()))
 
     def observe(self, is_expected: Callable[[Facts], bool]) -> Facts:
+        if self.has_killed:
+            wait_for("the modules of the killed run", lambda: not self._is_busy(), RUN_SECONDS, pause=POLL_SECONDS)
         deadline = time.monotonic() + SETTLE_SECONDS
-        while True:
-            is_busy, facts = self.has_killed and self._is_busy(), facts_of(self._read())
-            if time.monotonic() > deadline or (not is_busy and is_expected(facts)):
-                return facts
+        while not is_expected(facts := facts_of(self._read())) and time.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
+        return facts
 
 
 def _in_model_terms(step: NextStep) -> NextStep:

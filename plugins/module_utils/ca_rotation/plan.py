@@ -14,6 +14,7 @@ from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook
 from ..common.times import format_minute
 from ..common.x509 import expiry_of
+from ..etcd.quorum import quorum
 from ..operation.plan import OperationPlan
 from . import checks, dependents
 from .checks import CHECK
@@ -37,6 +38,7 @@ from .record import (
     TRUST,
     UNSIGN,
     UNTRUST,
+    Rotation,
 )
 from .slots import ADMIN_CONF, KUBELET, PARTS, restarted_pods, slots_of
 
@@ -59,6 +61,7 @@ ACTIONS = {
     KUBELET: "restart the kubelet on {hosts}; pods keep running",
 }
 MAX_HOSTS = 8
+FILES_ONLY = "wait for nothing and start no stopped pod, because etcd needs a restore or a recovery first"
 SHUT_OUT = "Shut out the leaked admin.conf: unbind its group, delete the bootstrap tokens, and reissue it on {hosts}"
 
 
@@ -91,14 +94,35 @@ def _check_options(facts: RotationFacts, request: RotationRequest) -> list[Findi
 
 
 def _skipped(facts: RotationFacts, request: RotationRequest) -> list[str]:
-    """The hosts that an extension leaves out while the API is down. It keeps the keys, so they are not cut off."""
-    if _mode_of(facts, request) != EXTEND or not checks.is_outage(facts):
+    """The hosts that an extension leaves out. It keeps the keys, so they are not cut off."""
+    if _mode_of(facts, request) != EXTEND:
         return []
-    return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
+    if checks.is_outage(facts):
+        return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
+    # A half-joined control plane cannot be restarted. With a valid CA, it can finish its join afterwards.
+    joining = [plane for plane in facts.having(CONTROL_PLANE) if plane.marker == "join"]
+    return [plane.name for plane in joining if not plane.record and plane.name not in facts.expired]
+
+
+def _needs_recovery(facts: RotationFacts, skipped: list[str]) -> bool:
+    """Whether etcd stays down even with valid certificates, until a restore or a recovery has run."""
+    voters = [machine.name for machine in facts.machines if ETCD in machine.roles]
+    has_quorum = not voters or len(set(voters).difference(skipped)) >= quorum(len(voters))
+    return not has_quorum or any(machine.is_fenced for machine in facts.machines)
+
+
+def _has_expired(extension: Rotation, now: float) -> bool:
+    return any(expiry_of(certificates[NEW]) <= now for certificates in extension.certificates.values())
 
 
 def _starts_over(facts: RotationFacts, request: RotationRequest) -> bool:
     """Whether an extension replaces the rotation in progress, which is safe while each CA has a single key."""
+    if (
+        facts.rotation
+        and facts.rotation.mode == _mode_of(facts, request) == EXTEND
+        and _has_expired(facts.rotation, facts.now)
+    ):
+        return True
     if not facts.rotation or request.mode != EXTEND:
         return False
     if facts.rotation.mode != EXTEND:
@@ -110,6 +134,7 @@ class _Planner:
     def __init__(self, inventory: RotationFacts, request: RotationRequest) -> None:
         self.skipped = _skipped(inventory, request)
         self.outage = _mode_of(inventory, request) == EXTEND and checks.is_outage(inventory)
+        self.files_only = self.outage and _needs_recovery(inventory, self.skipped)
         facts = (inventory.without_records() if _starts_over(inventory, request) else inventory).without(self.skipped)
         self.inventory, self.facts, self.request, rotation = inventory, facts, request, facts.rotation
         self.mode = rotation.mode if rotation else _mode_of(facts, request)
@@ -123,7 +148,7 @@ class _Planner:
         self.stages = (facts.stage,) if self.amends else route(facts.stage, self.mode, request)
         self.starts = facts.stage in ("", PREPARE) and not request.rollback
         is_last = not self.stages or self.stages[-1] in (DROP, UNTRUST, EXTEND)
-        self.finishes = is_last and not (self.amends and self.skipped)
+        self.finishes = is_last and not (self.amends and self.skipped) and not self.files_only
 
     def _subjects(self) -> tuple[str, ...]:
         rotation, requested = self.facts.rotation, self.request.subjects
@@ -155,7 +180,7 @@ class _Planner:
         conflicts = checks.check_conflicts(facts, facts.rotation, request) if facts.rotation and not self.amends else ()
         return (
             list(checks.check_expiry(facts, request, self.subjects if self._extends else ()))
-            or ([] if self.outage else list(checks.check_absent(facts)))
+            or ([] if self.outage else list(checks.check_absent(self.inventory)))
             or list(conflicts)
         )
 
@@ -163,7 +188,7 @@ class _Planner:
         facts, request = self.facts, self.request
         for name in self.skipped:
             step = NextStep("When it is back, run ", self.inventory.command(rotate_mode=EXTEND))
-            yield warning(name, CHECK, "it is down or has not joined, so it keeps its expired CA", step)
+            yield warning(name, CHECK, "it is down or has not joined, so it keeps its previous CA", step)
         yield from checks.check_connections(facts)
         yield from checks.check_keys(facts, self.subjects)
         yield from () if self.outage else checks.check_manifests(facts)
@@ -222,6 +247,10 @@ class _Planner:
         kubelets = self.pending(self.stages[0], KUBELET) if self.stages else []
         groups["revive"] = [name for name in kubelets if self.outage or name in self.facts.expired]
         groups["outage"] = planes if self.outage else []
+        if self.files_only and self.stages:
+            name = PASS_OF[self.stages[0]]
+            groups["files"] = [*groups.pop(f"{name}_{ETCD}"), *groups.pop(f"{name}_{CONTROL_PLANE}")]
+            groups |= {f"{name}_{part}": [] for part in (KUBELET, "api", "all")}
         position = {machine.name: number for number, machine in enumerate(self.machines)}
         return {f"{PREFIX}{name}": sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
 
@@ -250,9 +279,9 @@ class _Planner:
                 yield ACTIONS[part].format(hosts=names, pods=", ".join(pods), pace=pace)
         if stage in (SIGN, UNSIGN) and SERVICE_ACCOUNT in self.subjects and self._reissues_token_secrets():
             yield "reissue the token Secrets"
-        if CLUSTER_CA in self.subjects and (stage in (DROP, EXTEND) or self.amends):
+        if CLUSTER_CA in self.subjects and (stage in (DROP, EXTEND) or self.amends) and not self.files_only:
             yield "restart kube-proxy, CoreDNS and the pod network, which may read the CA only once"
-        yield "prove it on every host"
+        yield FILES_ONLY if self.files_only else "prove it on every host"
 
     def _is_stacked(self) -> bool:
         return any({CONTROL_PLANE, ETCD} <= set(machine.roles) for machine in self.facts.machines)
@@ -263,7 +292,7 @@ class _Planner:
     def summary(self) -> list[str]:
         facts = self.inventory
         is_rollback = self.request.rollback or self.facts.stage in ROLLBACK_STAGES
-        if self.amends and not self.finishes:
+        if self._extends and not self.finishes:
             resume = facts.command(rotate_rollback=True) if is_rollback else facts.command()
             return [f"The CAs are extended. The rotation is still unfinished. Continue it: {resume}"]
         if not self.finishes:
@@ -298,8 +327,11 @@ class _Planner:
         down = [name for name in planes if self.outage or name in self.idle]
         due = {part: {name for stage in self.stages for name in self.pending(stage, part)} for part in PARTS}
         holders = {one.name for subject in self.subjects for one in facts.holders(subject)}
-        # No other operation can be finished, and no safety check can pass, before these hosts work again.
+        # No other operation can be finished before these hosts work again.
         is_emergency = self.outage or bool(facts.expired)
+        # No safety check can pass either, unless only workers or monitors have an expired CA.
+        servers = [machine.name for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) for machine in facts.having(role)]
+        skips_checks = self.outage or any(name in facts.expired for name in servers)
         return {
             "mode": self.mode,
             "subjects": list(self.subjects),
@@ -317,8 +349,8 @@ class _Planner:
             "undrained": [name for name in planes if name not in down] if facts.stage in PASS_OF else [],
             "locked": planes if self.outage or len(planes) < QUORUM_SURVIVES else [],
             # These hosts are checked before the first change, and again before each restart.
-            "checked_planes": [] if down or is_emergency else sorted(due[CONTROL_PLANE]),
-            "checked_members": [] if is_emergency else sorted(due[ETCD]),
+            "checked_planes": [] if down or skips_checks else sorted(due[CONTROL_PLANE]),
+            "checked_members": [] if skips_checks else sorted(due[ETCD]),
             "restarts_etcd": ETCD in restarted_pods(self.subjects) and self._is_stacked(),
             "token_secrets": self._reissues_token_secrets(),
             "summary": self.summary(),

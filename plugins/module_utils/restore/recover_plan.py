@@ -166,7 +166,11 @@ def choose_survivor(
     usable = [host for host in hosts if host.usable and host.name in voters]
     if not usable:
         return None, NextStep(
-            "no host has etcd data that can be used. Recover from a snapshot: ", Rerun(snapshot="PATH")
+            "no host has etcd data that can be used. Recover from a snapshot: ",
+            Rerun(snapshot="PATH"),
+            OR,
+            ". If all control planes are lost: ",
+            Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
         )
     if len({host.etcd.get("cluster_id") for host in usable}) > 1 and not activated:
         found = ", ".join(f"{host.name} {host.etcd.get('cluster_id')}" for host in usable)
@@ -250,6 +254,14 @@ def _choose_token(hosts: Sequence[EtcdHost], chosen: EtcdHost, new_token: str, n
 
 def _obstacles(chosen: EtcdHost) -> list[str]:
     """Data that an interrupted run has restored needs neither more space nor etcdutl."""
+    if chosen.lacks_manifest:
+        return [
+            NextStep(
+                f"{chosen.name} has no manifest for etcd, so its member cannot start. If restore_cluster was "
+                "interrupted, this prints its command: ",
+                Playbook("reconcile"),
+            )
+        ]
     return [f"{chosen.name} {chosen.obstacle}"] if chosen.obstacle and chosen.phase not in (PREPARED, ACTIVATED) else []
 
 

@@ -37,6 +37,7 @@ class RestoreHost(EtcdHost):
     stopped: tuple[str, ...] = ()  # static pods whose manifest has been moved aside
     outsiders: tuple[str, ...] = ()  # peer URLs of running members that are not in the inventory
     unfinished: tuple[str, ...] = ()  # names in the table of operations
+    expired: tuple[str, ...] = ()  # the expired certificates that etcd or the API server needs
 
     @property
     def can_run_etcd(self) -> bool:
@@ -45,7 +46,9 @@ class RestoreHost(EtcdHost):
 
     @property
     def can_run_api(self) -> bool:
-        return self.control_plane and self.reachable and API in self.components
+        """An interrupted join may have left an API server without the stacked member that it needs."""
+        has_etcd = self.can_run_etcd or not self.etcd_host
+        return self.control_plane and self.reachable and API in self.components and has_etcd
 
     @property
     def active_record(self) -> Mapping[str, Any]:
