@@ -114,7 +114,7 @@ def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -
     }
     plays.answers["etcd_restore"]["cp1"] = {
         "etcd": {"data": True, "record": record},
-        "pods": {"known": ["kube-apiserver"]},
+        "pods": {"known": ["etcd", "kube-apiserver"]},
     }
     restore(plays, PKI)
     assert [call.arguments["action"] for call in plays.of("kubeadm")] == ["upload_certs"], plays.output[-3000:]
