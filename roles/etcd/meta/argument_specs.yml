@@ -206,6 +206,8 @@ argument_specs:
         default: 3
   defrag_timer:
     short_description: (Internal) Install the defragmentation timer on a control plane
+    description:
+      - Installs the defragmentation tool, and starts or stops its timer.
     options:
       etcd_defrag_timer:
         description: Enable the defragmentation timer on the control planes. If the inventory does not set this, C(site) leaves it unchanged.

@@ -19,8 +19,8 @@ from tests.unit.preflight_world import World
 
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 GROUP = yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text())["action_groups"]["api"]
-# It takes the same two options but works without them, so a default would change what it does.
-OUTSIDE = {"run_lock"}
+# These take the same two options but work without them, so a default would change what they do.
+OUTSIDE = {"run_lock", "support_info"}
 
 
 def test_the_group_is_the_modules_that_take_a_kubeconfig_and_endpoints() -> None:
