@@ -17,7 +17,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import table
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
@@ -52,7 +52,7 @@ def read_cluster(api: KubeApi) -> dict[str, str]:
 
 
 def file_error(path: str, found: str) -> InputError:
-    step = "Set kubeconfig_file to another path"
+    step = SetVariable("kubeconfig_file").saying("Set kubeconfig_file to another path")
     return InputError(
         "The kubeconfig cannot be written, so nothing was issued", where=path, found=found, next_step=step
     )

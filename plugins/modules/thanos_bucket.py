@@ -53,6 +53,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import memory_file
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos import BUCKET_FILE
@@ -89,7 +90,12 @@ def run(host: Host, binary: str, config: str, *, effects: bool) -> dict[str, Any
             "Thanos cannot list the bucket. No service was changed",
             where=json.loads(config)["config"]["endpoint"],
             found=reason(answer.text, config),
-            next_step="Create the bucket, allow this host to reach it, or correct kube_monitor_thanos_s3",
+            next_step=NextStep(
+                "Create the bucket, allow this host to reach it",
+                OR,
+                ", or ",
+                SetVariable("kube_monitor_thanos_s3").saying("correct kube_monitor_thanos_s3"),
+            ),
         )
     return {"changed": False, "checked": True}
 

@@ -1,6 +1,7 @@
 """Every command that a message, comment or document suggests names an existing playbook and valid options.
 
-This covers commands that are written out. test_next_steps.py covers those that are built from values.
+This covers commands that are written out. test_next_steps.py covers those that are built from values,
+which includes the messages of the timers on the hosts.
 """
 
 from __future__ import annotations
@@ -10,10 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rules import rules
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import ROLES, ROOT, defaults, load, options, where
 
 # Matches to the end of the line or the closing quote. Variables in the command are substituted later.
 COMMAND = re.compile(r"(?:playbooks/|quorum\.kubeadm\.)(\w+)(?:\.yml)?((?:\s+(?:-[ei]|with)\s+[^\s`'\"]+)+)")
+PLAYBOOK = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(\w+)")
 VARIABLE = re.compile(r"-e\s+(\w+)=")
 # bundle runs on the controller and needs no inventory.
 WITHOUT_INVENTORY = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(?!bundle\b)\w+(?!\w|\s+-i\s)")
@@ -58,6 +62,28 @@ def test_a_command_gives_its_playbook_what_it_knows(path: Path) -> None:
 @pytest.mark.parametrize("path", [path for path in FILES if path.parts[len(ROOT.parts)] != "docs"], ids=where)
 def test_a_command_in_a_message_has_its_inventory(path: Path) -> None:
     assert WITHOUT_INVENTORY.findall(path.read_text()) == []
+
+
+@pytest.mark.parametrize("path", FILES, ids=where)
+def test_a_command_without_options_names_an_existing_playbook(path: Path) -> None:
+    assert set(PLAYBOOK.findall(path.read_text())) - {"NAME"} <= set(specs.public_playbooks())
+
+
+def unknown_names(annotation: str) -> set[str]:
+    """Prose can name a playbook too. Every other name with an underscore must be one of its options, or a variable."""
+    text = re.sub(r"\{\{.*?\}\}", "", annotation)
+    names = {*PLAYBOOK.findall(text), *VARIABLE.findall(text), *re.findall(r"\b[a-z]+(?:_[a-z]+)+\b", text)}
+    playbooks = names.intersection(specs.public_playbooks())
+    return names - playbooks - INPUTS - {name for playbook in playbooks for name in specs.accepted_options(playbook)}
+
+
+def test_alerts_suggest_existing_playbooks_with_their_own_options() -> None:
+    alerts = [rule for group in rules()["groups"] for rule in group["rules"] if "alert" in rule]
+    unknown = {rule["alert"]: unknown_names(" ".join(rule["annotations"].values())) for rule in alerts}
+    assert {alert: names for alert, names in unknown.items() if names} == {}
+    assert unknown_names("Finish it with rotate_ca and -e rotate_drop=true") == set()
+    assert unknown_names("ansible-playbook quorum.kubeadm.verify -i INVENTORY -e rotate_drop=true") == {"rotate_drop"}
+    assert unknown_names("Run renew_certs, or ansible-playbook quorum.kubeadm.repairs") == {"renew_certs", "repairs"}
 
 
 def test_commands_are_found() -> None:

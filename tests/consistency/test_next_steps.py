@@ -1,14 +1,13 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Next steps are data: they name existing playbooks and options, and never name a playbook only in prose."""
+"""Next steps are data: they name existing playbooks and options, and never have an action only in prose."""
 
 from __future__ import annotations
 
 import ast
 import re
 from collections.abc import Iterator
-from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs im
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import ROLES, ROOT, load, options, tasks, where
+from tests.consistency.step_sources import Source, called, next_steps, sources
 
 PLAYBOOKS = specs.public_playbooks()
 NAMES = "|".join(PLAYBOOKS)
@@ -25,14 +25,12 @@ PROSE = re.compile(
     rf"\b(?:[Rr]un|[Rr]erun|[Uu]se|then|and) (?:the )?(?:{NAMES})(?= playbook| again| first| with| instead|[,.;:] |$)"
     rf"|\b[Rr]un (?:{NAMES})\b|\b[Rr]un the same playbook again|ansible-playbook quorum"
 )
-# These lines of a printed plan are not next steps. adopt lists the commands for its labels below them.
-LABELS = {
-    "rolling_restart, then remove the pin and run upgrade",
-    "set kube_control_plane_audit, then rolling_restart",
-    "run site without add-ons, for firewalls, backups and monitoring, then verify",
-}
-TYPE = ROOT / "plugins" / "module_utils" / "common" / "next_steps.py"
-PYTHON = sorted(set((ROOT / "plugins").rglob("*.py")) - {TYPE})
+COMMAND = (
+    r"(?:kubectl|systemctl|journalctl|etcdctl|crictl|usermod|apt-get|dnf|modprobe|swapoff) [-a-z{]"
+    r"|kubeadm (?:init|join|reset|certs|upgrade|config)\b"
+)
+# A sentence that hands the reader a command.
+SUGGESTED_COMMAND = re.compile(rf"(?:(?<!Nothing): |\(|`|\b[Rr]un |\bwith )(?:{COMMAND})")
 YAML = [
     path
     for path in sorted([*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/tasks/**/*.yml")])
@@ -40,19 +38,19 @@ YAML = [
 ]
 # An extra variable reaches every role.
 ROLE_VARIABLES = {name for role in ROLES for name in options(role)} - set(VARIABLES)
+VARIABLES_AND_OPTIONS = {
+    *ROLE_VARIABLES,
+    *(name for playbook in PLAYBOOKS for name in specs.accepted_options(playbook)),
+}
+# Names without an underscore are also ordinary words.
+IDENTIFIERS = "|".join(name for name in sorted({*VARIABLES_AND_OPTIONS, *PLAYBOOKS}) if "_" in name)
+ACTION = re.compile(rf"{COMMAND}|\b(?:{IDENTIFIERS})\b|(?<!\S)-e \S+=|\bWait\b|playbook again|try again")
+# The advice in these files may still name a variable in plain text.
+UNCONVERTED = ("plugins/module_utils/verify/", "plugins/plugin_utils/steps/support_")
 # The parameters of Playbook itself.
 OF_ANSIBLE = {"check", "inventory", "limit"}
 # Where it is suggested, the playbook ("" for a rerun of any playbook), and the options.
 Suggestion = tuple[str, str, set[str]]
-
-
-@cache
-def tree_of(path: Path) -> ast.Module:
-    return ast.parse(path.read_text())
-
-
-def called(node: ast.AST) -> str:
-    return getattr(node.func, "id", "") or getattr(node.func, "attr", "") if isinstance(node, ast.Call) else ""
 
 
 def first_literal(call: ast.Call) -> str:
@@ -60,10 +58,10 @@ def first_literal(call: ast.Call) -> str:
 
 
 def calls(*names: str) -> Iterator[tuple[str, ast.Call]]:
-    for path in PYTHON:
-        for node in ast.walk(tree_of(path)):
+    for source in sources():
+        for node in source.nodes:
             if isinstance(node, ast.Call) and called(node) in names:
-                yield f"{where(path)}:{node.lineno}", node
+                yield source.place(node), node
 
 
 def message_parts(path: Path) -> Iterator[Any]:
@@ -87,7 +85,7 @@ def suggestions() -> Iterator[Suggestion]:
 
 
 def texts(node: ast.AST) -> Iterator[ast.Constant]:
-    """The strings in the code, except for documentation and the words that an action is given."""
+    """The strings in the code, except for documentation and what an action is given."""
     is_documentation = isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) in (
         "DOCUMENTATION",
         "EXAMPLES",
@@ -95,7 +93,7 @@ def texts(node: ast.AST) -> Iterator[ast.Constant]:
     )
     if (
         is_documentation
-        or called(node) == "saying"
+        or called(node) in ("saying", "Shell")
         or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
     ):
         return
@@ -119,14 +117,35 @@ def test_suggested_playbooks_and_options_exist_under_their_current_names() -> No
 
 
 def test_suggested_variables_exist_under_their_current_names() -> None:
-    known = {"", *ROLE_VARIABLES, *(name for playbook in PLAYBOOKS for name in specs.accepted_options(playbook))}
+    known = {"", *VARIABLES_AND_OPTIONS}
     edits = calls("SetVariable", "UnsetVariable")
     assert [(place, first_literal(call)) for place, call in edits if first_literal(call) not in known] == []
 
 
 def test_python_names_no_playbook_to_run_in_prose() -> None:
-    found = [(path, text) for path in PYTHON for text in texts(tree_of(path)) if PROSE.search(str(text.value))]
-    assert [f"{where(path)}:{text.lineno}: {text.value!r}" for path, text in found if text.value not in LABELS] == []
+    found = [(source, text) for source in sources() for text in texts(source.tree) if PROSE.search(str(text.value))]
+    assert [f"{source.place(text)}: {text.value!r}" for source, text in found] == []
+
+
+def is_text_only(source: Source, step: ast.expr) -> bool:
+    """Whether the step mentions an action without having it."""
+    if called(step) == "NextStep" and isinstance(step, ast.Call):
+        return any(re.search(COMMAND, source.text(part)) for part in step.args)
+    return bool(ACTION.search(source.text(step))) and not source.text(step).startswith("Nothing")
+
+
+def test_a_next_step_that_names_a_command_a_variable_or_a_wait_is_a_value() -> None:
+    found = [source.place(step) for source, step in next_steps() if is_text_only(source, step)]
+    assert [place for place in found if not place.startswith(UNCONVERTED)] == []
+
+
+def test_no_sentence_suggests_a_shell_command_in_prose() -> None:
+    found = [(source, text) for source in sources() for text in texts(source.tree)]
+    assert [source.place(text) for source, text in found if SUGGESTED_COMMAND.search(str(text.value))] == []
+
+
+def test_no_next_step_loses_its_actions_through_formatting() -> None:
+    assert [source.place(step) for source, step in next_steps() if source.loses_actions(step)] == []
 
 
 def test_tasks_name_no_playbook_to_run_in_prose() -> None:
@@ -149,4 +168,8 @@ def test_the_rules_find_what_they_look_for() -> None:
     assert all(
         map(PROSE.search, ("Run site first", "Make it reachable, or use remove_node; ", "Use the reset playbook"))
     )
+    assert all(map(ACTION.search, ("Correct kube_addons", "Wait for it", "Look: kubectl get pods", "Add -e nodes=w1")))
+    assert SUGGESTED_COMMAND.search("Delete it, then run systemctl daemon-reload")
+    steps = {source.text(step) for source, step in next_steps()}
+    assert {"Swap them", "Copy the key to every control plane", "Use another snapshot"} <= steps
     assert not PROSE.search("site never upgrades, and adopt replaces this file")

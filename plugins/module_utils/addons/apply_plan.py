@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.next_steps import CONTROLLER, OR, NextStep, SetVariable, Shell, join_steps
 from ..errors import ApiError, RefusedError
 from ..kube import manifest
 from ..kube.client import FIELD_MANAGER, KubeApi
@@ -192,13 +193,21 @@ def _refuse_pruning_in_use(live: LiveObjects, plans: Sequence[AddonPlan]) -> Non
         blockers = Dependents(live, plan.record, pruned, planned).find(only_load_balancer=False)
         if blockers:
             used = next((obj for obj in pruned if _has_dependents(live, plan, obj, planned)), pruned[0])
-            steps = ". ".join(dict.fromkeys(blocker.next_step for blocker in blockers))
+            steps = join_steps(". ", dict.fromkeys(blocker.next_step for blocker in blockers))
+            unlabel = Shell(f"{kubectl('label', ObjectRef.of(used))} {LABEL}-", CONTROLLER)
             raise RefusedError(
                 f"{plan.addon.name} would prune objects that are in use; nothing was changed",
                 where=f"add-on {plan.addon.name}",
                 found="; ".join(blocker.found for blocker in blockers),
-                next_step=f"Undo the change in kube_addons, or resolve this first: {steps}. To apply the change and "
-                f"leave an object in place, remove its label: {kubectl('label', ObjectRef.of(used))} {LABEL}-",
+                next_step=NextStep(
+                    SetVariable("kube_addons").saying("Undo the change in kube_addons"),
+                    OR,
+                    ", or resolve this first: ",
+                    steps,
+                    OR,
+                    ". To apply the change and leave an object in place, remove its label: ",
+                    unlabel,
+                ),
             )
 
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..kube.manifest import group_kind, title
 from ..kube.pod_templates import field_at
 from .live import LiveObjects, kubectl
@@ -36,10 +36,14 @@ def provided_by_others(record: AddonRecord, records: Mapping[str, AddonRecord]) 
     return {name for one in others for name in (one.name, *one.provides)}
 
 
+def _remove_first(addon: str) -> NextStep:
+    return Playbook("remove_addon", addon=addon).saying(f"Remove {addon} first")
+
+
 def requiring_addons(record: AddonRecord, records: Mapping[str, AddonRecord]) -> list[Blocker]:
     lost = {record.name, *record.provides} - provided_by_others(record, records)
     return [
-        Blocker(f"the add-on {one.name} requires {need}", f"Remove {one.name} first")
+        Blocker(f"the add-on {one.name} requires {need}", _remove_first(one.name))
         for one in records.values()
         for need in one.requires
         if need in lost and one.name != record.name
@@ -102,15 +106,14 @@ class Dependents:
             users = self._others(
                 f"{spec['group']}/{version}", spec["names"]["kind"], lambda obj: self._is_users(obj, kinds)
             )
-            listing = f"kubectl get {spec['names']['plural']}.{spec['group']} --all-namespaces"
-            yield from _blocker(
-                users, "its custom resources are in use", f"Delete them while it still runs ({listing})"
-            )
+            listing = Shell(f"kubectl get {spec['names']['plural']}.{spec['group']} --all-namespaces", CONTROLLER)
+            step = NextStep(Manual("Delete them while it still runs"), " (", listing, ")")
+            yield from _blocker(users, "its custom resources are in use", step)
         for obj in (obj for obj in self._own if obj["kind"] in self._record.keep and group_kind(obj) in kinds):
             command = kubectl("delete", ObjectRef.of(obj))
             step = NextStep(
                 "Once its data is no longer needed, delete it while the add-on still runs: ",
-                Shell(f"{command}", CONTROLLER),
+                command,
             )
             yield Blocker(f"{title(obj)} still exists, and is never deleted automatically", step)
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
+from ..common.next_steps import CONTROLLER, Shell
 from ..kube.client import KubeApi
 
 HELM = "helm"
@@ -32,7 +33,7 @@ class ForeignOwner:
     # The action in that tool that the operator must avoid, and the reason.
     caution: str
     # Makes the tool forget the installation, without deleting the installed objects.
-    forget_command: str
+    forget_command: Shell
 
 
 class ForeignOwners:
@@ -58,7 +59,7 @@ class ForeignOwners:
                         f"the Helm release {namespace}/{name}",
                         "Do not run helm uninstall: it can delete CustomResourceDefinitions with all their objects, "
                         "and claims with their data",
-                        f"kubectl -n {stored_in} delete {store} -l owner=helm,name={name}",
+                        Shell(f"kubectl -n {stored_in} delete {store} -l owner=helm,name={name}", CONTROLLER),
                     )
         return None
 

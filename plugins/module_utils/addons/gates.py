@@ -11,7 +11,7 @@ from typing import Any
 
 from ..common import polling
 from ..common.findings import Finding, warning
-from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, UnsetVariable, join_steps
 from ..common.text_tables import host_list
 from ..errors import InputError, RefusedError
 from ..kube.client import KubeApi, node_path
@@ -80,7 +80,12 @@ def gate_findings(closed: Sequence[ClosedGate], skipped: Collection[str], second
     return [
         *(warning("", CHECK, str(gate), _sentences(gate.unmet.condition.hint, waits)) for gate in closed),
         *(
-            warning("", CHECK, f"drains do not wait for add-on {name}", f"If this is not intended, unset {SKIP_OPTION}")
+            warning(
+                "",
+                CHECK,
+                f"drains do not wait for add-on {name}",
+                UnsetVariable(SKIP_OPTION).saying(f"If this is not intended, unset {SKIP_OPTION}"),
+            )
             for name in sorted(skipped)
         ),
     ]
@@ -164,11 +169,11 @@ def _refusal(
         f"It is not safe to drain {host_list(nodes)} now, after waiting {waited:g} s for the add-ons",
         where="add-on gates",
         found="; ".join(map(str, closed)),
-        next_step=_sentences(
-            *dict.fromkeys(hints), advice, NextStep("To accept the risk, add ", Rerun(**{SKIP_OPTION: names}))
+        next_step=NextStep(
+            _sentences(*dict.fromkeys(hints), advice), OR, ". To accept the risk, add ", Rerun(**{SKIP_OPTION: names})
         ),
     )
 
 
 def _sentences(*sentences: str) -> str:
-    return ". ".join(sentence.rstrip(".") for sentence in sentences if sentence)
+    return join_steps(". ", (text if isinstance(text, NextStep) else text.rstrip(".") for text in sentences if text))

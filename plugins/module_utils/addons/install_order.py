@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
+from ..common.next_steps import SetVariable
 from ..errors import InputError
 from .release import VARIABLE, AddonRelease
 
@@ -35,8 +36,10 @@ def install_order(addons: Sequence[AddonRelease], catalog: Callable[[], Sequence
             raise InputError(
                 f"{addon.name} requires {' and '.join(missing)}",
                 where=VARIABLE,
-                next_step=f"Add {' and '.join(choices)} to {VARIABLE}. If the cluster already has it from another "
-                f"source, add {{name: external, provides: [{', '.join(missing)}], objects: []}}",
+                next_step=SetVariable(VARIABLE).saying(
+                    f"Add {' and '.join(choices)} to {VARIABLE}. If the cluster already has it from another source, "
+                    f"add {{name: external, provides: [{', '.join(missing)}], objects: []}}"
+                ),
             )
         before[addon.name] = [one for name in (*addon.requires, *addon.after) for one in _providers(name, others)]
     try:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 from urllib.parse import quote
 
+from ..common.next_steps import CONTROLLER, Shell
 from ..errors import ApiError
 from ..kube.client import KubeApi
 from ..kube.discovery import Resource
@@ -23,10 +24,10 @@ def owner_of(obj: Mapping[str, Any]) -> str:
     return str((obj["metadata"].get("labels") or {}).get(LABEL) or "")
 
 
-def kubectl(verb: str, ref: ObjectRef) -> str:
+def kubectl(verb: str, ref: ObjectRef) -> Shell:
     group = ref.identity[0]
     namespace = f"-n {ref.namespace} " if ref.namespace else ""
-    return f"kubectl {namespace}{verb} {ref.kind.lower()}{'.' + group if group else ''} {ref.name}"
+    return Shell(f"kubectl {namespace}{verb} {ref.kind.lower()}{'.' + group if group else ''} {ref.name}", CONTROLLER)
 
 
 class LiveObjects:

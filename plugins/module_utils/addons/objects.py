@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
+from ..common.next_steps import SetVariable
 from ..errors import InputError
 from ..kube import manifest
 from ..kube.pod_templates import containers, field_at
@@ -202,7 +203,9 @@ class Renderer:
             raise InputError(
                 f"{release.title} uses images that it does not list",
                 found=", ".join(image.by_tag + f"@{image.digest}" * bool(image.digest) for image in lacking),
-                next_step=f"Add them to images, in the add-on's file or in its entry in {VARIABLE}",
+                next_step=SetVariable(VARIABLE).saying(
+                    f"Add them to images, in the add-on's file or in its entry in {VARIABLE}"
+                ),
             )
         pinner = images.Pinner(listed, self._bundled)
         for obj in objects:

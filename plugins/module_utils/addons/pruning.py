@@ -125,7 +125,7 @@ def _delete_together(api: KubeApi, waiter: Waiter, subject: str, pending: list[O
             return None
         finalizers = ", ".join(left["metadata"].get("finalizers") or ()) or "none"
         step = NextStep(
-            "Check its controller's log, then ", RUN_THIS_AGAIN, f": {kubectl('describe', ObjectRef.of(obj))}"
+            "Check its controller's log, then ", RUN_THIS_AGAIN, ": ", kubectl("describe", ObjectRef.of(obj))
         )
         return NotReady(f"{title(obj)} is still being deleted (finalizers: {finalizers})", step)
 

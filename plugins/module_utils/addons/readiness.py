@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import NextStep, Playbook
+from ..common.next_steps import Manual, NextStep, Playbook, Shell
 from ..kube.client import KubeApi
 from ..kube.label_selectors import selects
 from ..kube.manifest import group_kind, title
@@ -101,7 +101,7 @@ def _on_silent_nodes(api: KubeApi, pods: Sequence[Object]) -> list[Object]:
     return [pod for pod in pods if pod["spec"].get("nodeName") in silent]
 
 
-def _diagnosis(api: KubeApi, workload: Object, unready: Sequence[Object]) -> tuple[str, str]:
+def _diagnosis(api: KubeApi, workload: Object, unready: Sequence[Object]) -> tuple[str, Shell]:
     """The cause, and the object to look at."""
     if not unready:
         cause = _explained(_condition(workload, "ReplicaFailure")) or _last_warning(api, workload)
@@ -129,14 +129,10 @@ def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
     failed = is_job and _holds(workload, "Failed")
     if failed:
         state, command = _explained(_condition(workload, "Failed")), kubectl("delete", ObjectRef.of(workload))
-    step = (
-        NextStep("Fix the cause, delete the Job, then run ", Playbook("site"), " again")
-        if failed
-        else NextStep("Fix the cause, then run ", Playbook("site"), " again. Details")
-    )
-    return NotReady(
-        f"{title(workload)}: {state}" + (f" ({cause})" if cause else ""), NextStep(step, f": {command}"), left, failed
-    )
+        step = NextStep(Manual("Fix the cause"), ", delete the Job with ", command, ", then run ", Playbook("site"))
+    else:
+        step = NextStep(Manual("Fix the cause"), ", which ", command, " shows, then run ", Playbook("site"))
+    return NotReady(f"{title(workload)}: {state}" + (f" ({cause})" if cause else ""), step, left, failed)
 
 
 def obstacle(api: KubeApi, obj: dict[str, Any]) -> NotReady | None:

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..common.next_steps import THEN_RERUN, NextStep
+from ..common.next_steps import THEN_RERUN, NextStep, join_steps
 from ..errors import RefusedError
 from ..kube.client import KubeApi
 from ..kube.manifest import title
@@ -108,7 +108,7 @@ def _refusal(name: str, blockers: Sequence[Blocker]) -> RefusedError:
         f"{name} is still needed; nothing was changed",
         where=f"add-on {name}",
         found="; ".join(one.found for one in blockers),
-        next_step="; ".join(steps) or NextStep("Resolve this, ", THEN_RERUN),
+        next_step=join_steps("; ", steps) or NextStep("Resolve this, ", THEN_RERUN),
     )
 
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from ..common import validators as read
 from ..common.input_types import as_list
+from ..common.next_steps import SetVariable
 from ..errors import InputError
 from . import fields
 from .address_ranges import address_range
@@ -243,10 +244,11 @@ def resolve_settings(
         failed = next((check for check in checks if not Scope(values, {}).holds(check.expect)), None)
         problems = [("", failed.message)] if failed else []
     if problems:
+        advice = ". ".join(dict.fromkeys(step.rstrip(".") for _found, step in problems))
         raise InputError(
             f"The settings of {addon} are invalid",
             where="kube_addons",
             found="; ".join(found for found, _step in problems),
-            next_step=". ".join(dict.fromkeys(step.rstrip(".") for _found, step in problems)),
+            next_step=SetVariable("kube_addons").saying(advice),
         )
     return values

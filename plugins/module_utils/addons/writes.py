@@ -9,7 +9,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, NextStep, Playbook, Shell
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, NextStep, Playbook, SetVariable, Shell
 from ..errors import ApiError, KubeadmError, RefusedError
 from ..kube.client import APPLY, FIELD_MANAGER, TRANSIENT, KubeApi
 from ..kube.manifest import title
@@ -71,7 +71,11 @@ def rejection(subject: str, obj: Mapping[str, Any], error: ApiError) -> KubeadmE
             ),
         )
     invalid = not error.next_step or _SCHEMA.search(error.found)
-    step = "Correct the add-on's settings, values or patches in kube_addons" if invalid else error.next_step
+    step = (
+        SetVariable("kube_addons").saying("Correct the add-on's settings, values or patches in kube_addons")
+        if invalid
+        else error.next_step
+    )
     what = f"{title(obj)} was not accepted: {error.what}"
     return ApiError(what, status=error.status, where=subject, found=error.found, next_step=step)
 
@@ -103,7 +107,8 @@ def apply_all(api: KubeApi, waiter: Waiter, subject: str, objects: Sequence[Obje
         try:
             if _settle(api, obj)["metadata"].get("deletionTimestamp"):
                 return NotReady(
-                    f"{title(obj)} is being deleted", f"Check its finalizers: {kubectl('describe', ObjectRef.of(obj))}"
+                    f"{title(obj)} is being deleted",
+                    NextStep("Check its finalizers: ", kubectl("describe", ObjectRef.of(obj))),
                 )
         except ApiError as exc:
             if not (is_missing(exc) or webhook_is_down(exc)):

@@ -9,7 +9,7 @@ import posixpath
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ..common.next_steps import OR, NextStep, Playbook
+from ..common.next_steps import OR, NextStep, Playbook, Shell, UnsetVariable
 from ..common.urls import host_port, split_endpoint, with_port
 from ..common.version import Version, known_version
 from ..host.kubernetes import parse_version
@@ -46,7 +46,9 @@ def _pin_older_etcd(survey: Survey, running: Version, wanted: Version) -> bool:
     pinned = max(running, least)
     survey.cluster_variables["kube_control_plane_etcd_image_tag"] = f"{pinned}-0"
     found = f"etcd is {running} instead of {wanted}, so the inventory pins {pinned}, which can be upgraded"
-    survey.differs(found, "rolling_restart, then remove the pin and run upgrade")
+    restart, upgrade = Playbook("rolling_restart").saying("rolling_restart"), Playbook("upgrade").saying("run upgrade")
+    unpin = UnsetVariable("kube_control_plane_etcd_image_tag").saying("remove the pin")
+    survey.differs(found, NextStep(restart, ", then ", unpin, " and ", upgrade))
     return True
 
 
@@ -101,8 +103,9 @@ def _survey_control_plane(survey: Survey, files: Mapping[str, Any], release: Com
     plane, stored = files["control_plane"], files["found"]["stored"]
     cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
     if not cluster or not stored["kubelet-config"]:
-        step = (
-            "Store them again from the cluster's configuration file: kubeadm init phase upload-config all --config FILE"
+        step = NextStep(
+            "Store them again from the cluster's configuration file: ",
+            Shell("kubeadm init phase upload-config all --config FILE"),
         )
         survey.refuse("the ConfigMap kubeadm-config or kubelet-config is missing", step)
         return
@@ -119,7 +122,7 @@ def _survey_control_plane(survey: Survey, files: Mapping[str, Any], release: Com
         if files["found"].get(kubespray.NAME):
             kubespray.carry_scheduler_config(survey.cluster_variables, files["found"])
     else:
-        step = "Find the reason with: kubeadm init phase control-plane all --dry-run"
+        step = NextStep("Find the reason with: ", Shell("kubeadm init phase control-plane all --dry-run"))
         survey.refuse("kubeadm cannot generate manifests to compare the running ones with", step)
 
 

@@ -243,7 +243,9 @@ def plan_adoption(request: AdoptionRequest) -> AdoptionPlan:
         refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
         if survey.state == MANAGED:
             found = "it has this collection's files, but the rest of the cluster was not adopted"
-            refusals.append(fatal(name, CHECK, found, "Remove the node from the cluster, and add it again afterwards"))
+            remove = Manual("Remove the node from the cluster", name)
+            step = NextStep(remove, ", and ", Playbook("add_nodes", nodes=name).saying("add it again afterwards"))
+            refusals.append(fatal(name, CHECK, found, step))
     for check in (_check_groups, _check_versions, _check_control_planes, _check_inventory):
         refusals += check(request) if request.seed.cluster else ()
     pending = [name for name, one in request.nodes.items() if one.state in (FOREIGN, STARTED)]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..common.next_steps import Playbook
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.text_tables import host_list
 from ..common.urls import split_endpoint
 from ..common.version import Version, known_version, parse_version
@@ -16,6 +16,11 @@ from ..releases.versions import DEFAULT_VERSION, release_for, supported
 from .plan import ROLLBACK, AdoptionPlan, AdoptionRequest
 
 QUORUM = 3
+ENABLE_AUDIT = NextStep(
+    SetVariable("kube_control_plane_audit").saying("set kube_control_plane_audit"),
+    ", then ",
+    Playbook("rolling_restart").saying("rolling_restart"),
+)
 ON_EVERY_NODE = (
     ("the services of the kubelet and containerd are configured by another tool", "adopt"),
     ("sysctls, kernel modules and CNI plugins are not managed", "adopt"),
@@ -53,7 +58,7 @@ def difference_lines(request: AdoptionRequest) -> Iterator[str]:
         for found, resolved_by in survey.differences:
             rows.setdefault((found, resolved_by), []).append(name)
     if "audit-policy-file" not in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {}):
-        rows["there is no audit log", "set kube_control_plane_audit, then rolling_restart"] = []
+        rows["there is no audit log", ENABLE_AUDIT] = []
     rows |= {row: [] for row in ON_THE_CLUSTER}
     yield "Differences from a cluster that site builds, and what resolves them:"
     for (found, resolved_by), names in rows.items():

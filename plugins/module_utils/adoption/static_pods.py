@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.flag_values import REPEATED, render_flags
-from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
 from ..common.secret_flags import shown_value
 from ..common.unchecked import items, mapping, rows
 from ..drift.manifests import ENV, FLAG_VARIABLES, VOLUME, settings_of
@@ -123,7 +123,8 @@ def _refuse_others(survey: Survey, component: str, running: Mapping[str, str], p
             survey.differs(f"etcd's manifest has {name}, which only kubectl exec uses", "rolling_restart removes it")
         elif name not in running and REPLACED_BY.get(name) not in running:
             found = f"{_path(component)} lacks kubeadm's {name}, and no variable removes it"
-            survey.refuse(found, f"Add it again. To see its value: kubeadm init phase {_phase(component)} --dry-run")
+            dry_run = Shell(f"kubeadm init phase {_phase(component)} --dry-run")
+            survey.refuse(found, NextStep(Manual("Add it again"), ". To see its value: ", dry_run))
         elif running.get(name) != plain.get(name) and not name.startswith(("-", VOLUME)):
             found = f"{_path(component)} has a custom {name}, which no variable sets"
             survey.refuse(found, "Revert it to kubeadm's default, because the next upgrade would discard it")

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.addresses import LOOPBACKS, first
-from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.next_steps import CONTROLLER, Manual, NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import comparable_name
@@ -22,7 +22,7 @@ from ..site.setting_values import flatten
 from .survey import MIGRATE, Survey, non_empty
 
 Document = dict[str, Any]
-EDIT = "kubectl -n kube-system edit configmap kubeadm-config"
+EDIT = Shell("kubectl -n kube-system edit configmap kubeadm-config", CONTROLLER)
 LOCAL = (*LOOPBACKS, "localhost")
 LOCAL_PROXY = "reaches the API through a proxy on the node, which new workers would lack"
 # The fields of a ClusterConfiguration that a variable sets, or whose effect is read from the manifests.
@@ -104,11 +104,12 @@ def _check_fields(survey: Survey, cluster: Mapping[str, Any]) -> None:
     unused = {"etcd": {"local": repository}, "dns": dns if dns.get("disabled") else repository}
     for path, value in flatten(beyond(cluster, unused)).items():
         if path in FIXED and value != FIXED[path]:
-            step = MIGRATE if path.endswith("Dir") else f"Remove the field: {EDIT}"
+            step = MIGRATE if path.endswith("Dir") else NextStep("Remove the field: ", EDIT)
             survey.refuse(f"kubeadm-config has {path}: {value}, but the playbooks need {FIXED[path]}", step)
         elif path not in FIXED and not path.startswith(CARRIED):
             survey.refuse(
-                f"kubeadm-config sets {path}, which no variable sets", f"If it is not needed, remove it: {EDIT}"
+                f"kubeadm-config sets {path}, which no variable sets",
+                NextStep("If it is not needed, remove it: ", EDIT),
             )
 
 
@@ -132,7 +133,7 @@ def _kube_proxy(survey: Survey, cluster: Mapping[str, Any], data: Mapping[str, A
         return {"kube_proxy": False}
     if not data:
         found = "kube-proxy is not installed, but kubeadm would install it at the next upgrade"
-        survey.refuse(found, f"Set proxy.disabled to true in the ClusterConfiguration: {EDIT}")
+        survey.refuse(found, NextStep("Set proxy.disabled to true in the ClusterConfiguration: ", EDIT))
     server = yaml_scalar(str(data.get("kubeconfig.conf", "")), "server") or ""
     if split_endpoint(server.removeprefix("https://"))[0] in LOCAL:
         survey.differs(f"kube-proxy {LOCAL_PROXY}", "change_endpoint")
@@ -157,8 +158,11 @@ def survey_stored(survey: Survey, stored: Mapping[str, Any], plane: Mapping[str,
     networking = mapping(cluster.get("networking"))
     _check_fields(survey, cluster)
     if not networking.get("podSubnet"):
-        step = (
-            f"Set networking.podSubnet to the pod network's range ({EDIT}), and regenerate the manifests with kubeadm"
+        step = NextStep(
+            "Set networking.podSubnet to the pod network's range (",
+            EDIT,
+            "), and ",
+            Manual("regenerate the manifests with kubeadm"),
         )
         survey.refuse("the cluster has no podSubnet, but kube_pod_cidr cannot be empty", step)
     bind_port = survey.cluster["bind_port"]

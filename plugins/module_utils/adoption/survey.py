@@ -9,6 +9,8 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from ..common.next_steps import read_step, step_entries
+
 # A node's progress. MANAGED: it has this collection's files, and no record of an adoption.
 NOT_A_NODE, FOREIGN, STARTED, TAKEN, ADOPTED, MANAGED = "none", "foreign", "started", "taken", "adopted", "managed"
 MIGRATE = "Build a new cluster and move the workloads: see docs/other-clusters.md"
@@ -42,14 +44,23 @@ class Survey:
 
     def differs(self, found: str, resolved_by: str) -> None:
         if [found, resolved_by] not in self.differences:
-            self.differences.append([found, resolved_by])
+            self.differences.append([found, str(resolved_by)])
 
     def as_dict(self) -> dict[str, Any]:
-        return asdict(self)
+        """A result cannot hold a NextStep, so `refusal_steps` has each refusal's step with its actions."""
+        refusals = [[found, str(step)] for found, step in self.refusals]
+        return {
+            **asdict(self),
+            "refusals": refusals,
+            "refusal_steps": [step_entries(step) for _, step in self.refusals],
+        }
 
 
 def parse_survey(raw: Mapping[str, Any]) -> Survey:
-    return Survey(**raw)
+    survey = Survey(**{name: value for name, value in raw.items() if name != "refusal_steps"})
+    if steps := raw.get("refusal_steps"):
+        survey.refusals = [[found, read_step(step)] for (found, _text), step in zip(survey.refusals, steps)]
+    return survey
 
 
 def non_empty(variables: Mapping[str, Any]) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from collections.abc import Collection, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import asdict
 
+from ..common.next_steps import OR, NextStep, SetVariable, Shell
 from ..errors import CommandError
 from ..host.atomic_write import write_file
 from ..host.host import Host
@@ -42,7 +43,12 @@ def own_key(host: Host) -> str:
                 "ssh-keygen could not generate a key",
                 where=KEY,
                 found=f"exit status {result.code}: {result.text[-300:]}",
-                next_step="Install openssh-client, or set `etcd_backup_peers: false`",
+                next_step=NextStep(
+                    "Install openssh-client",
+                    OR,
+                    ", or ",
+                    SetVariable("etcd_backup_peers", False).saying("set `etcd_backup_peers: false`"),
+                ),
             )
     return without_comment(host.read_text(KEY + ".pub") or "")
 
@@ -68,7 +74,7 @@ def unlock(host: Host) -> None:
                 "usermod could not unlock the account",
                 where=USER,
                 found=found,
-                next_step=f"Run it manually: usermod -p '*' {USER}",
+                next_step=NextStep("Run it manually: ", Shell(f"usermod -p '*' {USER}")),
             )
 
 

@@ -10,6 +10,7 @@ import os
 import tarfile
 from collections.abc import Sequence
 
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import CommandError, RefusedError
 from ..host.host import Host
 from .destinations import private_file
@@ -37,7 +38,12 @@ def archive(paths: Sequence[str], target: str) -> list[str]:
             "The files to archive do not include a CA certificate",
             where=", ".join(paths),
             found=f"{len(names)} files",
-            next_step="Run this on a control plane or an etcd machine, or correct `etcd_backup_pki_paths`",
+            next_step=NextStep(
+                "Run this on a control plane or an etcd machine",
+                OR,
+                ", or ",
+                SetVariable("etcd_backup_pki_paths").saying("correct `etcd_backup_pki_paths`"),
+            ),
         )
     return names
 
@@ -71,5 +77,7 @@ def _openssl(host: Host, arguments: Sequence[str], message: str) -> None:
             message,
             where=OPENSSL,
             found=f"exit status {result.code}: {result.text[-500:]}",
-            next_step="Set `etcd_backup_recipient` to a valid certificate (PEM). openssl 3.0 or newer is needed",
+            next_step=SetVariable("etcd_backup_recipient").saying(
+                "Set `etcd_backup_recipient` to a valid certificate (PEM). openssl 3.0 or newer is needed"
+            ),
         )

@@ -10,7 +10,18 @@ from collections.abc import Collection, Iterator
 from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common import pem, x509
 from ..common.findings import Finding, fatal
-from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextAction, NextStep, Playbook, RemoveHost, Rerun
+from ..common.next_steps import (
+    OR,
+    THEN_RERUN,
+    AddHost,
+    Manual,
+    NextAction,
+    NextStep,
+    Playbook,
+    RemoveHost,
+    Rerun,
+    UnsetVariable,
+)
 from ..common.x509 import expiry_of
 from ..host.operations import RESTARTS
 from .facts import RotationFacts, RotationMachine, RotationRequest
@@ -58,7 +69,14 @@ def check_options(facts: RotationFacts, request: RotationRequest) -> Iterator[Fi
         found = "the tokens that an intruder has created work until the service account key is replaced"
         yield _refusal(found, NextStep("Add service-account: ", Rerun(rotate=[*request.subjects, SERVICE_ACCOUNT])))
     if (request.drop or request.rollback) and request.mode not in ("", ROTATE):
-        yield _refusal(f"rotate_mode={request.mode} finishes in one run", "Remove rotate_drop and rotate_rollback")
+        yield _refusal(
+            f"rotate_mode={request.mode} finishes in one run",
+            NextStep(
+                UnsetVariable("rotate_drop").saying("Remove rotate_drop"),
+                " and ",
+                UnsetVariable("rotate_rollback").saying("rotate_rollback"),
+            ),
+        )
 
 
 def check_conflicts(facts: RotationFacts, rotation: Rotation, request: RotationRequest) -> Iterator[Finding]:

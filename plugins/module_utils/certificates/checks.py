@@ -38,7 +38,13 @@ RENEWAL = {
         Playbook("renew_certificates"),
     ),
     MONITORING: NextStep("run ", Playbook("monitoring")),
-    NOT_RENEWED: "move it aside, run kubeadm init phase kubeconfig, and restart what uses it",
+    NOT_RENEWED: NextStep(
+        Manual("move it aside"),
+        ", run ",
+        Shell("kubeadm init phase kubeconfig"),
+        ", and ",
+        Manual("restart what uses it"),
+    ),
 }
 # A problem is a tuple of status, finding and next step.
 Problem = tuple[str, str, str]
@@ -187,14 +193,22 @@ def _signer(certificate: CertificateStatus) -> Iterator[Problem]:
         )
         yield FAIL, f"is not signed by {signer}; its issuer is {certificate.issuer}", step
     if certificate.trusts == NO:
-        step = f"move {path} aside and generate a new one: kubeadm init phase kubeconfig"
+        step = NextStep(
+            Manual(f"move {path} aside"),
+            " and generate a new one: ",
+            Shell("kubeadm init phase kubeconfig", certificate.host),
+        )
         yield FAIL, f"{path} trusts a different CA than {certificate.signer}", step
 
 
 def _names(certificate: CertificateStatus) -> Iterator[Problem]:
     if certificate.lacks:
         path = certificate.path
-        step = f"move {path} and its key aside and generate new ones: kubeadm init phase certs {certificate.name}"
+        step = NextStep(
+            Manual(f"move {path} and its key aside"),
+            " and generate new ones: ",
+            Shell(f"kubeadm init phase certs {certificate.name}", certificate.host),
+        )
         if certificate.renewed_by == KUBELET:
             step = f"move {path} aside and restart the kubelet, which requests a new one"
         yield FAIL, f"is not valid for {names(certificate.lacks)}", step

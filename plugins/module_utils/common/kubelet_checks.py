@@ -137,7 +137,7 @@ def _combined(
     defaults = defaults_layer(settings, machine, cluster_defaults)
     if (defaults or settings.config) and "config-dir" in settings.flags:
         found = f"--config-dir in kubelet_extra_args would hide {NODE}, the reservations and graceful shutdown"
-        yield FieldProblem(found, f"Remove the flag, and move the settings to {NODE}")
+        yield FieldProblem(found, SetVariable(NODE).saying(f"Remove the flag, and move the settings to {NODE}"))
     # The kubelet chooses this default before it reads the drop-in files.
     serialized = {"serializeImagePulls": settings.cluster_config.get("maxParallelImagePulls", 1) <= 1}
     config = merge(serialized, settings.cluster_config, defaults, settings.config)

@@ -9,6 +9,7 @@ import json
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from ..common.next_steps import NextStep, Shell
 from ..common.secret_flags import HIDDEN, shown_flag, shown_value
 from ..common.unchecked import mapping
 from ..host.delivered import RESOLVED_CONF
@@ -108,7 +109,12 @@ def unmanaged_files(host: str, paths: Iterable[str]) -> Iterator[Difference]:
             advice, keep = "Move it out of the directory", "write it in a custom step"
         else:
             found = "this drop-in changes the kubelet's service"
-            advice = "Delete it, then run systemctl daemon-reload and restart the kubelet"
+            advice = NextStep(
+                "Delete it, then run ",
+                Shell("systemctl daemon-reload"),
+                " and ",
+                Shell("systemctl restart kubelet").saying("restart the kubelet"),
+            )
             keep = "move its flags to kubelet_extra_args, or write it in a custom step"
         yield Difference(host, UNMANAGED, path, found, "", advice, EDITED, keep)
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, SetVariable, Shell, Wait
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.report_rows import Row, names
 from ..etcd.control_plane_check import MIN_BACKENDS, ControlPlane, check_take_down
 from ..etcd.quorum import Cluster, check_restart, voter_counts
@@ -202,7 +202,9 @@ def _machine(host: str, facts: MachineFacts) -> list[Row]:
     if facts.operation or facts.stopped_pods:
         found = f"the operation {facts.operation or 'unknown'} was interrupted on this host"
         stopped = f", and {names(facts.stopped_pods)} stopped" if facts.stopped_pods else ""
-        rows.append(Row("machine", host, "fail", found + stopped, "Run the interrupted playbook again"))
+        rows.append(
+            Row("machine", host, "fail", found + stopped, NextStep(Manual("Run the interrupted playbook again")))
+        )
     step = "Fix this first. Otherwise the stopped services could not start again"
     rows += [Row("machine", host, "fail", problem, step) for problem in facts.disk_problems]
     return rows or [Row("machine", host, "ok", "no unfinished operations")]

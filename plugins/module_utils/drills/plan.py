@@ -13,6 +13,7 @@ from ..common.findings import FATAL, WARNING, Finding
 from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.report_rows import Row
 from ..errors import InputError
+from ..host.operations import END_DRILL
 from ..operation.plan import OperationPlan
 from .catalog import CONTROL_PLANE, DRILLS, LOAD_BALANCER, MAX_SECONDS, MIN_SECONDS, NODE, Drill
 from .checks import DrillFacts, check_cluster
@@ -86,7 +87,9 @@ def parse_drill(name: str, host: str, seconds: int, hosts: Mapping[str, Sequence
             "There is no such drill" if name else "No drill was specified",
             where="drill",
             found=repr(name[:80]) if name else "nothing",
-            next_step=f"Add -e drill= with one of {', '.join(DRILLS)}. Start with api_server on a new cluster",
+            next_step=Rerun(drill="NAME").saying(
+                f"Add -e drill= with one of {', '.join(DRILLS)}. Start with api_server on a new cluster"
+            ),
         )
     known = list(hosts.get(drill.role) or ())
     if not known or (host and host not in known):
@@ -193,7 +196,7 @@ def plan_text(plan: DrillPlan) -> list[str]:
         f"             {plan.host} does this on its own after {plan.armed_seconds} s or a reboot, "
         "even if this run is killed",
         f"             immediately if clients wait {expected.limit:g} s or another host fails",
-        f"             manually: systemctl start quorum-kubeadm-drill on {plan.host}",
+        f"             manually: {END_DRILL} on {plan.host}",
     ]
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from ..common.next_steps import NextStep, Playbook
+from ..common.next_steps import Manual, NextStep, Playbook
 from ..errors import RefusedError
 from ..host.atomic_write import write_file
 from ..host.kubeadm_files import ENCRYPTION_MARKER
@@ -60,7 +60,7 @@ class EnablingHost:
                 "Another operation on this control plane is unfinished",
                 where="/etc/kubernetes/manifests",
                 found=f"saved manifests of {', '.join(others)}" if others else f"no manifest of {API}",
-                next_step="Finish the upgrade, restart or restore by running its playbook again",
+                next_step=NextStep(Manual("Finish the upgrade, restart or restore by running its playbook again")),
             )
         return {**saved, **active}[API]
 

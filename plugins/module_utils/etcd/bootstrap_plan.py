@@ -13,7 +13,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..common.next_steps import OR, NextStep, Shell
+from ..common.next_steps import OR, NextStep, SetVariable, Shell
 from ..common.urls import is_base_url
 from ..errors import InputError, RefusedError
 from .client import JsonResponse
@@ -183,7 +183,14 @@ def _require_same_cluster(request: BootstrapRequest, url: str, listed: tuple[Lis
                 "An etcd with a different CA is running at a new member's address",
                 where=url,
                 found=listed,
-                next_step="Stop it if it is no longer needed, or supply its CA in etcd_ca_cert and etcd_ca_key",
+                next_step=NextStep(
+                    "Stop it if it is no longer needed",
+                    OR,
+                    ", or ",
+                    SetVariable("etcd_ca_cert").saying("supply its CA in etcd_ca_cert"),
+                    " and ",
+                    SetVariable("etcd_ca_key").saying("etcd_ca_key"),
+                ),
             )
         return
     own = [member for member in listed if request.peer_url in member.peer_urls]
@@ -200,7 +207,12 @@ def _require_same_cluster(request: BootstrapRequest, url: str, listed: tuple[Lis
             "An etcd cluster already exists",
             where=url,
             found=f"it lists {_members_text(listed)}",
-            next_step="Join this host to it (role etcd, entry point join), or correct etcd_initial_members",
+            next_step=NextStep(
+                "Join this host to it (role etcd, entry point join)",
+                OR,
+                ", or ",
+                SetVariable("etcd_initial_members").saying("correct etcd_initial_members"),
+            ),
         )
 
 

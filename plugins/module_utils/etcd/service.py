@@ -55,7 +55,9 @@ class EtcdService:
                 "A member's name contains characters that are not allowed in an environment file",
                 where=self._initial,
                 found=repr(initial_cluster),
-                next_step="Check the members with `etcdctl member list`. This collection never uses such names",
+                next_step=NextStep(
+                    "Check the members with `", Shell("etcdctl member list"), "`. This collection never uses such names"
+                ),
             )
         self.write(f'ETCD_INITIAL_CLUSTER="{initial_cluster}"\nETCD_INITIAL_CLUSTER_STATE="existing"\n')
 

@@ -13,6 +13,7 @@ import os
 import re
 import tempfile
 
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
 from .host import Host
 from .kubelet_dropins import DropInPlan, render
@@ -56,5 +57,13 @@ def validate_dropins(host: Host, plan: DropInPlan) -> None:
             "The kubelet would not start with these settings. Nothing was changed",
             where=KUBELET,
             found="; ".join(errors),
-            next_step="Correct kubelet_config, kube_control_plane_kubelet_config or kubelet_extra_args",
+            next_step=NextStep(
+                SetVariable("kubelet_config").saying("Correct kubelet_config"),
+                OR,
+                ", ",
+                SetVariable("kube_control_plane_kubelet_config").saying("kube_control_plane_kubelet_config"),
+                OR,
+                " or ",
+                SetVariable("kubelet_extra_args").saying("kubelet_extra_args"),
+            ),
         )

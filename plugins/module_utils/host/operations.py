@@ -20,6 +20,7 @@ from .host import Host
 
 # The stage of a damaged record, or of one that a newer release has written.
 UNKNOWN = "unknown"
+END_DRILL = Shell("systemctl start quorum-kubeadm-drill")
 # These playbooks repair the cluster, or touch nothing that an operation changes.
 REPAIRS = (
     "approve_serving_certificates",
@@ -162,7 +163,7 @@ OLD_ENDPOINT = Operation(
     ENDPOINT_RECORD,
     ("change_endpoint",),
     options={"endpoint_retire": True},
-    advice="Wait until no client needs that endpoint",
+    advice=NextStep(Wait("no client needs that endpoint")),
     stages=(SWITCHED,),
     refuses=("move_node",),
     stale_if="the other hosts have no such file",
@@ -265,7 +266,7 @@ OPERATIONS = (
             Wait().saying("The machine recovers automatically"),
             OR,
             ". To recover now, run ",
-            Shell("systemctl start quorum-kubeadm-drill"),
+            END_DRILL,
             " there",
         ),
         ends_itself=True,

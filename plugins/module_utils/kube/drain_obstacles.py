@@ -9,11 +9,11 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..common.next_steps import CONTROLLER, OR, RUN_THIS_AGAIN, NextStep, Rerun, Shell, Wait
+from ..common.next_steps import CONTROLLER, OR, RUN_THIS_AGAIN, NextStep, Rerun, Shell, Wait, alternatives_of
 from . import drain_policy as policy
 from .drain_plan import BlockedPod, Budget, NodePods, Pod
 from .drain_policy import Action, DrainOptions
-from .drain_storage import ADVICE, is_handover, storage_operator
+from .drain_storage import is_handover, storage_operator, storage_step
 
 # The API server relays whatever status code a webhook or policy chooses, so only the message identifies a denial.
 DENIED = re.compile(r"admission webhook \".*?\" denied the request|ValidatingAdmissionPolicy '.*?'.* denied request")
@@ -46,7 +46,7 @@ def blocked_eviction(node: str, pod: Pod, budgets: Sequence[Budget], refusal: st
     reason, found, step = _diagnose(pod, covering, refusal)
     if operator and reason == policy.BUDGET:
         found = f"{operator} protects it, with PDB {', '.join(f'{one.title} ({one.numbers})' for one in covering)}"
-        step = ADVICE[operator].format(namespace=pod.namespace)
+        step = storage_step(operator, pod.namespace)
     row = BlockedPod(node, pod.title, ", ".join(budget.title for budget in covering), found, step, reason, operator)
     # Suggest overriding a budget only as a last resort, and never if a Kubernetes operator may still relax it.
     is_final = reason == policy.BUDGET and all(one.never_allows and not one.owner_groups for one in covering)
@@ -130,5 +130,8 @@ def _with_options(row: BlockedPod, options: DrainOptions, *, suggest_force: bool
     return replace(row, next=_sentences(row.next, *more))
 
 
-def _sentences(*sentences: str) -> str:
-    return ". ".join(filter(None, sentences))
+def _sentences(step: str, *sentences: str) -> str:
+    """A further sentence that has actions is an alternative."""
+    for sentence in filter(None, sentences):
+        step = NextStep(step, OR, ". ", sentence) if alternatives_of(sentence) else NextStep(step, ". ", sentence)
+    return step

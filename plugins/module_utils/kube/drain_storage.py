@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ..common.next_steps import CONTROLLER, NextStep, Shell, Wait
 from .drain_plan import Budget, Pod
 
 ROOK, LONGHORN = "Rook", "Longhorn"
@@ -18,11 +19,16 @@ ROOK_GROUP = "ceph.rook.io"
 ROOK_APPS = frozenset(f"rook-ceph-{daemon}" for daemon in ("osd", "mon", "mgr", "mds", "rgw"))
 # Longhorn's CSI sidecars have generic labels, so only its default namespace identifies them.
 LONGHORN_NAMESPACE, LONGHORN_SIDECARS = "longhorn-system", ("csi-attacher", "csi-provisioner")
-ADVICE = {
-    ROOK: "Wait until Ceph has healed: kubectl -n {namespace} get cephcluster",
-    LONGHORN: "Wait until Longhorn releases it, which needs the node cordoned, its volumes detached and a healthy "
-    "replica of each volume elsewhere: kubectl -n {namespace} get volumes.longhorn.io",
-}
+
+
+def storage_step(operator: str, namespace: str) -> NextStep:
+    """What to do while Rook or Longhorn protects a pod."""
+    if operator == ROOK:
+        until, resource = "Ceph has healed", "cephcluster"
+    else:
+        needs = "the node cordoned, its volumes detached and a healthy replica of each volume elsewhere"
+        until, resource = f"Longhorn releases it, which needs {needs}", "volumes.longhorn.io"
+    return NextStep(Wait(until), ": ", Shell(f"kubectl -n {namespace} get {resource}", CONTROLLER))
 
 
 def storage_operator(pod: Pod, covering: Iterable[Budget]) -> str:

@@ -10,6 +10,7 @@ import re
 import secrets
 from collections.abc import Callable, Mapping, Sequence
 
+from ..common.next_steps import NextStep, Shell
 from ..common.x509 import certificates, hash_of
 from ..errors import InputError, RefusedError
 
@@ -18,7 +19,9 @@ KEY_BYTES = 32
 NONCE_BYTES = 12
 # A joining control plane needs at least these entries.
 REQUIRED_ENTRIES = ("ca.crt", "front-proxy-ca.crt", "sa.key", "sa.pub")
-UPLOAD_AGAIN = "Upload the certificates again on a control plane: kubeadm init phase upload-certs --upload-certs"
+UPLOAD_AGAIN = NextStep(
+    "Upload the certificates again on a control plane: ", Shell("kubeadm init phase upload-certs --upload-certs")
+)
 
 _KEY = re.compile(r"[0-9a-fA-F]{64}")
 

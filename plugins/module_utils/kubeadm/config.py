@@ -18,6 +18,7 @@ from typing import Any
 from ..common import kubelet_labels
 from ..common.addresses import first, is_address
 from ..common.flag_values import invalid, render_flags
+from ..common.next_steps import SetVariable
 from ..common.urls import host_port
 from ..errors import InputError
 from . import tolerations
@@ -158,7 +159,9 @@ def _count(variable: str, name: str, value: Any) -> int:
 def _audit_retention(given: Mapping[str, Any]) -> dict[str, int]:
     variable, unknown = "kube_control_plane_audit", sorted(map(str, set(given) - set(AUDIT_RETENTION)))
     if unknown:
-        step = f"Use only {', '.join(AUDIT_RETENTION)}. The policy belongs in kube_control_plane_audit_policy"
+        step = SetVariable("kube_control_plane_audit").saying(
+            f"Use only {', '.join(AUDIT_RETENTION)}. The policy belongs in kube_control_plane_audit_policy"
+        )
         raise invalid(variable, f"it has the unknown key {unknown[0][:60]}", step)
     return {name: _count(variable, name, value) for name, value in {**AUDIT_RETENTION, **given}.items()}
 

@@ -13,7 +13,7 @@ import ipaddress
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
-from ..common.next_steps import NextStep, SetVariable
+from ..common.next_steps import OR, Manual, NextStep, SetVariable
 from ..common.x509 import certificates, names_of, same_ca
 from ..errors import InputError, RefusedError
 from .run import KubeadmCommand, KubeadmIo, KubeadmPlan, KubeadmSecrets, find_document, run_plan
@@ -113,7 +113,7 @@ def plan_etcd_certificates(
         raise RefusedError(
             "The etcd CA is not on this host",
             where=f"{CA}.crt, {CA}.key",
-            next_step="Run the etcd role's `ca` entry point on etcd_ca_host first",
+            next_step=NextStep(Manual("Run the etcd role's `ca` entry point on etcd_ca_host first")),
         )
     steps = _certificate_steps(io, certificate_names(documents))
     path_of = {phase: path for phase, path, _serves in CERTIFICATES}
@@ -131,7 +131,14 @@ def _has_ca(io: EtcdPkiIo) -> bool:
             f"Only {'the certificate' if cert else 'the key'} of the etcd CA is on this host",
             where=f"{CA}.crt, {CA}.key",
             found=f"{CA}.{'key' if cert else 'crt'} is missing",
-            next_step="Copy the missing file to this host, or set both etcd_ca_cert and etcd_ca_key",
+            next_step=NextStep(
+                "Copy the missing file to this host",
+                OR,
+                ", or ",
+                SetVariable("etcd_ca_cert").saying("set both etcd_ca_cert"),
+                " and ",
+                SetVariable("etcd_ca_key").saying("etcd_ca_key"),
+            ),
         )
     return cert
 

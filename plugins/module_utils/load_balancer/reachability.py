@@ -8,15 +8,20 @@ from __future__ import annotations
 import socket
 
 from ..common import polling
-from ..common.next_steps import NextStep, Playbook
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable
 from ..errors import UnreachableError
 
 CONNECT_SECONDS, PAUSE_SECONDS = 3.0, 0.5
-VIP_ADVICE = (
-    "Check that keepalived and HAProxy are running on the load balancers, and that no firewall blocks the port. "
-    "Public clouds, OpenStack port security and hypervisors with an IP filter drop traffic to self-assigned "
-    "addresses: allow the VIP there, or leave kube_lb empty and set kube_vip to your provider's load balancer. "
-    "No cluster was started, so you can still change kube_vip"
+VIP_ADVICE = NextStep(
+    "Check that keepalived and HAProxy are running on the load balancers, and that no firewall "
+    "blocks the port. Public clouds, OpenStack port security and hypervisors with an IP filter drop "
+    "traffic to self-assigned addresses: allow the VIP there",
+    OR,
+    ", or ",
+    SetVariable("kube_vip").saying(
+        "leave kube_lb empty and set kube_vip to your provider's load balancer. No cluster was started, "
+        "so you can still change kube_vip"
+    ),
 )
 OWN_ADVICE = NextStep(
     "Check that your load balancer forwards this port to the first control plane, and that it "

@@ -9,6 +9,7 @@ import ipaddress
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ..common.next_steps import SetVariable
 from ..errors import InputError
 
 # VRRP reserves 0, and a VIP may end in .0 in a network larger than /24.
@@ -23,7 +24,7 @@ def _parse(vip: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
             "The VIP is not an IP address",
             where="kube_vip",
             found=repr(vip)[:60],
-            next_step="Set kube_vip to an address like 192.0.2.10",
+            next_step=SetVariable("kube_vip").saying("Set kube_vip to an address like 192.0.2.10"),
         ) from exc
 
 

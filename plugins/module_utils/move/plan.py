@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common.findings import FATAL, Finding
+from ..common.next_steps import Playbook
 from ..firewall.openings import owned_openings
 from ..kube.drain_findings import blocked
 from ..site.facts import NodeInfo
@@ -70,7 +71,10 @@ class MovePlan:
             (self.balancers, f"reconfigure HAProxy and keepalived on {', '.join(self.balancers)}"),
             (self.recreates_pods, "recreate its host-network pods"),
             (True, "return it to service"),
-            (not self.waiting, "run site without add-ons, for firewalls, backups and monitoring, then verify"),
+            (
+                not self.waiting,
+                Playbook("site").saying("run site without add-ons, for firewalls, backups and monitoring, then verify"),
+            ),
         )
         title = f"{'Resume the move of' if self.resumed else 'Move'} {self.node} from {old} to {', '.join(self.new)}"
         chosen = [text for applies, text in steps if applies]

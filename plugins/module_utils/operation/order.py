@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from ..common.findings import Finding
+from ..common.next_steps import OR, NextStep, Rerun
 from ..common.pools import Pools
 from ..common.text_tables import host_list, natural
 from ..errors import InputError
@@ -73,7 +74,12 @@ def select(names: Sequence[str], selection: Sequence[str] | None, pools: Pools) 
             "-e nodes has a host that is not in this cluster" if unknown else "No machine is selected",
             where="nodes",
             found=", ".join(repr(name[:80]) for name in unknown or given) or "an empty value",
-            next_step=f"Choose from {host_list(names)}. To select groups, use roll_only",
+            next_step=NextStep(
+                f"Choose from {host_list(names)}",
+                OR,
+                ". ",
+                Rerun(roll_only="GROUPS").saying("To select groups, use roll_only"),
+            ),
         )
     return chosen
 

@@ -9,6 +9,7 @@ import copy
 from collections.abc import Iterable
 from typing import Any
 
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
 from ..kube.pod_templates import containers
 from ..releases.pod_networks import RELEASES
@@ -83,7 +84,12 @@ def fit_manifest(published: Iterable[Object], network: PodNetwork) -> list[Objec
             "This is not Calico's manifest",
             where="kube_cni_release_file",
             found=f"no container {NODE}",
-            next_step="Provide the upstream file, or use kube_cni: manifest",
+            next_step=NextStep(
+                "Provide the upstream file",
+                OR,
+                ", or ",
+                SetVariable("kube_cni", "manifest").saying("use kube_cni: manifest"),
+            ),
         )
     for one in found if not network.bundled else ():
         one["image"] = pins.get(one["image"], one["image"])

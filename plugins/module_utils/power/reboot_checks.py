@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import OR, NextStep, Playbook, Rerun, Wait, read_step
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
 from ..operation import checks as shared
 from ..operation.checks import AGAIN, is_essential
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
@@ -83,7 +83,7 @@ def _updates(machine: PoweredMachine, request: RebootRequest, order: RebootOrder
         yield warning(machine.name, "packages", found, NextStep(Rerun(), " afterwards to install them"))
     if request.only_if_needed and machine.reboot_check_problem:
         found = f"only its kernel is checked for a pending reboot, because {machine.reboot_check_problem}"
-        yield warning(machine.name, "needed", found, INSTALL_PLUGIN)
+        yield warning(machine.name, "needed", found, NextStep(Shell(INSTALL_PLUGIN)))
     if error := machine.updates_error:
         yield fatal(machine.name, "packages", f"{error['what']}: {error['found']}", read_step(error, "next"))
 

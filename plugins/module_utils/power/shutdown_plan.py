@@ -11,7 +11,7 @@ from datetime import datetime
 
 from ..common import x509
 from ..common.findings import FATAL, Finding, fatal, warning
-from ..common.next_steps import OR, NextStep, Playbook, Rerun
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, UnsetVariable
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..errors import KubeadmError, RefusedError
@@ -93,7 +93,14 @@ def _unmanaged_pods(cluster: PoweredCluster) -> Iterator[Finding]:
 def _backup(cluster: PoweredCluster, request: ShutdownRequest, *, resuming: bool) -> tuple[bool, list[Finding]]:
     """Whether to take a backup. The records of an interrupted run prove that it took one."""
     if not request.backup:
-        return False, [warning("", "backup", "no backup is taken", "If this is not intended, unset shutdown_backup")]
+        return False, [
+            warning(
+                "",
+                "backup",
+                "no backup is taken",
+                UnsetVariable("shutdown_backup").saying("If this is not intended, unset shutdown_backup"),
+            )
+        ]
     complete = not any(machine.problem for machine in (*cluster.having(CONTROL_PLANE), *cluster.having(ETCD)))
     if cluster.etcd.members and cluster.etcd.has_quorum and (complete or not resuming):
         return True, []

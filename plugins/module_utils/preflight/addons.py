@@ -49,7 +49,7 @@ def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[
     problem, addons = raw.get("problem"), raw.get("addons") or ()
     if problem:
         found = ": ".join(str(problem[part]) for part in ("what", "where", "found") if problem[part])
-        yield fatal("", CHECK, found, read_step(problem, "next") or f"Correct {VARIABLE}")
+        yield fatal("", CHECK, found, read_step(problem, "next") or SetVariable(VARIABLE).saying(f"Correct {VARIABLE}"))
     homeless = [one["name"] for one in addons if one["needs_nodes"] and not raw.get("schedulable")]
     if homeless:
         step = NextStep(

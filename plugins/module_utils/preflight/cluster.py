@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, SetVariable, Shell
+from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.version import Version, image_version, known_version
 from ..common.x509 import has_intermediate
 from ..releases import version_skew as skew
@@ -188,7 +188,11 @@ def unknown_version(context: PreflightContext) -> Iterator[Finding]:
             "cannot determine the running Kubernetes version: this run includes no control plane, and the "
             "kubeconfig is not usable"
         )
-        step = "Make sure that kube_version is the running version, or add a control plane to --limit"
+        step = NextStep(
+            SetVariable("kube_version").saying("Make sure that kube_version is the running version"),
+            OR,
+            ", or add a control plane to --limit",
+        )
         yield warning("", "version", found, step)
 
 
@@ -277,8 +281,14 @@ def placed_intermediate(context: PreflightContext) -> Iterator[Finding]:
     plan = context.plan
     if plan.state == NEW and not context.inputs.rules.restores and has_intermediate(plan.ca_pem):
         found = "/etc/kubernetes/pki/ca.crt has an intermediate CA, with which HAProxy cannot verify the API servers"
-        step = (
-            "Supply it in kube_ca_cert, kube_ca_key and kube_ca_chain instead, and delete ca.crt and ca.key on the host"
+        step = NextStep(
+            SetVariable("kube_ca_cert").saying("Supply it in kube_ca_cert"),
+            ", ",
+            SetVariable("kube_ca_key").saying("kube_ca_key"),
+            " and ",
+            SetVariable("kube_ca_chain").saying("kube_ca_chain instead"),
+            ", and ",
+            Manual("delete ca.crt and ca.key on the host"),
         )
         node = context.nodes.get(plan.seed)
         yield fatal(

@@ -9,6 +9,7 @@ import ipaddress
 from collections.abc import Iterable, Iterator
 
 from ..common.findings import Finding, fatal, warning
+from ..common.next_steps import NextStep, SetVariable, Shell
 from ..site.delivered import DeliveredFacts, parse_delivered
 from ..site.facts import NodeInfo
 from ..site.inputs import LB, HostInputs
@@ -50,7 +51,9 @@ def name_servers(context: PreflightContext) -> Iterator[Finding]:
         usable = [other for other, names in known.items() if names and not any(map(_is_loopback, names))]
         step = f"Add a name server that pods can reach to {path}: nameserver ADDRESS"
         if usable:
-            step = f"Point the kubelet at {usable[0]}: kube_control_plane_kubelet_config: {{resolvConf: {usable[0]}}}"
+            step = SetVariable("kube_control_plane_kubelet_config").saying(
+                f"Point the kubelet at {usable[0]}: kube_control_plane_kubelet_config: {{resolvConf: {usable[0]}}}"
+            )
         yield Finding(host.name, "resolver", context.severity(host.name), found, step)
 
 
@@ -72,7 +75,12 @@ def ca_certificates(context: PreflightContext) -> Iterator[Finding]:
     for host, node, delivered in _delivered(context.hosts_with_facts()):
         if delivered.ca_certificates is False and context.is_new(host.name):
             found = "the host has no CA certificates, so it cannot verify downloads"
-            yield fatal(host.name, "ca", found, f"Run on the host: {CA_STEPS.get(node.os_family, CA_STEPS['Debian'])}")
+            yield fatal(
+                host.name,
+                "ca",
+                found,
+                NextStep("Run on the host: ", Shell(CA_STEPS.get(node.os_family, CA_STEPS["Debian"]))),
+            )
 
 
 def kubelet_flags(context: PreflightContext) -> Iterator[Finding]:
@@ -83,7 +91,12 @@ def kubelet_flags(context: PreflightContext) -> Iterator[Finding]:
             if is_own and (not context.plan.joins(host.name) or node.kubernetes.marker):
                 continue
             found = f"the kubelet flags in {path} will have no effect: {flags}"
-            yield warning(host.name, "kubelet", found, "Set them as a list in kubelet_extra_args")
+            yield warning(
+                host.name,
+                "kubelet",
+                found,
+                SetVariable("kubelet_extra_args").saying("Set them as a list in kubelet_extra_args"),
+            )
 
 
 CHECKS: tuple[Check, ...] = (name_servers, package_manager, ca_certificates, kubelet_flags)

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import NextStep, Playbook, RemoveHost
+from ..common.next_steps import OR, AddHost, NextStep, Playbook, RemoveHost, SetVariable
 from ..common.unchecked import mapping
 from ..common.urls import host_port
 from ..host.operations import OLD_ENDPOINT
@@ -38,10 +38,17 @@ def single_machine(context: PreflightContext) -> Iterator[Finding]:
         yield fatal(name, "endpoint", found, step)
     elif name and context.plan.joins(name):
         found = f"the cluster endpoint is this host's address {inputs.vip}, so no other control plane can join yet"
-        step = (
-            "No action needed if one control plane is enough. Otherwise also add the host to kube_lb, set kube_vip "
-            "to an unused address, and use a different kube_api_port, for example 8443. change_endpoint can do "
-            "this later"
+        step = NextStep(
+            "No action needed if one control plane is enough",
+            OR,
+            ". ",
+            AddHost("HOST", "kube_lb").saying("Otherwise also add the host to kube_lb"),
+            ", ",
+            SetVariable("kube_vip").saying("set kube_vip to an unused address"),
+            ", and ",
+            SetVariable("kube_api_port").saying("use a different kube_api_port, for example 8443"),
+            ". ",
+            Playbook("change_endpoint").saying("change_endpoint can do this later"),
         )
         yield warning(name, "endpoint", found, step)
 
@@ -50,9 +57,12 @@ def named_vip(context: PreflightContext) -> Iterator[Finding]:
     balancers, name = context.inputs.names(LB), context.inputs.vip_host
     if context.inputs.vip is None and name and balancers:
         found = f"kube_vip is the DNS name {name}, but {', '.join(balancers)} need an IP address to share"
-        step = (
-            f"Set kube_vip to an unused address and kube_control_plane_endpoint to {name}. If you use an external "
-            "load balancer, leave kube_lb empty"
+        step = NextStep(
+            SetVariable("kube_vip").saying("Set kube_vip to an unused address"),
+            " and ",
+            SetVariable("kube_control_plane_endpoint", name).saying(f"kube_control_plane_endpoint to {name}"),
+            OR,
+            ". If you use an external load balancer, leave kube_lb empty",
         )
         yield fatal("", "endpoint", found, step)
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from ..common.addresses import Network, family_name, parse_address
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import OR, NextStep, SetVariable
+from ..common.next_steps import OR, Manual, NextStep, SetVariable
 from ..pod_network.settings import CALICO
 from .context import Check, PreflightContext
 
@@ -69,7 +69,14 @@ def both_families(context: PreflightContext) -> Iterator[Finding]:
             "",
             "family",
             f"{found} network",
-            "Add one to kube_pod_cidr, or remove it from kube_service_cidr: no pod could back such a Service",
+            NextStep(
+                SetVariable("kube_pod_cidr").saying("Add one to kube_pod_cidr"),
+                OR,
+                ", or ",
+                SetVariable("kube_service_cidr").saying(
+                    "remove it from kube_service_cidr: no pod could back such a Service"
+                ),
+            ),
         )
     for host in context.inputs.hosts.values() if len(pods) > 1 else ():
         if host.is_kubernetes and host.node_ip and not host.second_ip:
@@ -173,7 +180,9 @@ def pods_per_node(context: PreflightContext) -> Iterator[Finding]:
                     f"maxPods is {limit}, but the node's /{prefix} has addresses for {addresses} pods. "
                     "Further pods would stay in ContainerCreating"
                 )
-                step = f"Lower maxPods to {addresses} in kubelet_config, or wherever the inventory sets it"
+                step = SetVariable("kubelet_config").saying(
+                    f"Lower maxPods to {addresses} in kubelet_config, or wherever the inventory sets it"
+                )
                 yield warning(name, "max-pods", found, step)
 
 
@@ -195,7 +204,7 @@ def default_routes(context: PreflightContext) -> Iterator[Finding]:
                 found = (
                     f"the host has no {kind}, so {context.inputs.cni} and other host processes cannot reach Services"
                 )
-                step = f"Add one, or a route to kube_service_cidr {services} through any interface"
+                step = NextStep(Manual(f"Add one, or a route to kube_service_cidr {services} through any interface"))
                 yield warning(host.name, "route", found, step)
 
 

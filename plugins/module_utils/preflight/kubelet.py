@@ -96,5 +96,9 @@ def check_cloud_provider(hosts: Mapping[str, Mapping[str, Any]], addons: Mapping
             f"{names(waiting)} will stay tainted until a cloud controller manager runs, and no add-on provides one. "
             f"Until then, these cannot start there: {names(blocked)}"
         )
-        step = f"Add the controller to kube_addons with provides: [{CLOUD_PROVIDER}], or install it after this run"
+        step = NextStep(
+            SetVariable("kube_addons").saying(f"Add the controller to kube_addons with provides: [{CLOUD_PROVIDER}]"),
+            OR,
+            ", or install it after this run",
+        )
         yield warning("", "cloud-provider", found, step)

@@ -43,7 +43,13 @@ FIXED = {
     "cluster_name": "kube_dns_domain",
 }
 PLUGINS = {"flannel": "flannel", "cilium": "cilium", "calico": "calico", "cni": "none", "none": "none"}
-DUAL_STACK = Equivalent(advice="For dual-stack, list both families in kube_pod_cidr and kube_service_cidr")
+DUAL_STACK = Equivalent(
+    advice=NextStep(
+        SetVariable("kube_pod_cidr").saying("For dual-stack, list both families in kube_pod_cidr"),
+        " and ",
+        SetVariable("kube_service_cidr").saying("kube_service_cidr"),
+    )
+)
 OTHERS = {
     "apiserver_loadbalancer_domain_name": Equivalent("kube_control_plane_endpoint"),
     "auto_renew_certificates": Equivalent("kube_certificates_renewal_timer"),

@@ -84,7 +84,7 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
         if not host.node_ip:
             continue
         if host.node_ip == str(context.inputs.vip) and host.name != own_endpoint(context.inputs):
-            step = (
+            step = SetVariable("kube_vip").saying(
                 "Choose an unused address for kube_vip. Only a single control plane without kube_lb can use its "
                 "node address"
             )
@@ -203,8 +203,12 @@ def foreign_vip(context: PreflightContext) -> Iterator[Finding]:
                 "",
                 "vip",
                 found,
-                "Find that machine (with ip neigh, or on the switch) and change its address, or choose a different "
-                "kube_vip",
+                NextStep(
+                    "Find that machine (with ip neigh, or on the switch) and change its address",
+                    OR,
+                    ", or ",
+                    SetVariable("kube_vip").saying("choose a different kube_vip"),
+                ),
             )
         else:
             unchecked = ", ".join(name for name in balancers if name not in context.nodes)

@@ -51,7 +51,9 @@ def check_pod_network(raw: Mapping[str, Any], *, new: bool) -> Iterator[Finding]
 def _cilium_families(network: PodNetwork, level: str) -> Iterator[Finding]:
     for family in missing_families(network):
         found = f"kube_pod_cidr is {network.pod_cidr}, but Cilium would give pods no {family} address"
-        step = f"Remove {family.lower()}.enabled from kube_cni_cilium_values"
+        step = SetVariable("kube_cni_cilium_values").saying(
+            f"Remove {family.lower()}.enabled from kube_cni_cilium_values"
+        )
         if network.pool and family == "IPv6":
             step = NextStep(
                 UnsetVariable("kube_cni_cilium_pod_cidr").saying("Remove kube_cni_cilium_pod_cidr"),

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.version import parse_version
 from ..errors import InputError
 from .checksums import CHECKSUMS
@@ -188,7 +189,11 @@ def repository_of(kube_version: str, kind: str, base: str = "") -> dict[str, Any
             "Kubernetes' package repository has no pre-releases",
             where="kube_version",
             found=kube_version,
-            next_step="Create a bundle with the bundle playbook, and set kube_source: bundle",
+            next_step=NextStep(
+                Playbook("bundle").saying("Create a bundle with the bundle playbook"),
+                ", and ",
+                SetVariable("kube_source", "bundle").saying("set kube_source: bundle"),
+            ),
         )
     major, minor = release_series(kube_version).split(".")
     urls = [

@@ -12,7 +12,7 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook
+from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook, Shell
 from ..errors import ApiError, InputError, RefusedError, UnreachableError
 from ..etcd.health import Sample
 from ..etcd.quorum import Member
@@ -66,7 +66,7 @@ def check_owner(name: str, facts: ResetFacts) -> None:
             "Kubernetes on this host was not set up by quorum.kubeadm; nothing was changed",
             where=name,
             found=foreign,
-            next_step="Reset it with the tool that set it up, for example `kubeadm reset`",
+            next_step=NextStep("Reset it with the tool that set it up, for example `", Shell("kubeadm reset"), "`"),
         )
 
 

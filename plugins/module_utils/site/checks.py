@@ -58,7 +58,15 @@ def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
     first, findings = inputs.rules.restores, _check_api(evidence)
     if first not in inputs.names(CONTROL_PLANE) or first not in nodes:
         found = "the restore has to start on this host, but it is not a reachable control plane"
-        return [*findings, fatal(first, "restore", found, "Set restore_host to a host of kube_control_plane")]
+        return [
+            *findings,
+            fatal(
+                first,
+                "restore",
+                found,
+                Rerun(restore_host="HOST").saying("Set restore_host to a host of kube_control_plane"),
+            ),
+        ]
     for name in inputs.names(CONTROL_PLANE):
         facts = nodes[name].kubernetes if name in nodes else None
         if facts and facts.marker != ev.INIT and (_is_used(facts) or (name != first and ev.traces(facts))):

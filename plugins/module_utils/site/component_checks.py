@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.findings import FATAL, WARNING
+from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable
 from ..common.unchecked import items, mapping, rows
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm import components
@@ -41,9 +42,9 @@ READS_FILE = re.compile(r"(?!log[-_]file$).*(?:file|config|certificate|certifica
 # HAProxy and the kubelet request the first two without credentials, and a joining node requests the third.
 ANONYMOUS_PATHS = ("/readyz", "/livez", "/api/v1/namespaces/kube-public/configmaps/cluster-info")
 ANONYMOUS_USERS = "HAProxy's health checks, the kubelet's probes and kubeadm join"
-ANONYMOUS_STEP = (
-    "To limit anonymous access, set kube_control_plane_authentication: {anonymous: {enabled: true, conditions: "
-    f"[{', '.join(f'{{path: {path}}}' for path in ANONYMOUS_PATHS)}]}}}}"
+ANONYMOUS_STEP = SetVariable("kube_control_plane_authentication").saying(
+    f"To limit anonymous access, set kube_control_plane_authentication: {{anonymous: {{enabled: true, "
+    f"conditions: [{', '.join(f'{{path: {path}}}' for path in ANONYMOUS_PATHS)}]}}}}"
 )
 # Plugins that are off by default and take a configuration, and whether they cannot start without it.
 OPTIONAL_PLUGINS = {
@@ -136,7 +137,15 @@ def audit(config: Configuration) -> Iterator[SettingProblem]:
     has_backend = flags.get("audit-log-path") or flags.get("audit-webhook-config-file")
     if config.document(components.AUDIT) and not has_backend:
         found = "there is an audit policy, but neither an audit log nor an audit webhook"
-        yield _fatal(found, "Remove the policy, or enable the log with kube_control_plane_audit")
+        yield _fatal(
+            found,
+            NextStep(
+                UnsetVariable("kube_control_plane_audit_policy").saying("Remove the policy"),
+                OR,
+                ", or ",
+                SetVariable("kube_control_plane_audit").saying("enable the log with kube_control_plane_audit"),
+            ),
+        )
 
 
 def authentication(config: Configuration) -> Iterator[SettingProblem]:
@@ -144,7 +153,9 @@ def authentication(config: Configuration) -> Iterator[SettingProblem]:
     oidc = sorted(flag for flag in flags if flag.startswith("oidc-"))
     if oidc and flags.get(components.AUTHENTICATION.flag):
         found = f"--{oidc[0]} cannot be combined with structured authentication"
-        yield _fatal(found, f"Remove the oidc-* flags from {ARGS}, and describe the issuer under jwt")
+        yield _fatal(
+            found, SetVariable(ARGS).saying(f"Remove the oidc-* flags from {ARGS}, and describe the issuer under jwt")
+        )
     if flags.get("anonymous-auth", "").lower() in ("false", "f", "0"):
         yield _fatal(f"--anonymous-auth=false breaks {ANONYMOUS_USERS}", ANONYMOUS_STEP, "anonymous-auth")
     if document.get("anonymous") is not None:
@@ -171,14 +182,17 @@ def _anonymous(anonymous: Mapping[str, Any], flags: Mapping[str, str]) -> Iterat
         yield _fatal(found, ANONYMOUS_STEP)
     if "anonymous-auth" in flags:
         found = "--anonymous-auth cannot be combined with the field anonymous of structured authentication"
-        yield _fatal(found, f"Remove the flag from {ARGS}")
+        yield _fatal(found, SetVariable(ARGS).saying(f"Remove the flag from {ARGS}"))
 
 
 def authorization(config: Configuration) -> Iterator[SettingProblem]:
     flags, document = config.flags, config.document(components.AUTHORIZATION)
     legacy = sorted(flag for flag in flags if re.match("authorization-(mode|policy-file|webhook-)", flag))
     if legacy and flags.get(components.AUTHORIZATION.flag):
-        yield _fatal(f"--{legacy[0]} cannot be combined with structured authorization", f"Remove it from {ARGS}")
+        yield _fatal(
+            f"--{legacy[0]} cannot be combined with structured authorization",
+            SetVariable(ARGS).saying(f"Remove it from {ARGS}"),
+        )
     authorizers = rows((document or {}).get("authorizers"))
     types = [str(one.get("type")) for one in authorizers] or config.listed("authorization-mode")
     missing = [name for name in ("Node", "RBAC") if name not in types]
@@ -210,13 +224,17 @@ def admission(config: Configuration) -> Iterator[SettingProblem]:
     is_known = document is not None or components.ADMISSION.flag not in config.flags
     for name in enabled:
         if name in disabled:
-            yield _fatal(f"the admission plugin {name} is both enabled and disabled", f"Correct {ARGS}")
+            yield _fatal(
+                f"the admission plugin {name} is both enabled and disabled", SetVariable(ARGS).saying(f"Correct {ARGS}")
+            )
         if OPTIONAL_PLUGINS.get(name) and is_known and name not in plugins:
             found = f"the admission plugin {name} cannot start without a configuration"
             yield _fatal(found, f"Configure it in {components.ADMISSION.variable}")
     for name, plugin in plugins.items():
         if name in disabled or (name in OPTIONAL_PLUGINS and name not in enabled):
-            step = f"Set enable-admission-plugins: [NodeRestriction, {name}] in {ARGS}, and do not disable it there"
+            step = SetVariable(ARGS).saying(
+                f"Set enable-admission-plugins: [NodeRestriction, {name}] in {ARGS}, and do not disable it there"
+            )
             yield _fatal(f"the admission plugin {name} is configured, but not enabled", step)
         yield from _plugin(config, name, plugin)
 
@@ -239,7 +257,9 @@ def tolerations(config: Configuration) -> Iterator[SettingProblem]:
     is_set = any(flag in config.flags for flag in TOLERATION_FLAGS)
     if is_set and "DefaultTolerationSeconds" in config.listed("disable-admission-plugins"):
         found = "the toleration time has no effect, because the admission plugin DefaultTolerationSeconds is disabled"
-        yield SettingProblem(WARNING, found, f"Remove the plugin from disable-admission-plugins in {ARGS}")
+        yield SettingProblem(
+            WARNING, found, SetVariable(ARGS).saying(f"Remove the plugin from disable-admission-plugins in {ARGS}")
+        )
 
 
 CHECKS = (
@@ -271,7 +291,12 @@ def unused_etcd_variables(given: Mapping[str, Any], *, external: bool) -> Iterat
     """given: the values of the variables that apply to only one topology."""
     if external and given.get("kube_control_plane_etcd_args"):
         found = "kube_control_plane_etcd_args applies only to stacked etcd, but this etcd is external"
-        yield SettingProblem(FATAL, found, "Remove it. For the machines in the group etcd, use etcd_extra_env")
+        remove = UnsetVariable("kube_control_plane_etcd_args").saying("Remove it")
+        instead = SetVariable("etcd_extra_env").saying("For the machines in the group etcd, use etcd_extra_env")
+        yield SettingProblem(FATAL, found, NextStep(remove, ". ", instead))
     if not external and given.get("etcd_extra_env"):
         found = "etcd_extra_env has no effect, because etcd is stacked"
-        yield SettingProblem(WARNING, found, "Remove it, and set the flags in kube_control_plane_etcd_args")
+        instead = SetVariable("kube_control_plane_etcd_args").saying("set the flags in kube_control_plane_etcd_args")
+        yield SettingProblem(
+            WARNING, found, NextStep(UnsetVariable("etcd_extra_env").saying("Remove it"), ", and ", instead)
+        )

@@ -48,7 +48,14 @@ def component_findings(host: str, settings: ControlPlaneSettings, *, applies: bo
         level = WARNING if not applies and _already_runs(problem, settings) else problem.level
         yield Finding(host, CHECK, level, problem.found, problem.next_step)
     for path in settings.running.missing_paths:
-        step = "Create it on every control plane, or set pathType: DirectoryOrCreate in kube_control_plane_volumes"
+        step = NextStep(
+            "Create it on every control plane",
+            OR,
+            ", or ",
+            SetVariable("kube_control_plane_volumes").saying(
+                "set pathType: DirectoryOrCreate in kube_control_plane_volumes"
+            ),
+        )
         yield fatal(host, CHECK, f"the volume's hostPath {path} does not exist", step)
     if applies:
         yield from _quota(host, settings)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, Shell
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, SetVariable, Shell
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus
 from ..etcd.quorum import Member
@@ -108,4 +108,6 @@ def removal_action(
         return (LEAVE if facts.etcd_data == "present" else GONE), []
     members = ", ".join(str(member) for member in status.members)
     found = f"it is not an etcd member (members: {members})"
-    return KEEP, [fatal(host.name, "etcd-remove", found, "Name a member in etcd_remove")]
+    return KEEP, [
+        fatal(host.name, "etcd-remove", found, Rerun(etcd_remove="NAME").saying("Name a member in etcd_remove"))
+    ]

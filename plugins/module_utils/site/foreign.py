@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from ..common.findings import Finding, fatal
-from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, RemoveHost, Rerun, Shell
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, RemoveHost, Rerun, Shell
 from ..host.operations import ADOPTION
 from ..host.software_origin import (
     ETCD_UNIT,
@@ -85,7 +85,9 @@ def _cluster_step(tool: OtherTool) -> str:
         return NextStep(
             f"{stay}: see {PAGE}", OR, ". If kubeadm runs its etcd, take it over: ", Playbook("adopt", check=True)
         )
-    return f"{stay}. To move to quorum.kubeadm, build a new cluster with a different kube_vip: see {PAGE}"
+    return NextStep(
+        Manual(f"{stay}. To move to quorum.kubeadm, build a new cluster with a different kube_vip: see {PAGE}")
+    )
 
 
 def _host_step(host: ForeignHost) -> str:

@@ -186,12 +186,9 @@ def _rules(values: Mapping[str, Any], findings: list[Finding]) -> PreflightRules
 def _address_step(raw: Mapping[str, Any], otherwise: str) -> str:
     """Inventories written for other tools keep the node address in variables that this collection does not read."""
     others = raw.get("other_addresses") or []
-    step = (
-        NextStep(SetVariable("kube_node_ip"), f': "{{{{ {others[0]} }}}}". Nothing reads {" and ".join(others)}')
-        if others
-        else otherwise
-    )
-    return str(step)
+    if not others:
+        return otherwise
+    return NextStep(SetVariable("kube_node_ip"), f': "{{{{ {others[0]} }}}}". Nothing reads {" and ".join(others)}')
 
 
 def _node_ips(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> list[str]:

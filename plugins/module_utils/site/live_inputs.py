@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ..common.findings import FATAL, WARNING, Finding, fatal
-from ..common.next_steps import NextStep, Playbook, SetVariable
+from ..common.next_steps import CONTROLLER, NextStep, Playbook, SetVariable, Shell
 from . import input_differences as differences
 from .component_findings import component_findings
 from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
@@ -113,7 +113,10 @@ INPUTS = (
     LiveInput(
         ("kube_control_plane_coredns",),
         differences.coredns,
-        instead="kubectl -n kube-system edit configmap kubeadm-config, and set dns.disabled in ClusterConfiguration",
+        instead=NextStep(
+            Shell("kubectl -n kube-system edit configmap kubeadm-config", CONTROLLER),
+            ", and set dns.disabled in ClusterConfiguration",
+        ),
     ),
     LiveInput(
         ("kube_control_plane_kubelet_config", "kube_kubelet_serving_certificates"), differences.kubelets, ROLLING
@@ -143,7 +146,7 @@ def _next_step(entry: LiveInput) -> str:
         )
     if entry.applied_by:
         return NextStep("This run does not change it. Apply it: ", Playbook(entry.applied_by[0]))
-    return f"No playbook changes it. By hand: {entry.instead}"
+    return NextStep("No playbook changes it. By hand: ", entry.instead)
 
 
 def _finding(host: str, entry: LiveInput, found: Sequence[str]) -> Finding:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import OR, NextStep, Playbook
+from ..common.next_steps import OR, NextStep, Playbook, Shell
 from ..errors import CommandError, InputError
 from ..host.file_cache import json_object
 from ..host.host import Host, Result
@@ -74,7 +74,7 @@ class SnapshotTools:
                 "etcdutl did not report the snapshot's contents",
                 where=path,
                 found=", ".join(sorted(result)) or "no JSON",
-                next_step=f"Run {self.etcdutl} snapshot status {path} -w json",
+                next_step=NextStep("Run ", Shell(f"{self.etcdutl} snapshot status {path} -w json")),
             )
         checksum, version = format(int(result.get("hash", 0)), "x"), str(result.get("version") or "")
         return SnapshotStatus(int(result["revision"]), int(result["totalKey"]), checksum, version)

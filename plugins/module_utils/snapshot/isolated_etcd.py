@@ -20,7 +20,7 @@ from typing import Any
 
 from ..common import polling
 from ..common.http_client import Connection, answered
-from ..common.next_steps import OR, NextStep, Rerun
+from ..common.next_steps import OR, NextStep, Rerun, Shell
 from ..common.paths import STATIC_PODS as MANIFESTS
 from ..common.paths import STATIC_PODS_KEPT as KEPT
 from ..errors import CommandError, InputError, KubeadmError
@@ -46,7 +46,9 @@ QUOTA = 8 << 30
 IN_IMAGE = "usr/local/bin/etcd"
 POLL_SECONDS = 0.1
 BLOCK = 1 << 20
-START_CONTAINERD = "Start containerd with systemctl start containerd, or set `etcd` to the path of an etcd binary"
+START_CONTAINERD = NextStep(
+    "Start containerd with ", Shell("systemctl start containerd"), OR, ", or set `etcd` to the path of an etcd binary"
+)
 EXPECTED_EXITS = (0, -signal.SIGTERM)
 # Restored data includes any alarms that were active. They make /health return 503 even though etcd serves reads.
 HEALTH = "/health?exclude=NOSPACE&exclude=CORRUPT"

@@ -10,6 +10,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
 
 FORMAT = 1
@@ -94,7 +95,9 @@ class Bundle:
 def parse_bundle(text: str | None, where: str) -> Bundle:
     """Parse manifest.json strictly, because it controls which files are written as root."""
     if text is None:
-        next_step = "Copy the bundle to the host, or correct kube_bundle_dir"
+        next_step = NextStep(
+            "Copy the bundle to the host", OR, ", or ", SetVariable("kube_bundle_dir").saying("correct kube_bundle_dir")
+        )
         raise InputError(
             "No bundle was found at this path", where=where, found="manifest.json cannot be read", next_step=next_step
         )
@@ -126,7 +129,12 @@ def check_bundle(bundle: Bundle, where: str, kube_version: str, machine: str) ->
             "The bundle is for another Kubernetes release",
             where=where,
             found=f"{bundle.kube_version} instead of {kube_version}",
-            next_step="Correct kube_bundle_dir or kube_version",
+            next_step=NextStep(
+                SetVariable("kube_bundle_dir").saying("Correct kube_bundle_dir"),
+                OR,
+                " or ",
+                SetVariable("kube_version").saying("kube_version"),
+            ),
         )
     if bundle.arch != MACHINES.get(machine, machine):
         raise InputError(

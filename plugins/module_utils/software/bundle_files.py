@@ -11,6 +11,7 @@ import stat
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.version import parse_version
 from ..errors import InputError, RefusedError
 from ..host.containerd_runtimes import runs_version_1
@@ -208,7 +209,13 @@ def check_containerd(bundle: Bundle, source: str, planned: str | None) -> None:
             f"The bundle does not have containerd {planned}. Nothing was installed",
             where=source,
             found=f"containerd {offered}",
-            next_step=f"Create a bundle with -e {CONTAINERD_OPTION}={planned}, and set kube_bundle_file to it",
+            next_step=NextStep(
+                Playbook("bundle", **{CONTAINERD_OPTION: planned}).saying(
+                    f"Create a bundle with -e {CONTAINERD_OPTION}={planned}"
+                ),
+                ", and ",
+                SetVariable("kube_bundle_file").saying("set kube_bundle_file to it"),
+            ),
         )
 
 

@@ -17,6 +17,7 @@ import struct
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
+from ..common.next_steps import Manual, NextStep, SetVariable
 from ..common.user_text import pem
 from ..errors import InputError
 
@@ -65,7 +66,10 @@ def select_keys(text: str, where: str, fingerprint: str) -> list[OpenPgpKey]:
             "The package repository's key does not have the expected fingerprint",
             where=where,
             found=f"{fingerprints} instead of {expected}",
-            next_step="Find out why the key has changed before you set kube_source_key_fingerprint",
+            next_step=NextStep(
+                Manual("Find out why the key has changed"),
+                SetVariable("kube_source_key_fingerprint").saying(" before you set kube_source_key_fingerprint"),
+            ),
         )
     return found
 

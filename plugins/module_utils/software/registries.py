@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 
 from ..common import user_text
 from ..common.input_types import as_dict
+from ..common.next_steps import SetVariable
 from ..errors import InputError
 
 MIRRORS, LOGINS = "containerd_registry_mirrors", "kube_source_logins"
@@ -95,7 +96,11 @@ def _host(url: str, where: str) -> str:
     if not is_valid or re.search(r"[\s\x00-\x1f\x7f]", url):
         raise _invalid(where, "has no valid URL", "Use one like https://mirror.example.com")
     if "@" in parts.netloc:
-        raise _invalid(where, "has a login in its URL, which containerd ignores", f"Move it to {LOGINS}")
+        raise _invalid(
+            where,
+            "has a login in its URL, which containerd ignores",
+            SetVariable(LOGINS).saying(f"Move it to {LOGINS}"),
+        )
     return parts.netloc
 
 

@@ -14,7 +14,7 @@ from ..certificates.unfinished_rotation import EXTEND
 from ..common import x509 as pki
 from ..common.findings import Finding, fatal, warning
 from ..common.kubelet_values import amount, hard_thresholds
-from ..common.next_steps import OR, NextStep, Playbook, Shell
+from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.times import format_minute
 from ..common.validators import NotAllowedError
 from ..errors import KubeadmError
@@ -108,7 +108,12 @@ def _eviction(node: HostUpgradeFacts, signal: str, value: str, needed: int) -> I
 
 
 def _how_to_free(space: DiskSpace, missing: float) -> str:
-    return f"Free {_gib(missing + GIB / 10)} on {space.mount}: old logs, old snapshots, `journalctl --vacuum-size=200M`"
+    return NextStep(
+        Manual(f"Free {_gib(missing + GIB / 10)} on {space.mount}: old logs, old snapshots"),
+        ", `",
+        Shell("journalctl --vacuum-size=200M"),
+        "`",
+    )
 
 
 def _image_gc(node: HostUpgradeFacts, percent: int, needed: int) -> Iterator[Finding]:

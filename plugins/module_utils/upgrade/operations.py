@@ -75,7 +75,12 @@ class KubernetesUpgrade(NodeOperation):
         waiting = [name for name in snapshot.names(CONTROL_PLANE) if name in order.later]
         if waiting and order.workers:
             found = "roll_only leaves it out, but a kubelet must not be newer than any API server"
-            yield fatal(host_list(waiting), "pools", found, "Add kube_control_plane to roll_only")
+            yield fatal(
+                host_list(waiting),
+                "pools",
+                found,
+                SetVariable("roll_only").saying("Add kube_control_plane to roll_only"),
+            )
         if order.todo or order.later:
             running = snapshot.api.versions.values()
             yield from addon_findings(snapshot.workloads.addons, target, running, allowed=self.allow_unsupported_addons)

@@ -10,6 +10,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from ..common.findings import Finding, fatal
+from ..common.next_steps import OR, NextStep, Rerun, UnsetVariable
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
@@ -113,7 +114,17 @@ class _UpgradePlanner:
         yield from shared.check_until(until, [node.name for node in self.nodes])
         if until in self.order.later:
             found = f"roll_until is {until}, which roll_only leaves out"
-            yield fatal("", "pools", found, "Name a node in one of the selected pools, or remove roll_until")
+            yield fatal(
+                "",
+                "pools",
+                found,
+                NextStep(
+                    Rerun(roll_until="NODE").saying("Name a node in one of the selected pools"),
+                    OR,
+                    ", or ",
+                    UnsetVariable("roll_until").saying("remove roll_until"),
+                ),
+            )
 
     def lines(self) -> list[str | PlanTable]:
         order, operation, pools = self.order, self.operation, self.options.pools

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Playbook, Shell
+from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.version import Version, parse_version
 from ..releases.versions import RELEASES
 from . import removed_features_table as table
@@ -167,9 +167,10 @@ def _fix(component: str) -> str:
     if component in SECTIONS:
         section, variable = SECTIONS[component]
         return f"Remove it from {variable}, and from {section}.extraArgs in {CLUSTER}, where kubeadm reads it"
-    return (
-        f"Remove it from kube_control_plane_etcd_args, and from {ETCD_SECTION}.extraArgs in {CLUSTER}, where kubeadm "
-        "reads it"
+    return NextStep(
+        SetVariable("kube_control_plane_etcd_args").saying("Remove it from kube_control_plane_etcd_args"),
+        ", and ",
+        Manual(f"from {ETCD_SECTION}.extraArgs in {CLUSTER}, where kubeadm reads it"),
     )
 
 

@@ -16,7 +16,13 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import CONTROLLER, OR, NextStep, Shell
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    CONTROLLER,
+    OR,
+    NextStep,
+    SetVariable,
+    Shell,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, Object
@@ -80,7 +86,9 @@ def role_kind(api: KubeApi, request: AccessRequest) -> str:
         "The role does not exist. Nothing was changed",
         found=f"no ClusterRole {request.role}"
         + (f", and no such Role in {request.namespace}" if request.namespace else ""),
-        next_step="Set kubeconfig_role to view, edit, admin, cluster-admin or a role that you have created",
+        next_step=SetVariable("kubeconfig_role").saying(
+            "Set kubeconfig_role to view, edit, admin, cluster-admin or a role that you have created"
+        ),
     )
 
 

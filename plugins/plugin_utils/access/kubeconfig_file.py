@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import IssuedCredential
 
@@ -88,7 +88,7 @@ def _parse(text: str, path: str) -> tuple[yaml.MappingNode, dict[str, Any]]:
             "The file will not be overwritten. Nothing was changed",
             where=path,
             found="it is not a valid kubeconfig",
-            next_step="Set kubeconfig_file to another path",
+            next_step=SetVariable("kubeconfig_file").saying("Set kubeconfig_file to another path"),
         )
     return document, tree
 

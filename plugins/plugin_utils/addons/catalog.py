@@ -18,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.request impo
     check_request,
     parse_requests,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import load_manifest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -59,7 +60,7 @@ def load(name: str) -> AddonRelease:
         return _parse(Path(path).read_bytes(), path)
     except OSError as exc:
         found = exc.strerror or str(exc)
-        step = f"Correct {VARIABLE}"
+        step = SetVariable(VARIABLE).saying(f"Correct {VARIABLE}")
         raise InputError("Cannot read the add-on file", where=path, found=found, next_step=step) from exc
 
 

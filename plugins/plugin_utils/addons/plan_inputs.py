@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.install_orde
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
@@ -41,9 +42,11 @@ def _check_bundle(addons: Sequence[ConfiguredAddon], rendered: Sequence[Rendered
             f"The bundle has no images for {', '.join(names)}",
             where=archive.path,
             found=", ".join(image for images in lacking.values() for image in images),
-            next_step=f"Rebuild it with -e {VARIABLE}={','.join(lacking)}"
+            next_step=Playbook("bundle", kube_addons=lacking).saying(
+                f"Rebuild it with -e {VARIABLE}={','.join(lacking)}"
+            )
             if builtin
-            else f"Rebuild it with this {VARIABLE}",
+            else Playbook("bundle").saying(f"Rebuild it with this {VARIABLE}"),
         )
 
 
@@ -97,7 +100,12 @@ def read_for_plan(
         # Usually a malformed variable, which its own check reports. The message may quote a secret.
         what = f"The add-ons cannot be rendered ({type(exc).__name__})"
         return {
-            "problem": InputError(what, next_step=f"Fix the other findings, then check {VARIABLE}").result()["error"]
+            "problem": InputError(
+                what,
+                next_step=NextStep(
+                    "Fix the other findings", ", then ", SetVariable(VARIABLE).saying(f"check {VARIABLE}")
+                ),
+            ).result()["error"]
         }
     version = known_version(str(values.get("kube_version")))
     ranges = [one.release.kubernetes for one in addons if one.release.kubernetes]

@@ -86,7 +86,12 @@ class UpstreamFiles:
             return load_manifest(Path(path).read_bytes(), path)
         except OSError as exc:
             what = f"Cannot read the manifest of {addon.release.title}"
-            raise InputError(what, where=path, found=exc.strerror or "", next_step=f"Correct {VARIABLE}") from exc
+            raise InputError(
+                what,
+                where=path,
+                found=exc.strerror or "",
+                next_step=SetVariable(VARIABLE).saying(f"Correct {VARIABLE}"),
+            ) from exc
 
     def chart(self, addon: ConfiguredAddon, step: Step, values: Mapping[str, Any], apis: Sequence[str]) -> list[Any]:
         release, version = addon.release, str(self._variables.get("kube_version") or "")
@@ -112,7 +117,11 @@ class UpstreamFiles:
 def _existing(given: str, release: AddonRelease) -> str:
     path = os.path.abspath(os.path.expanduser(given))
     if not os.path.exists(path):
-        raise InputError(f"A file of {release.title} does not exist", where=path, next_step=f"Correct {VARIABLE}")
+        raise InputError(
+            f"A file of {release.title} does not exist",
+            where=path,
+            next_step=SetVariable(VARIABLE).saying(f"Correct {VARIABLE}"),
+        )
     return path
 
 

@@ -10,7 +10,12 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    Manual,
+    NextStep,
+    SetVariable,
+    UnsetVariable,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import thanos_settings as settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos import RELEASE
@@ -46,11 +51,19 @@ def _check_host(host: str, value: Value, machine: str) -> None:
     settings.parse_retention(value(host, settings.RETENTION))
     settings.check_local_retention(value(host, "kube_monitor_retention"))
     if machine and machine not in MACHINES:
-        raise InputError("Thanos is supported only on x86_64 and aarch64", found=machine, next_step=f"Unset {ENABLED}")
+        raise InputError(
+            "Thanos is supported only on x86_64 and aarch64",
+            found=machine,
+            next_step=UnsetVariable(ENABLED).saying(f"Unset {ENABLED}"),
+        )
     if value(host, FILE):
         _check_binary(value(host, FILE), machine)
     elif value(host, "kube_source") == "bundle" and not value(host, "kube_source_files"):
-        step = f"Unpack the archive from {RELEASE} on the controller, and set {FILE} to the binary"
+        step = NextStep(
+            Manual(f"Unpack the archive from {RELEASE} on the controller"),
+            ", and ",
+            SetVariable(FILE).saying(f"set {FILE} to the binary"),
+        )
         raise InputError("kube_source is bundle, but bundles do not contain Thanos", next_step=step)
 
 

@@ -15,6 +15,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import likely_secrets
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.calico import fit_manifest
@@ -61,7 +62,10 @@ def _read(path: str) -> bytes:
     except OSError as exc:
         found = exc.strerror or str(exc)
         raise InputError(
-            "The file cannot be read", where=path, found=found, next_step="Correct kube_cni_manifest"
+            "The file cannot be read",
+            where=path,
+            found=found,
+            next_step=SetVariable("kube_cni_manifest").saying("Correct kube_cni_manifest"),
         ) from exc
 
 

@@ -11,7 +11,7 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, SetVariable, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive, extract_part
@@ -39,7 +39,12 @@ def verify(archive: BundleArchive, public_key: str) -> None:
             "The bundle is not signed with the given key. No host was changed",
             where=archive.path,
             found="signed with a different key" if archive.signature else "no signature",
-            next_step="Get the bundle from the key's owner, or correct kube_bundle_key",
+            next_step=NextStep(
+                "Get the bundle from the key's owner",
+                OR,
+                ", or ",
+                SetVariable("kube_bundle_key").saying("correct kube_bundle_key"),
+            ),
         ) from exc
 
 

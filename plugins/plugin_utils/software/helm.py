@@ -12,6 +12,7 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import hide, hiding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import builtin_kinds, json_text, manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.pod_templates import field_at
@@ -54,7 +55,11 @@ def template(chart: Chart, values: Mapping[str, Any], secrets: Sequence[str]) ->
         ) from exc
     except subprocess.TimeoutExpired:
         what = f"helm did not render the chart of {chart.title} within {HELM_SECONDS:.0f} s"
-        raise CommandError(what, where=chart.path, next_step="Check the controller's load, and try again") from None
+        raise CommandError(
+            what,
+            where=chart.path,
+            next_step=NextStep(Manual("Check the controller's load"), ", and ", Rerun().saying("try again")),
+        ) from None
     if done.returncode:
         raise CommandError(
             f"helm cannot render the chart of {chart.title}",

@@ -42,6 +42,7 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import (
@@ -77,7 +78,9 @@ def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
             "The restore has to start on a control plane",
             where="restore_host",
             found=options["first"],
-            next_step=f"Set restore_host to one of {', '.join(options['control_planes'])}",
+            next_step=Rerun(restore_host="HOST").saying(
+                f"Set restore_host to one of {', '.join(options['control_planes'])}"
+            ),
         )
     # Read the clock before the files, which can take minutes: it is compared with the times that the hosts reported.
     now = time.time()

@@ -47,7 +47,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import status as backup_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import COLUMNS, Row, names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
@@ -152,7 +152,9 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     if "rows" not in cluster:
         rows.append(_failed_call("api", cluster, "Check the API servers and the load balancers"))
     if addons and "rows" not in addons and not addons.get("skipped"):
-        rows.append(_failed_call("add-ons", addons, "Check kube_addons in the inventory"))
+        rows.append(
+            _failed_call("add-ons", addons, SetVariable("kube_addons").saying("Check kube_addons in the inventory"))
+        )
     rows += backup_status.check_backups(args.get("backups") or {}, time.time())
     depth = args.get("diagnosis", causes.NONE)
     diagnosis = [] if depth == causes.NONE else diagnose_hosts(hosts, args["control_planes"], args["etcd_members"])
