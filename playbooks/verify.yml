@@ -199,6 +199,7 @@
           etcd_members: "{{ __cluster.etcd_hosts }}"
           etcd_machines: "{{ __verify.etcd_machines }}"
           absent: "{{ verify_absent | default(omit) }}"
+          joined: "{{ verify_joined | default(omit) }}"
           vip: "{{ kube_vip }}"
           cluster: "{{ __kube_verify_cluster }}"
           addons: "{{ __kube_verify_addons | default(omit) }}"

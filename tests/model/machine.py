@@ -8,7 +8,9 @@ from dataclasses import dataclass
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import CertificateFiles
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF, LEAF, Slot
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS, STATIC_PODS_KEPT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import config as encryption
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
@@ -76,6 +78,23 @@ class Balancer:
 @cache
 def parse_keys(text: str) -> encryption.EncryptionConfig:
     return encryption.parse(json.loads(text), "the model", enabling=True)
+
+
+class ModelCertificateFiles(CertificateFiles):
+    """Writes to the machine. A certificate and its key change in one step, so they always match."""
+
+    def __init__(self, machine: Machine, roles: list[str]) -> None:
+        super().__init__(machine, roles)
+        self.machine = machine
+
+    def _public(self, slot: Slot, text: str) -> dict[str, str]:
+        return {"cert": pem.only_certificates(text)} if slot.form == LEAF else super()._public(slot, text)
+
+    def write_all(self, texts: Mapping[str, str | None]) -> None:
+        self.machine.put(texts, "replace the certificates")
+
+    def write(self, path: str, text: str | None, mode: int = 0o644) -> None:
+        self.machine.put({path: text}, f"{'write' if text else 'delete'} {path.rpartition('/')[2]}")
 
 
 class Machine(Files):
@@ -158,9 +177,8 @@ class Machine(Files):
     def recover_pods(self) -> list[str]:
         """static_pods_hold with `state: recovered`, and the service that does the same at boot."""
         clock = FakeClock()
-        return recover(
-            self, StaticPodRunner(self, 0, clock.now, lambda _seconds: clock.sleep(START_SECONDS)), effects=True
-        )
+        runner = StaticPodRunner(self, 0, clock.now, lambda _seconds: clock.sleep(START_SECONDS))
+        return recover(self, runner, effects=True, certificates=ModelCertificateFiles(self, []))
 
     def pod(self, component: str) -> Pod | None:
         text = self.files.get(f"{STATIC_PODS}/{component}.yaml")

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from tests.model.actions import Action, Create, Play
+from tests.model.drivers.verify import CLOSING
+from tests.model.invariants import ViolationError
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 
@@ -45,4 +47,7 @@ def try_pair(state: str, operation: str) -> None:
     """Raises ViolationError if the operation breaks an invariant in this state."""
     scenario = Scenario(*(UNFINISHED | WITHOUT_RECORD)[state])
     scenario.attempt(OPERATIONS[operation])
+    # restore_cluster discards the operation, and reports the workers that depended on it.
+    if scenario.outcome.message.startswith(CLOSING) and operation != "restore-cluster":
+        raise ViolationError("a permitted playbook passes its closing verify", scenario.outcome.message)
     scenario.recovery()

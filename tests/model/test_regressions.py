@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, Unlist, Wipe
+from tests.model.inventory import NEW_VERSION
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
@@ -90,12 +91,35 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         Age(3700),
         *_in_turn("restore-cluster", "replace-wiped-worker", "restore-cluster"),
     ),
+    "certificates-expire-during-restore-of-expired-archive": (
+        Age(3700),
+        *stopped("restore-cluster", "cp1: kubeadm writes the certificates"),
+        Age(400),
+    ),
+    "quorum-lost-during-restart-for-extension": (
+        Create(encrypted=False, leader="cp1"),
+        *stopped("extend-ca", "cp1: write certificates.json"),
+        *stopped("leak", "cp3: replace the certificates"),
+        *_in_turn("roll-back-ca", "recover-snapshot"),
+    ),
 }
 
 
 @pytest.mark.parametrize("name", SEQUENCES)
 def test_sequence_keeps_the_invariants(name: str) -> None:
     Scenario(*SEQUENCES[name]).recovery()
+
+
+@pytest.mark.parametrize(
+    "operation", [ONE_BALANCER[:1], *(OPERATIONS[name] for name in ("remove-worker", "renew", "rotate-key", "startup"))]
+)
+@pytest.mark.parametrize("upgrade", [WITHOUT_RECORD["canary"], stopped("upgrade", "lb1: drain cp3")])
+def test_an_unfinished_upgrade_does_not_fail_another_playbook(
+    upgrade: tuple[Action, ...], operation: tuple[Action, ...]
+) -> None:
+    scenario = Scenario(*upgrade, *operation)
+    assert (scenario.outcome.status, scenario.outcome.message) == (PASSED, "")
+    assert f"expected v{NEW_VERSION}" in scenario.do(Play("verify")).message
 
 
 @pytest.mark.parametrize("operation", ["restore", "recover"])

@@ -217,11 +217,13 @@ def is_outage(facts: RotationFacts) -> bool:
     if not facts.cluster.problem:
         return False
     servers = [*planes, *facts.having(ETCD)]
-    # renew_certificates is refused during a rotation, and an interrupted extension may have replaced the CAs already.
+    # renew_certificates is refused during a rotation, and while any host has an expired CA.
+    cannot_renew = facts.rotation is not None or bool(facts.expired)
+    # An interrupted extension may have replaced the CAs already.
     is_extending = bool(facts.rotation and (facts.rotation.mode == EXTEND or facts.rotation.extended))
     return any(
         server.name in facts.expired
-        or (facts.rotation is not None and server.has_expired_certificate(facts.now))
+        or (cannot_renew and server.has_expired_certificate(facts.now))
         or (is_extending and server.stopped and server.marker == MARKER_ACTION)
         for server in servers
     )

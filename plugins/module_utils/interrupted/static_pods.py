@@ -24,9 +24,9 @@ from ..kubeadm.static_pods_recovery import StaticPodRecovery
 BOOT_SECONDS = 300.0
 
 
-def restore_files(host: Host) -> None:
+def restore_files(host: Host, certificates: CertificateFiles | None = None) -> None:
     ComponentFileUpdate(host, None).restore()
-    CertificateFiles(host, ()).write_all(json.loads(host.read_text(SAVED_CERTIFICATES) or "{}"))
+    (certificates or CertificateFiles(host, ())).write_all(json.loads(host.read_text(SAVED_CERTIFICATES) or "{}"))
 
 
 def restart_kubelet(host: Host) -> None:
@@ -34,7 +34,9 @@ def restart_kubelet(host: Host) -> None:
     host.run(["systemctl", "try-restart", "kubelet.service"])
 
 
-def recover(host: Host, runner: StaticPodRunner, *, effects: bool) -> list[str]:
+def recover(
+    host: Host, runner: StaticPodRunner, *, effects: bool, certificates: CertificateFiles | None = None
+) -> list[str]:
     """Returns the steps. The caller holds the host's lock, so the restart is no longer running.
 
     The operation's marker stays, because its playbook has yet to return the node to service.
@@ -43,7 +45,7 @@ def recover(host: Host, runner: StaticPodRunner, *, effects: bool) -> list[str]:
         return []
     if not effects:
         return ["end the interrupted restart of the static pods"]
-    return StaticPodRecovery(runner, partial(restore_files, host), partial(restart_kubelet, host)).run()
+    return StaticPodRecovery(runner, partial(restore_files, host, certificates), partial(restart_kubelet, host)).run()
 
 
 def main() -> int:

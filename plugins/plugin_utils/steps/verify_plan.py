@@ -34,6 +34,7 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import ADVISORY, FULL, NONE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
@@ -59,9 +60,10 @@ CILIUM_SETTLE_SECONDS = 600
 
 
 def running_version(control_planes: Sequence[str], hostvars: Mapping[str, Any]) -> str:
+    """During an upgrade this is its target, so that no next step suggests a downgrade."""
     nodes = (result_of(untemplated(hostvars, name), LATEST_FACTS).get("node") or {} for name in control_planes)
     versions = ((node.get("kubernetes") or {}).get("kubelet_version") for node in nodes)
-    return str(next(filter(None, versions), ""))
+    return str(max(filter(None, map(known_version, versions)), default=""))
 
 
 def etcd_host(members: Sequence[str], task_vars: Mapping[str, Any]) -> str:

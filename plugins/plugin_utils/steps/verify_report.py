@@ -13,6 +13,7 @@ Options:
     workers: Names of the other nodes.
     balancers: Names of the hosts with HAProxy and keepalived. Empty if another load balancer has the VIP.
     absent: Names of machines that were removed. What they left behind is a failure, other leftovers are a warning.
+    joined: Names of the nodes that the run has joined.
     balancer_register: Name of the variable with the registered result of `lb_backend` on load balancers.
     backup_register: Name of the variable with the registered result of `etcd_backup` on backup hosts.
     etcd_members: Names of the expected etcd members.
@@ -80,6 +81,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import with_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
     certificates_of,
     failure_reason,
@@ -92,6 +94,7 @@ SPEC: dict[str, Any] = {
     "workers": {"type": "list", "elements": "str", "default": []},
     "balancers": {"type": "list", "elements": "str", "default": []},
     "absent": {"type": "list", "elements": "str", "default": []},
+    "joined": {"type": "list", "elements": "str", "default": []},
     "balancer_register": {"type": "str", "default": VERIFY_BALANCER},
     "backup_register": {"type": "str", "default": BACKUP_STATUS},
     "etcd_machines": {"type": "list", "elements": "str", "default": []},
@@ -201,8 +204,12 @@ def check_addresses(
     return rows
 
 
+def _playbook(task_vars: Mapping[str, Any]) -> str:
+    return str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
+
+
 def check_unfinished(results: Mapping[str, Any], task_vars: Mapping[str, Any]) -> list[dict[str, str]]:
-    playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
+    playbook = _playbook(task_vars)
     return [replace(row, suspect=True).result() for row in warning_rows(playbook, find_unfinished(results))]
 
 
@@ -232,6 +239,9 @@ class Step(PlanAction):
         hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks)
         rows, notes = check_cluster(options, hosts)
         rows += check_addresses(nodes, results, task_vars)
+        if options["diagnosis"] != causes.FULL:
+            run = ClosingRun(_playbook(task_vars), list(results), options["joined"])
+            rows = excuse_unfinished(rows, run, find_unfinished(results))
         rows += check_unfinished(results, task_vars)
         rows += judge_certificates(options, task_vars["ansible_play_hosts_all"], task_vars["hostvars"])
         rows = causes.causes_first(rows)

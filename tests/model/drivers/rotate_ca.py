@@ -7,11 +7,9 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import issued_for
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak, slots
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import CertificateFiles
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import HostRecord, parse_record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import RotationHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CONTROL_PLANE, LOAD_BALANCER
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage
@@ -19,27 +17,10 @@ from tests.model.drivers import service
 from tests.model.drivers.backup import take_backup
 from tests.model.drivers.verify import verify
 from tests.model.inventory import VIP_VARIABLE
-from tests.model.machine import Machine
+from tests.model.machine import Machine, ModelCertificateFiles
 from tests.model.run import Run, fail
 
 Plan = Mapping[str, Any]
-
-
-class ModelCertificateFiles(CertificateFiles):
-    """Writes to the machine. A certificate and its key change in one step, so they always match."""
-
-    def __init__(self, machine: Machine, roles: list[str]) -> None:
-        super().__init__(machine, roles)
-        self.machine = machine
-
-    def _public(self, slot: slots.Slot, text: str) -> dict[str, str]:
-        return {"cert": pem.only_certificates(text)} if slot.form == slots.LEAF else super()._public(slot, text)
-
-    def write_all(self, texts: Mapping[str, str | None]) -> None:
-        self.machine.put(texts, "replace the certificates")
-
-    def write(self, path: str, text: str | None, mode: int = 0o644) -> None:
-        self.machine.put({path: text}, f"{'write' if text else 'delete'} {path.rpartition('/')[2]}")
 
 
 class ModelRotationHost(RotationHost):

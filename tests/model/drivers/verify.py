@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pem import only_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import CHECK, find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import read_node
@@ -26,10 +27,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.nodes import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import NO_NETWORK
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import CertificateParser
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import check_cluster
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
 from tests.model import modules
 from tests.model.inventory import VIP_VARIABLE
 from tests.model.run import Run, TaskFailedError
 
+# Starts the message of a playbook that has failed in its last phase.
+CLOSING = "closing verify: "
 Rows = list[dict[str, Any]]
 
 
@@ -90,7 +94,7 @@ def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: boo
     hosts = [*layout.nodes, *layout.load_balancers] if scope is None else list(scope)
     nodes = {name: modules.node_info(world.machines[name]).get("node") for name in hosts}
     running = [machine.version for machine in run.reachable(layout.control_planes) if machine.version]
-    version = running[0] if running and running_version else run.version
+    version = max(running, key=parse_version) if running and running_version else run.version
     expected = ExpectedCluster(
         version, tuple(layout.control_planes), tuple(layout.workers), concerned=tuple(scope or ())
     )
@@ -103,6 +107,7 @@ def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: boo
         "etcd_members": layout.etcd_hosts,
     }
     rows: Rows = check_cluster(arguments, HostResults(nodes, tuple(layout.nodes), tuple(layout.load_balancers)))[0]
+    rows = excuse_unfinished(rows, ClosingRun(run.playbook, hosts), find_unfinished(nodes))
     rows += [row.result() for row in warning_rows(run.playbook, find_unfinished(nodes))]
     if run.playbook == "verify":
         rows += [row.result() for row in _certificate_rows(run, hosts)]
@@ -111,7 +116,8 @@ def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: boo
     problems = [row for row in rows if row["status"] != "ok"]
     failed = [f"{row['check']} {row['subject']}: {row['found']}" for row in problems if row["status"] == "fail"]
     if failed:
-        raise TaskFailedError("; ".join(failed), map(read_step, problems), is_refusal=False)
+        prefix = "" if run.playbook == "verify" else CLOSING
+        raise TaskFailedError(prefix + "; ".join(failed), map(read_step, problems), is_refusal=False)
     return problems
 
 

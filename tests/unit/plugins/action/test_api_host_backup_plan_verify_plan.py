@@ -41,6 +41,15 @@ def test_the_latest_facts_decide_which_member_reads_etcd() -> None:
     assert running_version(["cp1", "cp2"], hostvars) == "1.36.3"
 
 
+def test_during_an_upgrade_the_running_version_is_the_newest() -> None:
+    versions = {"cp1": "1.36.9", "cp2": "1.36.10", "cp3": None}
+    hostvars = {
+        name: {VERIFY_FACTS: {"node": {"kubernetes": {"kubelet_version": versions[name]}}}} for name in versions
+    }
+    assert running_version(list(versions), hostvars) == "1.36.10"
+    assert running_version(["cp3"], hostvars) == ""
+
+
 def test_a_limited_run_reads_etcd_where_the_nodes_have_joined() -> None:
     variables = {"hostvars": {"cp1": {}, "cp2": {}}, "ansible_play_hosts_all": ["w3"]}
     assert etcd_host(["cp1", "cp2"], variables) == "cp1"

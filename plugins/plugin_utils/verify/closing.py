@@ -1,0 +1,62 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""At the end of another playbook, what an unfinished operation has left behind is only a warning. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import Unfinished
+
+Result = Mapping[str, Any]
+# upgrade is responsible for the versions, and a drill needs a cluster without any failure.
+STRICT = ("verify", "upgrade", "drill")
+# An operation with one of these records has taken its host out of service.
+OUT_OF_SERVICE = (paths.MARKER, paths.MOVE_RECORD)
+# A join deletes these only at its end.
+JOIN_SECRETS = ("tokens", "kubeadm-certs")
+
+
+@dataclass(frozen=True)
+class ClosingRun:
+    playbook: str
+    # The hosts that the run reports on, and those among them that it has joined.
+    hosts: Collection[str]
+    joined: Collection[str] = ()
+
+    def may_have_changed(self, host: str) -> bool:
+        """remove_node reports on the machines that stay, but restarts none of their components."""
+        return self.playbook != "remove_node" and host in self.hosts
+
+
+def _is(row: Result, check: str, found: str) -> bool:
+    return bool(row["check"] == check and row["found"].startswith(found))
+
+
+def excuse_unfinished(
+    rows: Sequence[Result], run: ClosingRun, unfinished: Sequence[Unfinished]
+) -> list[dict[str, Any]]:
+    """The rows themselves show two operations: an upgrade has no record, and a joining host may not have been read."""
+    unjoined = {row["subject"] for row in rows if row["status"] == "fail" and _is(row, "nodes", "not in the cluster")}
+    recorded = {host for entry in unfinished if entry.operation.path in OUT_OF_SERVICE for host in entry.stages}
+    waiting = {host for host in unjoined | recorded if not run.may_have_changed(host)}
+    joining = unjoined.union(*(entry.stages for entry in unfinished if entry.operation.name == "join")) & waiting
+
+    def is_excused(row: Result) -> bool:
+        if _is(row, "nodes", "runs "):
+            return row["subject"] not in run.joined
+        # A run that has joined a node may have left these itself.
+        is_join_secret = row["check"] in JOIN_SECRETS and not run.joined
+        # An etcd member has no name until it has started.
+        return row["subject"] in waiting or (bool(joining) and (is_join_secret or _is(row, "etcd", "never started")))
+
+    return [
+        {**row, "status": "warn"}
+        if run.playbook not in STRICT and row["status"] == "fail" and is_excused(row)
+        else dict(row)
+        for row in rows
+    ]

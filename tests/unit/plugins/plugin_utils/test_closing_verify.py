@@ -1,0 +1,47 @@
+"""The failures that a playbook's closing verify reports as warnings."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
+
+HOSTS = ("cp1", "cp2", "cp3", "w1")
+OLD = Row("nodes", "w1", "fail", "runs v1.35.4, expected v1.36.3")
+DOWN = Row("etcd", "cp2", "fail", "unhealthy: connection refused")
+UNSTARTED = Row("etcd", "54fca76d", "fail", "never started (peer https://192.0.2.23:2380)")
+UNJOINED = Row("nodes", "cp3", "fail", "not in the cluster")
+TOKEN = Row("tokens", "abcdef", "fail", "bootstrap token left over from a run of this collection")
+
+
+def failures(rows: list[Row], run: ClosingRun, **records: str) -> list[Row]:
+    unfinished = find_unfinished({host: {"kubernetes": {"unfinished": {name: ""}}} for host, name in records.items()})
+    results = excuse_unfinished([row.result() for row in rows], run, unfinished)
+    return [row for row, result in zip(rows, results, strict=True) if result["status"] == "fail"]
+
+
+def test_another_version_is_a_warning_unless_the_run_has_installed_it() -> None:
+    assert failures([OLD, DOWN], ClosingRun("reboot", HOSTS)) == [DOWN]
+    assert failures([OLD], ClosingRun("site", HOSTS, joined=["w1"])) == [OLD]
+
+
+@pytest.mark.parametrize("playbook", ["verify", "upgrade", "drill"])
+def test_these_playbooks_excuse_nothing(playbook: str) -> None:
+    assert failures([OLD, UNJOINED], ClosingRun(playbook, ["w1"])) == [OLD, UNJOINED]
+
+
+def test_an_unfinished_join_fails_only_a_run_that_should_have_finished_it() -> None:
+    rows = [UNSTARTED, UNJOINED, TOKEN, DOWN]
+    assert failures(rows, ClosingRun("remove_node", HOSTS)) == [DOWN]
+    assert failures(rows, ClosingRun("add_nodes", ["w1"], joined=["w1"])) == [TOKEN, DOWN]
+    assert failures(rows, ClosingRun("site", HOSTS)) == rows
+    assert failures([UNSTARTED, TOKEN], ClosingRun("remove_node", HOSTS)) == [UNSTARTED, TOKEN]
+
+
+def test_a_record_excuses_its_host_only_if_the_operation_takes_it_out_of_service() -> None:
+    assert failures([DOWN, TOKEN], ClosingRun("remove_node", HOSTS), cp2="renewal") == [TOKEN]
+    assert failures([DOWN], ClosingRun("remove_node", HOSTS), cp1="renewal") == [DOWN]
+    assert failures([DOWN], ClosingRun("remove_node", HOSTS), cp2="ca-rotation") == [DOWN]
+    assert failures([DOWN], ClosingRun("renew_certificates", HOSTS), cp2="renewal") == [DOWN]
