@@ -105,7 +105,7 @@ def small_section(data: Run) -> list[str]:
         *side_by_side(site, bare, second),
     ]
     figures = [
-        figure_row(Goal("site.yml from blank machines, median", 75, "s"), median(list(site.values()))),
+        figure_row(Goal("site.yml from fresh machines, median", 75, "s"), median(list(site.values()))),
         figure_row(Goal("second run, median", 12, "s"), median(list(second.values()))),
     ]
     lines += table(["figure", "measured", "goal", "met"], figures)
@@ -186,8 +186,9 @@ def upgrades_section(data: Run) -> list[str]:
         "## An upgrade and the same by hand",
         "",
         *source_line(data),
-        f"{upgrade_of(data)}, 2 load balancers, 3 control planes, 2 workers. `upgrade.yml` looks, "
-        "judges, takes a snapshot that it restores once, keeps every control plane stable for 15 s, verifies the end. "
+        f"{upgrade_of(data)}, 2 load balancers, 3 control planes, 2 workers. `upgrade.yml` inspects and validates the cluster, "
+        "takes and test-restores a snapshot, keeps every control plane stable for 15 s, "
+        "and verifies the result. "
         "`upgrade.sh` imports the images and drains, upgrades and restarts, on a cluster with kubeadm's own settings.",
         "",
         *table(["pair", "upgrade.yml s", "upgrade.sh s", "ratio"], rows),
@@ -214,8 +215,8 @@ def sources_section(data: Run) -> list[str]:
         "## The three sources of software",
         "",
         *source_line(data),
-        "1 load balancer, 3 control planes, 1 worker from blank machines that reach nothing but the lab, as in "
-        "[Faults](../../tests/faults/RESULTS.md); medians. Of a bundle, what lies on the host: not compressed, "
+        "1 load balancer, 3 control planes, 1 worker, on fresh machines that can reach only the lab, as in "
+        "[Faults](../../tests/faults/RESULTS.md); medians. A bundle is measured on the host, uncompressed, "
         "and the host that shares it (cp1) has all of it. The last columns are the tasks that import or pull images: "
         "added up over the hosts, on the clock, and the part of that in which nothing else was done on any host. Every "
         "run checks that the worker has no image of a control plane.",

@@ -90,7 +90,7 @@ def problems_of_command(command: str) -> Iterator[str]:
     elif match[1] != "NAME":
         name = match[1]
         if playbooks.playbook(name).needs_inventory and not re.search(r"(?<!\S)-i\s+\S", command):
-            yield "has no -i: without hosts it does nothing, and ends well"
+            yield "has no -i: without hosts it does nothing, and exits 0"
         known = options_of(name).union(*map(variables.options, variables.ROLES))
         yield from (f"{name} does not know -e {one}=" for one in EXTRA.findall(command) if one not in known)
 

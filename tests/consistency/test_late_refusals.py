@@ -16,7 +16,7 @@ LATER_PHASES = {path.stem for path in playbook_files("phases/*.yml")} - {"start"
 STOPS = {"ansible.builtin.assert", "ansible.builtin.fail"}
 INCLUDES = ("ansible.builtin.import_tasks", "ansible.builtin.include_tasks")
 LOCK = "cluster | take_run_lock | Take the cluster's lock"
-OUTCOME, MEASURED = "reports the outcome of a change", "judges a measurement that was just taken"
+OUTCOME, MEASURED = "reports the outcome of a change", "validates a measurement that was just taken"
 # For each task, why no plan can detect the problem up front. If a plan can, check it there and add a case to
 # test_validate_first_plays.py.
 LATE = {

@@ -22,12 +22,12 @@ STOPPED = "/var/lib/quorum-kubeadm/manifests"
 
 @dataclass(frozen=True)
 class AlertFault:
-    """One fault. `cause` and `mend` map machines to the script that each runs, for example {"cp2 cp3": "..."}."""
+    """One fault. `cause` and `fix` map machines to the script that each runs, for example {"cp2 cp3": "..."}."""
 
     name: str
     alerts: tuple[str, ...]
     cause: Mapping[str, str] = field(default_factory=dict)
-    mend: Mapping[str, str] = field(default_factory=dict)
+    fix: Mapping[str, str] = field(default_factory=dict)
     # Slow preparation that is not part of the fault itself.
     before: Mapping[str, str] = field(default_factory=dict)
     # Machines to power off.

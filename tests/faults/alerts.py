@@ -329,7 +329,7 @@ class AlertCampaign:
             fired, problems = self.watch(fault, began)
         finally:
             # Undo the fault even if the run was interrupted.
-            self.run(fault.mend)
+            self.run(fault.fix)
             if fault.power:
                 faults.start(self.site.settings, fault.power)
             self.tell(fault)

@@ -101,7 +101,7 @@ def cases(whole: bytes, running: bytes, ended: bytes) -> Iterator[tuple[str, lis
 
 def accepting(path: Path, ask: dict[str, Callable[[Path], dict[str, Any]]]) -> list[str]:
     """The modules that accept the file as a snapshot."""
-    return [name for name, judge in ask.items() if not judge(path).get("failed")]
+    return [name for name, check in ask.items() if not check(path).get("failed")]
 
 
 def rows(work: Path) -> Iterator[DamagedSnapshots]:

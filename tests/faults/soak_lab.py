@@ -16,6 +16,7 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Wait, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
@@ -111,12 +112,11 @@ class LabCluster:
 
     def _run_unlocked(self, playbook: str, options: Mapping[str, Any], kill_after: int = 0) -> tuple[RunResult, str]:
         """The model has no run lock, so this waits until that of a killed run has expired."""
-        deadline = time.monotonic() + LOCK_SECONDS
-        while True:
+        for _attempt in polling.attempts(LOCK_SECONDS, POLL_SECONDS):
             result, text = self._run(playbook, options, kill_after)
-            if time.monotonic() > deadline or not any(WAIT_FOR_LOCK in step.actions for step in result.next_steps):
-                return result, text
-            time.sleep(POLL_SECONDS)
+            if not any(WAIT_FOR_LOCK in step.actions for step in result.next_steps):
+                break
+        return result, text
 
     def play(self, play: Play, world: World, kill_after: int) -> RunResult:
         say(f"soak: {play}{f', to be killed after {kill_after} changes' if kill_after else ''} ...")
@@ -175,9 +175,10 @@ class LabCluster:
     def observe(self, is_expected: Callable[[Facts], bool]) -> Facts:
         if self.has_killed:
             wait_for("the modules of the killed run", lambda: not self._is_busy(), RUN_SECONDS, pause=POLL_SECONDS)
-        deadline = time.monotonic() + SETTLE_SECONDS
-        while not is_expected(facts := facts_of(self._read())) and time.monotonic() < deadline:
-            time.sleep(POLL_SECONDS)
+        for _attempt in polling.attempts(SETTLE_SECONDS, POLL_SECONDS):
+            facts = facts_of(self._read())
+            if is_expected(facts):
+                break
         return facts
 
 

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rounds of the soak: one or two random operations or faults, and then the printed next steps until all is well."""
+"""The rounds of the soak: random operations or faults, and then the printed next steps until the cluster is healthy."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep
 from lab.errors import LabError
 from lab.shell import say
 from tests.faults.soak_tracker import Facts, Tracker
 from tests.model import recovery
-from tests.model.actions import Action, Destroy, Play, PowerOff, Set, Unlist, Wipe
+from tests.model.actions import Action, Destroy, Play, PowerOff, Set, Wipe
 from tests.model.rules import OPERATIONS, VICTIMS
 from tests.model.simulation import FAILED, KILLED, PASSED, apply
 from tests.model.world import World
@@ -148,17 +148,15 @@ class Round:
 
     def _follow(self, way: recovery.Way) -> None:
         for action in way:
-            if isinstance(action, Manual):
-                self.change(recovery.repairs(self.tracker.world))
-            elif not isinstance(action, Play):
-                self.change([action])
-            elif self.play(action).status != PASSED:
+            if not isinstance(action, Play):
+                self.change(recovery.carried_out(self.tracker.world, action))
+            elif self.play(action).status == PASSED:
+                self.change(recovery.after_passing(action))
+            else:
                 return
-            elif action.playbook == "remove_node":
-                self.change([Unlist(name) for name in action.options["nodes"].split(",")])
 
     def recover(self) -> None:
-        """Follow the first next step that has not been tried in the current state. There is no way back."""
+        """Follow the first next step that has not been tried in the current state. A run cannot be undone."""
         allowed, self._changing_runs = recovery.allowed_runs(self.tracker.world), 0
         tried: set[tuple[int, str]] = set()
         while not self._is_healthy():

@@ -72,7 +72,7 @@ class SourceCampaign:
         """Start the upstream server. It is one of the lab's machines, so each new lab needs it started again."""
         return publishing.up(self.settings, KUBE_VERSION)
 
-    def variables(self, source: str, publisher: MockUpstream, bundle: Path | None) -> dict[str, Any]:
+    def variables(self, source: str, upstream: MockUpstream, bundle: Path | None) -> dict[str, Any]:
         """The variables that an administrator would set for this source."""
         if source == "bundle":
             keys = (self.site.work / "bundle.pub").read_text()
@@ -83,38 +83,38 @@ class SourceCampaign:
         shared = {
             "kube_source": source,
             "kube_bundle_dir": DELIVERED,
-            "kube_source_key_fingerprint": publisher.fingerprint,
-            "kube_source_checksums": publisher.checksums,
+            "kube_source_key_fingerprint": upstream.fingerprint,
+            "kube_source_checksums": upstream.checksums,
         }
         if source == "public":
             return shared
-        endpoints = {"endpoints": [{"url": f"https://{MIRROR}", "ca": publisher.company_ca}]}
+        endpoints = {"endpoints": [{"url": f"https://{MIRROR}", "ca": upstream.company_ca}]}
         return {
             **shared,
             "kube_source_repository": f"https://{MIRROR}/apt/v{{series}}/{{kind}}",
             "kube_source_files": f"https://{MIRROR}/files",
-            "kube_source_ca": publisher.company_ca,
-            "kube_source_logins": {MIRROR: {"username": USER, "password": publisher.password}},
+            "kube_source_ca": upstream.company_ca,
+            "kube_source_logins": {MIRROR: {"username": USER, "password": upstream.password}},
             "containerd_registry_mirrors": {"registry.k8s.io": endpoints, "ghcr.io": endpoints},
         }
 
     def make_bundle(self) -> Path:
         """Build a signed bundle from upstream with playbooks/bundle.yml."""
-        publisher, work = self.publish(), self.site.work
+        upstream, work = self.publish(), self.site.work
         target, key = work / f"kubernetes-{KUBE_VERSION}-amd64.tar", work / "bundle.key"
         subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", str(key)], check=True)
         subprocess.run(["openssl", "pkey", "-in", str(key), "-pubout", "-out", str(work / "bundle.pub")], check=True)
         # skopeo needs this configuration, because the upstream host names do not resolve on this machine.
         registries = work / "home" / ".config" / "containers" / "registries.conf"
         registries.parent.mkdir(parents=True)
-        registries.write_text(REGISTRIES.format(address=publisher.address))
+        registries.write_text(REGISTRIES.format(address=upstream.address))
         given = {
             "kube_version": KUBE_VERSION,
             "kube_bundle_arch": "amd64",
             "kube_bundle_dest": str(target),
             "kube_bundle_signing_key_file": str(key),
-            "kube_source_files": f"http://{publisher.address}/files",
-            "kube_source_checksums": publisher.checksums,
+            "kube_source_files": f"http://{upstream.address}/files",
+            "kube_source_checksums": upstream.checksums,
         }
         env = {**os.environ, "HOME": str(work / "home"), "XDG_CACHE_HOME": str(work)}
         env["ANSIBLE_STDOUT_CALLBACK"] = "default"
@@ -131,10 +131,10 @@ class SourceCampaign:
     def blank(self, suite: str) -> MockUpstream:
         """Create machines that resolve the upstream host names but cannot reach anything outside the lab."""
         self.site.cluster.recreate(suite)
-        publisher = self.publish()
-        publishing.make_known(publisher, MACHINES)
+        upstream = self.publish()
+        publishing.make_known(upstream, MACHINES)
         publishing.fence(self.settings, MACHINES)
-        return publisher
+        return upstream
 
     def play(self, variables: dict[str, Any]) -> tuple[Run, float]:
         """Run site.yml with these variables, which are in a file because some are secret."""
@@ -146,15 +146,15 @@ class SourceCampaign:
 
     def install_through(self, suite: str, source: str, bundle: Path | None) -> SourceResult:
         """Install on fresh machines, then rerun."""
-        publisher = self.blank(suite)
+        upstream = self.blank(suite)
         if source == "bundle":
             publishing.down(self.settings)
-        variables = self.variables(source, publisher, bundle)
+        variables = self.variables(source, upstream, bundle)
         run, first = self.play(variables)
         log(f"source-{suite}-{source}", run.text)
         if run.status or not run.verify.get("ok"):
             return SourceResult(suite, source, first, problem=run.problem() or f"verify: {run.verify.get('counts')}")
-        fetched = {name: self._mib(source, publisher, name) for name in MACHINES[1:]}
+        fetched = {name: self._mib(source, upstream, name) for name in MACHINES[1:]}
         again, second = self.play(variables)
         log(f"source-{suite}-{source}-again", again.text)
         escaped = {name: count for name, count in publishing.rejected_packets(self.settings, MACHINES).items() if count}
@@ -168,21 +168,21 @@ class SourceCampaign:
             problem = f"the worker has images of control planes: {foreign}"
         return SourceResult(suite, source, first, second, fetched, imports(run.budget), problem)
 
-    def _mib(self, source: str, publisher: MockUpstream, name: str) -> float:
+    def _mib(self, source: str, upstream: MockUpstream, name: str) -> float:
         """The MiB that a host fetched, according to the servers' log or the size of the bundle files on the host."""
         if source == "bundle":
             return int(inside(self.settings, name, f"du -sb {DELIVERED}").split()[0]) / (1 << 20)
-        return publisher.fetched()[self.settings.node(name).address] / (1 << 20)
+        return upstream.fetched()[self.settings.node(name).address] / (1 << 20)
 
     def broken(self) -> Iterator[tuple[str, str]]:
         """Each broken source, and what is wrong with its error message ("" if nothing)."""
-        publisher = self.blank(SUITES[0])
-        mirror = self.variables("mirror", publisher, None)
+        upstream = self.blank(SUITES[0])
+        mirror = self.variables("mirror", upstream, None)
         wrong = {"https://github.com/opencontainers/runc/releases/download/v1.5.2/runc.amd64": "0" * 64}
         cases: dict[str, tuple[dict[str, Any], str]] = {
             "a portal answers 200 with its page": ({"kube_source_files": f"https://{MIRROR}/portal"}, "a web page"),
             "a mirror is away": ({"kube_source_files": f"https://{MIRROR}:4430/files"}, "did not respond"),
-            "a wrong checksum": ({"kube_source_checksums": publisher.checksums | wrong}, "expected SHA-256"),
+            "a wrong checksum": ({"kube_source_checksums": upstream.checksums | wrong}, "expected SHA-256"),
             "an expired repository key": (
                 {"kube_source_repository": f"https://{MIRROR}/expired/v{{series}}/{{kind}}",
                  "kube_source_key_fingerprint": ""},

@@ -93,13 +93,13 @@ class WorkerCampaign:
         path = "jsonpath={.items[*].spec.nodeName}"
         return self.site.kubectl("get", "pods", "-l", f"app={NAME}", "-o", path).split()
 
-    def change(self, what: str, play: Callable[[], Run], names: int, judge: Callable[[], str]) -> WorkerRun:
+    def change(self, what: str, play: Callable[[], Run], names: int, find_problem: Callable[[], str]) -> WorkerRun:
         """Time one run from start to end."""
         used, began = processor_seconds(), time.monotonic()
         run = play()
         seconds, controller = time.monotonic() - began, processor_seconds() - used
         save_output(f"worker-{what}-{names}", run)
-        problem = problem_of(run) or judge()
+        problem = problem_of(run) or find_problem()
         return WorkerRun(what, names, round(seconds, 1), round(controller, 1), run.calls(), problem)
 
     def gone(self) -> str:

@@ -173,15 +173,15 @@ def test_leftovers_of_a_join_are_found_and_their_secrets_are_not_shown(verify: R
 
 
 def test_a_dead_vip_over_a_living_api_server(verify: Run, cluster: Cluster) -> None:
-    nobody = f"https://{LOOPBACK}:{free_port()}"
-    (row,) = failing(verify(vip_url=nobody, endpoints=[nobody, cluster.url], timeout=2))
+    closed_url = f"https://{LOOPBACK}:{free_port()}"
+    (row,) = failing(verify(vip_url=closed_url, endpoints=[closed_url, cluster.url], timeout=2))
     assert row[:2] == ("api", "VIP")
     assert "the VIP does not work, but the API servers do" in row[2]
 
 
 def test_nobody_answers(verify: Run, cluster: Cluster) -> None:
-    nobody = f"https://{LOOPBACK}:{free_port()}"
-    rows = failing(verify(vip_url=nobody, endpoints=[nobody], timeout=2))
+    closed_url = f"https://{LOOPBACK}:{free_port()}"
+    rows = failing(verify(vip_url=closed_url, endpoints=[closed_url], timeout=2))
     assert {check for check, _subject, _found in rows} == {"api"}
     assert "No API endpoint answered" in rows[0][2]
 

@@ -158,10 +158,10 @@ def test_a_dead_member_is_silent_though_only_another_endpoint_was_given(make: Ma
 
 def test_nobody_answers(make: Make, tmp_path: Path) -> None:
     cluster = make("cp1")
-    nobody = f"https://{LOOPBACK}:{free_port()}"
-    result = cluster.info([nobody], timeout=1)
+    closed_url = f"https://{LOOPBACK}:{free_port()}"
+    result = cluster.info([closed_url], timeout=1)
     assert result["failed"] is True
-    assert result["error"]["where"] == nobody
+    assert result["error"]["where"] == closed_url
     assert "refused" in result["error"]["found"].lower()
     assert result["error"]["next"]
 

@@ -42,6 +42,16 @@ def repairs(world: World) -> list[Action]:
     return [*repairs, *([actions.Set(API_FLAGS, {})] if UNKNOWN_FLAG in world.inventory.variables[API_FLAGS] else [])]
 
 
+def after_passing(play: Play) -> list[Action]:
+    """The operator takes a removed machine out of the inventory."""
+    return [actions.Unlist(name) for name in play.options["nodes"].split(",")] if play.playbook == "remove_node" else []
+
+
+def carried_out(world: World, action: Action | next_steps.Manual) -> list[Action]:
+    """Manual work stands for the repairs that this state needs, which may be none."""
+    return repairs(world) if isinstance(action, next_steps.Manual) else [action]
+
+
 def _filled_in(world: World, play: Play) -> Play | None:
     """Replace the values in capitals. None if the operator would not run this command."""
     has_data = any(world.machines[name].etcd and not world.machines[name].is_lost for name in world.inventory.hosts)
@@ -136,7 +146,7 @@ class Operator:
             return self.search(world, (), runs_left, path)
         action, rest = way[0], way[1:]
         if isinstance(action, next_steps.Manual):
-            return self._follow(world, (*repairs(world), *rest), runs_left, path)
+            return self._follow(world, (*carried_out(world, action), *rest), runs_left, path)
         if self.tries >= MAX_TRIES or not self._is_new(world, repr(action), runs_left):
             return None
         self.tries += isinstance(action, Play)
@@ -148,8 +158,8 @@ class Operator:
     def _continue(
         self, outcome: Outcome, last: Action, rest: Way, runs_left: int, path: list[Action]
     ) -> list[Action] | None:
-        if isinstance(last, Play) and outcome.status == PASSED and last.playbook == "remove_node":
-            rest = (*map(actions.Unlist, last.options["nodes"].split(",")), *rest)
+        if isinstance(last, Play) and outcome.status == PASSED:
+            rest = (*after_passing(last), *rest)
         if not isinstance(last, Play) or (outcome.status == PASSED and rest):
             return self._follow(outcome.world, rest, runs_left, path)
         return self.search(outcome.world, ways_of(outcome.world, outcome.next_steps, last), runs_left, path)

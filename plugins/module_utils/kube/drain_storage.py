@@ -22,7 +22,7 @@ LONGHORN_NAMESPACE, LONGHORN_SIDECARS = "longhorn-system", ("csi-attacher", "csi
 
 
 def storage_step(operator: str, namespace: str) -> NextStep:
-    """What to do while Rook or Longhorn protects a pod."""
+    """The next step while Rook or Longhorn protects a pod."""
     if operator == ROOK:
         until, resource = "Ceph has healed", "cephcluster"
     else:

@@ -31,7 +31,7 @@ Row = Mapping[str, Any]
 
 @dataclass(frozen=True)
 class NetworkTraces:
-    """What shows which pod networks have run on the host. A reset removes it only after the routes and filters."""
+    """The traces of the host's pod networks. A reset removes them only after the routes and filters."""
 
     flannel: tuple[str, ...] = ()
     has_calico: bool = False

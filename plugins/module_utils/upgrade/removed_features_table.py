@@ -8,7 +8,7 @@ the difference here: of k8s.io/kubernetes with its staging modules since 1.33, o
 
 A component does not start with a flag (FLAGS) or a feature gate (GATES) that it does not know. LOCKED: gates that
 cannot be set to another value from this version on (LockToDefault). KUBEADM_GATES and KUBEADM_LOCKED: the same for
-kubeadm. KUBELET_FIELDS: fields of KubeletConfiguration. APIS: not served any more. REGISTERED: those of them that may
+kubeadm. KUBELET_FIELDS: fields of KubeletConfiguration. APIS: no longer served. REGISTERED: those of them that may
 still be in --runtime-config from this version on. KUBEADM_APIS: versions of kubeadm's configuration.
 """
 

@@ -104,8 +104,10 @@ def with_credentials(
     return replace(plan, refusals=(*refusals, *plan.refusals), confirmed=plan.confirmed and not refusals)
 
 
-def format_plan(plan: RecoverPlan | RestorePlan, command: Playbook, *, effects: bool) -> str:
-    """Format the plan for the terminal. `command` carries it out."""
+def format_plan(plan: RecoverPlan | RestorePlan, playbook: str, options: Mapping[str, Any], *, effects: bool) -> str:
+    """Format the plan for the terminal, with the command that confirms it. Empty options are left out."""
+    given = {**options, "confirm": plan.confirmation}
+    command = Playbook(playbook, **{name: value for name, value in given.items() if value})
     lines = ["", "CURRENT STATE OF ETCD", *(f"  {line}" for line in plan.report)]
     if plan.refusals:
         lines += ["REFUSED", *(f"  {line}" for line in plan.refusals)]

@@ -41,7 +41,6 @@ import time
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import RESTORE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import EtcdHost, RecoverRequest
@@ -70,15 +69,8 @@ def etcd_hosts(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[
 
 def plan_text(plan: RecoverPlan, request: RecoverRequest, *, effects: bool = True, **extra: object) -> str:
     """Format the plan, including the complete command that confirms it."""
-    options: dict[str, Any] = {
-        "survivor": plan.survivor,
-        "snapshot": request.snapshot,
-        "lost_nodes": request.lost,
-        **extra,
-        "confirm": plan.confirmation,
-    }
-    command = Playbook("recover_quorum", **{name: value for name, value in options.items() if value})
-    return format_plan(plan, command, effects=effects)
+    options = {"survivor": plan.survivor, "snapshot": request.snapshot, "lost_nodes": request.lost, **extra}
+    return format_plan(plan, "recover_quorum", options, effects=effects)
 
 
 class Step(InPlacePlanAction):

@@ -48,7 +48,6 @@ import time
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan, plan_restore
@@ -66,15 +65,13 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
 
 def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = True, **extra: object) -> str:
     """Format the plan, including the complete command that confirms it."""
-    options: dict[str, Any] = {
+    options = {
         "snapshot": request.snapshot,
         "snapshot_host": request.snapshot_host,
         "lost_nodes": request.lost,
         **extra,
-        "confirm": plan.confirmation,
     }
-    command = Playbook("restore_etcd", **{name: value for name, value in options.items() if value})
-    return format_plan(plan, command, effects=effects)
+    return format_plan(plan, "restore_etcd", options, effects=effects)
 
 
 class Step(InPlacePlanAction):

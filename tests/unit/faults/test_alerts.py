@@ -23,7 +23,7 @@ from tests.monitoring.rules import ALERTS
 SCRIPTS = {
     f"{fault.name}, {part}, {machines}": script
     for fault in FAULTS
-    for part in ("before", "cause", "mend")
+    for part in ("before", "cause", "fix")
     for machines, script in getattr(fault, part).items()
 }
 
@@ -36,7 +36,7 @@ def test_every_alert_is_caused_once() -> None:
 def test_every_fault_is_mended_where_it_was_caused() -> None:
     for fault in FAULTS:
         caused = {name for machines in fault.cause for name in machines.split()}
-        assert caused <= {name for machines in fault.mend for name in machines.split()}, fault.name
+        assert caused <= {name for machines in fault.fix for name in machines.split()}, fault.name
         assert caused or fault.power, fault.name
         assert caused | set(fault.power) <= set(alerts.MACHINES), fault.name
 
@@ -69,7 +69,7 @@ class FakeMonitor:
         pass
 
 
-FAULT = AlertFault("a machine is away", ("MachineDown",), {"w1 w2": "cause"}, {"w1 w2": "mend"}, told_by="w1")
+FAULT = AlertFault("a machine is away", ("MachineDown",), {"w1 w2": "cause"}, {"w1 w2": "fix"}, told_by="w1")
 
 
 def campaign(
@@ -84,7 +84,7 @@ def campaign(
         done.append(f"{name} {word.partition('.')[0]}")
         if word == "cause" and fires:
             monitor.firing = {WATCHDOG, "MachineDown"}
-        if word == "mend":
+        if word == "fix":
             monitor.firing = {WATCHDOG}
         return ""
 
@@ -103,7 +103,7 @@ def test_a_fault_is_measured_and_mended(monkeypatch: pytest.MonkeyPatch, tmp_pat
     assert (row.also, row.problem) == (["ApiErrors"], "")
     metrics = "w1 quorum-kubeadm-host-metrics"
     assert [sorted(done[:2]), done[2], sorted(done[3:5]), done[5]] == [
-        ["w1 cause", "w2 cause"], metrics, ["w1 mend", "w2 mend"], metrics,
+        ["w1 cause", "w2 cause"], metrics, ["w1 fix", "w2 fix"], metrics,
     ]  # fmt: skip
 
 
@@ -112,7 +112,7 @@ def test_an_alert_that_does_not_fire_is_a_problem_and_the_fault_is_mended(
 ) -> None:
     made, done = campaign(monkeypatch, tmp_path, fires=False)
     assert made.fault(FAULT).problem == "MachineDown did not fire"
-    assert "w1 mend" in done
+    assert "w1 fix" in done
 
 
 def test_a_cluster_that_stays_unwell_ends_the_campaign(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -5,20 +5,14 @@
 
 from __future__ import annotations
 
-import json
-import os
-import re
-import subprocess
-import sys
 from pathlib import Path
 from typing import Any, ClassVar
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import removal_plan as subject
+from tests.unit.plan_play import play_plan
 from tests.unit.removal_world import VIP, Removal
-
-ROOT = Path(__file__).parents[4]
 
 
 def arguments(world: Removal, names: str, **more: Any) -> dict[str, Any]:
@@ -51,27 +45,7 @@ def variables(world: Removal) -> dict[str, dict[str, Any]]:
 
 def play(folder: Path, world: Removal, given: dict[str, Any], *words: str) -> tuple[str, dict[str, Any]]:
     """Return the output and the registered result."""
-    decide = {"name": "Plan | Decide", "quorum.kubeadm.removal_plan": given, "register": "__decided"}
-    show = {"name": "Plan | Show", "ansible.builtin.debug": {"msg": "RESULT={{ __decided | to_json }}"}}
-    tasks = [{"run_once": True, "ignore_errors": True, **task} for task in (decide, show)]
-    (folder / "hosts.json").write_text(json.dumps({"all": {"hosts": variables(world)}}))
-    (folder / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
-    (folder / "ansible.cfg").write_text("")
-    environment = {
-        **os.environ,
-        "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".build" / "collections"),
-        "ANSIBLE_LOCALHOST_WARNING": "False",
-        "ANSIBLE_NOCOLOR": "1",
-        "ANSIBLE_CONFIG": str(folder / "ansible.cfg"),
-        "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",
-        "COLUMNS": "160",
-    }
-    program = str(Path(sys.executable).parent / "ansible-playbook")
-    command = [program, "-i", str(folder / "hosts.json"), str(folder / "play.json"), *words]
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
-    shown = re.search(r'^    "msg": ("RESULT=.*")$', done.stdout, re.MULTILINE)
-    assert shown, done.stdout + done.stderr
-    return done.stdout, json.loads(json.loads(shown.group(1)).removeprefix("RESULT="))
+    return play_plan(folder, "removal_plan", given, variables(world), *words)[1:]
 
 
 @pytest.mark.parametrize("words", [[], ["--check"]])

@@ -5,11 +5,6 @@
 
 from __future__ import annotations
 
-import json
-import os
-import re
-import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -20,9 +15,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import upgrade_plan as subject
+from tests.unit.plan_play import play_plan
 from tests.unit.upgrade_world import NEW, OLD, PLANES, balancer_result, cluster_result, etcd_result, host_results
 
-ROOT = Path(__file__).parents[4]
 BALANCERS = ("lb1", "lb2")
 
 
@@ -48,28 +43,7 @@ class World:
         hosts: dict[str, Any] = {name: {"__kube_preflight_node": facts} for name, facts in self.facts.items()}
         for name, seen in self.seen.items():
             hosts[name]["__kube_lb_seen"] = seen
-        decide = {"name": "Plan | Decide", "quorum.kubeadm.upgrade_plan": self.arguments, "register": "__decided"}
-        show = {"name": "Plan | Show", "ansible.builtin.debug": {"msg": "RESULT={{ __decided | to_json }}"}}
-        tasks = [{"run_once": True, "ignore_errors": True, **task} for task in (decide, show)]
-        (folder / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
-        (folder / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
-        (folder / "ansible.cfg").write_text("")
-        environment = {
-            **os.environ,
-            "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".build" / "collections"),
-            "ANSIBLE_LOCALHOST_WARNING": "False",
-            "ANSIBLE_NOCOLOR": "1",
-            "ANSIBLE_CONFIG": str(folder / "ansible.cfg"),
-            "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",
-            "COLUMNS": "160",
-        }
-        program = str(Path(sys.executable).parent / "ansible-playbook")
-        command = [program, "-i", str(folder / "hosts.json"), str(folder / "play.json"), *words]
-        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
-        shown = re.search(r'^    "msg": ("RESULT=.*")$', done.stdout, re.MULTILINE)
-        assert shown, done.stdout + done.stderr
-        result: dict[str, Any] = json.loads(json.loads(shown.group(1)).removeprefix("RESULT="))
-        return done.returncode, done.stdout, result
+        return play_plan(folder, "upgrade_plan", self.arguments, hosts, *words)
 
 
 @pytest.mark.parametrize("words", [[], ["--check"]])

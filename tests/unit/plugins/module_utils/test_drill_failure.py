@@ -46,7 +46,7 @@ class Machine:
         self.pods.effect("arm")
 
     def rollback_problem(self) -> str:
-        self.pods.effect("try the way back")
+        self.pods.effect("test the rollback")
         return self.problem
 
     def disarm(self) -> None:
@@ -100,7 +100,7 @@ def started(name: str) -> Machine:
 @pytest.mark.parametrize("name", DRILLS)
 def test_nothing_stops_before_the_way_back_was_tried(name: str) -> None:
     log = started(name).log
-    assert log[:2] == ["arm", "try the way back"]
+    assert log[:2] == ["arm", "test the rollback"]
     assert DRILLS[name].drained or len(log) > 2
 
 
@@ -110,7 +110,7 @@ def test_a_machine_that_could_not_end_it_is_left_alone(name: str) -> None:
     machine.problem = "the rollback program failed: No module named json"
     with pytest.raises(RefusedError, match=r"nothing was stopped.*No module named json"):
         machine.runner().start(armed(name), b"program")
-    assert machine.log == ["arm", "try the way back", "disarm"]
+    assert machine.log == ["arm", "test the rollback", "disarm"]
     assert (machine.pods.running, machine.stopped) == (OLD, set())
 
 

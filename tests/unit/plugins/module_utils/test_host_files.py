@@ -106,7 +106,7 @@ def test_another_content_replaces_the_file_as_a_whole(tmp_path: Path) -> None:
     target = host.write("/etc/x", "old")
     with target.open() as reader:
         converge(host, [file("/etc/x", "new")])
-        assert reader.read() == "old", "whoever has it open reads the old file to its end"
+        assert reader.read() == "old", "an open reader still gets the whole old file"
     assert target.read_text() == "new"
 
 

@@ -29,7 +29,7 @@ def test_the_question_reaches_whoever_may_have_the_address() -> None:
     assert len(frame) == 14 + 40 + 24
     assert frame[:12] == bytes.fromhex("3333ff123456") + MAC
     assert frame[14 + 7] == 255, "others are dropped"
-    assert frame[22:38] == subject.UNSPECIFIED, "RFC 4862: whoever has no address yet asks without one"
+    assert frame[22:38] == subject.UNSPECIFIED, "RFC 4862: a host without an address sends from the unspecified one"
     assert ipaddress.IPv6Address(frame[38:54]) == ipaddress.IPv6Address("ff02::1:ff12:3456")
     assert frame[62:78] == VIP
 

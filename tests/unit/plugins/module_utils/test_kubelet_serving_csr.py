@@ -87,9 +87,9 @@ def test_verify_tells_who_waits() -> None:
     ours, foreign = CsrCase("x").seen("a"), CsrCase("x", user="somebody\n").seen("b")
     approved: dict[str, Any] = {**CsrCase("x").seen("c"), "status": {"conditions": [{"type": "Approved"}]}}
     signed = {**approved, "status": {**approved["status"], "certificate": "x"}}
-    judge = verify_serving.check_serving_certificates
-    assert judge([], [NODE]) == []
-    assert [(row.status, row.subject) for row in judge([ours], [NODE])] == [("fail", NODE)]
-    assert [(row.status, row.subject) for row in judge([foreign], [NODE])] == [("warn", "somebody\\n")]
-    assert ["not signed" in row.found for row in judge([approved], [NODE])] == [True]
-    assert [row.status for row in judge([signed], [NODE])] == ["ok"]
+    check = verify_serving.check_serving_certificates
+    assert check([], [NODE]) == []
+    assert [(row.status, row.subject) for row in check([ours], [NODE])] == [("fail", NODE)]
+    assert [(row.status, row.subject) for row in check([foreign], [NODE])] == [("warn", "somebody\\n")]
+    assert ["not signed" in row.found for row in check([approved], [NODE])] == [True]
+    assert [row.status for row in check([signed], [NODE])] == ["ok"]

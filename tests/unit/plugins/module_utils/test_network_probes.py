@@ -175,7 +175,7 @@ def test_questions_run_side_by_side_and_late_ones_are_given_up() -> None:
         asked.start(f"fast {number}", lambda: answer_after(0.5), "late", 30)
     asked.start("slow", lambda: answer_after(60), "late", 0.3)
     answers = asked.results()
-    assert time.monotonic() - started < 4.5, "one after another they would take 5 s"
+    assert time.monotonic() - started < 4.5, "one at a time, they would take 5 s"
     assert {answers[f"fast {number}"] for number in range(10)} == {"done"}
     assert answers["slow"] == "late"
 

@@ -227,17 +227,17 @@ def test_clients_as_people_write_them(value: Any, clients: tuple[str, ...], inva
 
 
 def test_each_firewall_is_judged_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    judged: list[str] = []
+    checked: list[str] = []
 
     def count(host: Any, *more: Any) -> Any:
-        judged.append(host.name)
+        checked.append(host.name)
         return judge_firewall(host, *more)
 
     judge_firewall = subject._firewall
     monkeypatch.setattr(subject, "_firewall", count)
     world = closed(blank(), "ufw", client="198.51.100.7")
     assert world.findings("firewall")
-    assert sorted(judged) == sorted(world.nodes)
+    assert sorted(checked) == sorted(world.nodes)
 
 
 def test_a_running_cluster_is_warned_but_a_machine_that_joins_stops_the_run() -> None:

@@ -165,7 +165,7 @@ def test_a_blank_machine_of_an_external_etcd_needs_its_place_free_first() -> Non
 
 def test_a_load_balancer_and_a_worker() -> None:
     plan = Removal(balancers=("lb1",), holder="").wipe("lb1").ask("lb1", replacement="lb1")
-    assert fatal(plan) == [], "one that serves nobody any more is replaced where there is no other"
+    assert fatal(plan) == [], "a machine that no longer serves clients is replaced even if it is the only one"
     assert parts(plan)["kube_replace_hosts"] == ["cp1", "lb1"]
     plan = Removal().wipe("w1").ask("w1", replacement="w1")
     assert (fatal(plan), plan.turn) == ([], "middle")

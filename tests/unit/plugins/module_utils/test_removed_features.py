@@ -80,7 +80,7 @@ def test_kubeadm_1_35_takes_its_own_flag_out_of_its_own_file_itself() -> None:
     flag = "--pod-infra-container-image=registry.k8s.io/pause:3.10"
     node = worker(environment={ENV: (flag,)}, args=(flag,))
     assert subject.find(node, V135) == []
-    assert len(subject.find(node, V136)) == 1, "kubeadm 1.36 does not do that any more"
+    assert len(subject.find(node, V136)) == 1, "kubeadm 1.36 no longer does that"
 
 
 @pytest.mark.parametrize("component", ["kube-apiserver", "kube-controller-manager", "kube-scheduler"])

@@ -107,8 +107,8 @@ def test_configuration_is_parsed_as_written() -> None:
             False,
         ),
         (
-            timer_report.TimerReport(timer_report.FAILED, reason="the quorum. Next: mend it"),
-            "the quorum. Next: mend it",
+            timer_report.TimerReport(timer_report.FAILED, reason="the quorum. Next: fix it"),
+            "the quorum. Next: fix it",
             True,
         ),
         (

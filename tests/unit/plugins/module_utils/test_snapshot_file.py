@@ -33,7 +33,7 @@ def sealed(data: bytes) -> bytes:
     return data + hashlib.sha256(data).digest()
 
 
-def judged(content: bytes, directory: Path) -> str:
+def problem_of(content: bytes, directory: Path) -> str:
     file = directory / "judged"
     file.write_bytes(content)
     return subject.find_defect(SnapshotStore(str(directory)).read(str(file)))
@@ -46,7 +46,7 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.mark.parametrize("page_size", subject.PAGE_SIZES)
 def test_a_complete_snapshot_is_valid(page_size: int, place: Path) -> None:
-    assert judged(sealed(database(page_size)), place) == ""
+    assert problem_of(sealed(database(page_size)), place) == ""
 
 
 @settings(max_examples=200, deadline=None)
@@ -54,13 +54,13 @@ def test_a_complete_snapshot_is_valid(page_size: int, place: Path) -> None:
 def test_a_flipped_bit_is_found(bit: int, place: Path) -> None:
     content = bytearray(sealed(database()))
     content[bit // 8] ^= 1 << bit % 8
-    assert "damaged" in judged(bytes(content), place)
+    assert "damaged" in problem_of(bytes(content), place)
 
 
 @settings(max_examples=200, deadline=None)
 @given(size=st.integers(0, PAGES * 4096 + 31))
 def test_a_truncated_snapshot_is_found(size: int, place: Path) -> None:
-    assert judged(sealed(database())[:size], place)
+    assert problem_of(sealed(database())[:size], place)
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def test_a_truncated_snapshot_is_found(size: int, place: Path) -> None:
     ],
 )
 def test_invalid_files_and_their_problems(content: bytes, words: str, place: Path) -> None:
-    assert words in judged(content, place)
+    assert words in problem_of(content, place)
 
 
 def test_the_store_returns_the_checksum_of_the_whole_file(tmp_path: Path) -> None:

@@ -130,7 +130,7 @@ def test_unhealthy_components_are_rolled_back() -> None:
     assert "503" in caught.value.found
     assert "the log of kube-apiserver" in caught.value.found
     assert (kubelet.files, kubelet.running) == (OLD, OLD)
-    assert kubelet.aside == {}, "the way back has been gone; what is changed later is not undone with it"
+    assert kubelet.aside == {}, "the rollback is over, so it must not undo later changes"
 
 
 def test_rollback_restores_only_changed_manifests() -> None:
@@ -146,7 +146,7 @@ def test_error_between_stop_and_start_is_rolled_back() -> None:
     kubelet = FakeStaticPods(OLD)
 
     def fails() -> None:
-        raise CommandError("kubeadm could not renew the certificates", next_step="mend it")
+        raise CommandError("kubeadm could not renew the certificates", next_step="fix it")
 
     with pytest.raises(
         CommandError, match="renew the certificates; the control plane was rolled back to its previous manifests"

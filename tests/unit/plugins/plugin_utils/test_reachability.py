@@ -19,7 +19,7 @@ def free_port() -> int:
 def test_a_server_and_a_machine_without_one_both_answer() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         assert subject.reaches_any([f"https://127.0.0.1:{server.getsockname()[1]}"], 5)
-    assert subject.reaches_any([f"https://127.0.0.1:{free_port()}"], 5), "refused: a blank machine"
+    assert subject.reaches_any([f"https://127.0.0.1:{free_port()}"], 5), "refused: a fresh machine"
 
 
 def test_only_a_server_counts_as_listening() -> None:
