@@ -186,8 +186,8 @@ def upgrades_section(data: Run) -> list[str]:
         "## An upgrade and the same by hand",
         "",
         *source_line(data),
-        f"{upgrade_of(data)}, 2 load balancers, 3 control planes, 2 workers. `upgrade.yml` inspects and validates the cluster, "
-        "takes and test-restores a snapshot, keeps every control plane stable for 15 s, "
+        f"{upgrade_of(data)}, 2 load balancers, 3 control planes, 2 workers. `upgrade.yml` inspects and validates "
+        "the cluster, takes and test-restores a snapshot, keeps every control plane stable for 15 s, "
         "and verifies the result. "
         "`upgrade.sh` imports the images and drains, upgrades and restarts, on a cluster with kubeadm's own settings.",
         "",
