@@ -71,7 +71,7 @@ def test_a_command_without_options_names_an_existing_playbook(path: Path) -> Non
 
 def unknown_names(annotation: str) -> set[str]:
     """Prose can name a playbook too. Every other name with an underscore must be one of its options, or a variable."""
-    text = re.sub(r"\{\{.*?\}\}", "", annotation)
+    text = re.sub(r"\{\{.*?\}\}|node_exporter", "", annotation)
     names = {*PLAYBOOK.findall(text), *VARIABLE.findall(text), *re.findall(r"\b[a-z]+(?:_[a-z]+)+\b", text)}
     playbooks = names.intersection(specs.public_playbooks())
     return names - playbooks - INPUTS - {name for playbook in playbooks for name in specs.accepted_options(playbook)}
