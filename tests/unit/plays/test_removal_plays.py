@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from tests.unit.plays.rehearsal import Call, Rehearsal, watched
 from tests.unit.plugins.module_utils.certificates import self_signed
@@ -146,7 +147,10 @@ def test_a_dead_one_goes_through_the_others(make: Make) -> None:
 
 def test_a_load_balancer_gives_the_vip_away_first(make: Make) -> None:
     plays = make()
+    not_upgraded = Row("nodes", "cp2", "fail", "runs v1.35.4, expected v1.36.3")
+    plays.answers["cluster_verify"]["*"]["rows"] = [not_upgraded.result()]
     assert plays.play("remove_node", "-e", "nodes=lb2") == 0, plays.output
+    assert not_upgraded.found in " ".join(plays.output.split()), "an unfinished upgrade is a warning"
     assert plays.order() == ["host_config lb2", "host_config lb1", "node_reset lb2"]
     stopped = [unit["name"] for call in plays.of("host_config", "lb2") for unit in call.arguments["units"]]
     assert stopped == ["keepalived.service", "haproxy.service"]

@@ -11,6 +11,8 @@ from collections.abc import Callable
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.survey import Survey, parse_survey
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell, alternatives_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.kubelet import fields_of
 from tests.unit.hand_built import API, ETCD, KUBELET_UNIT, MANAGER, RELEASE, SCHEDULER, HandBuiltNode
 
@@ -145,6 +147,15 @@ def test_following_the_advice_for_a_custom_root_never_starts_containerd_without_
     ((_found, step),) = node.survey().refusals
     assert "Leave it in config.toml, and do not restart containerd" in step
     assert "version = 3 if that is higher" in step
+
+
+def test_a_refusal_keeps_its_actions_on_the_way_to_the_plan() -> None:
+    survey, command = Survey(), Shell("kubeadm init phase upload-config all")
+    survey.refuse("a ConfigMap is missing", NextStep("Store it: ", command))
+    survey.refuse("a key is missing", "Copy it")
+    received = parse_survey(json.loads(json.dumps(survey.as_dict())))
+    assert received == survey
+    assert [alternatives_of(step) for _found, step in received.refusals] == [((command,),), ()]
 
 
 def test_what_stays_on_the_node_is_accepted() -> None:
