@@ -117,9 +117,13 @@ def test_suggested_playbooks_and_options_exist_under_their_current_names() -> No
 
 
 def test_suggested_variables_exist_under_their_current_names() -> None:
-    known = {"", *VARIABLES_AND_OPTIONS}
-    edits = calls("SetVariable", "UnsetVariable")
-    assert [(place, first_literal(call)) for place, call in edits if first_literal(call) not in known] == []
+    edits = [
+        (source.place(node), source.text(node.args[0]))
+        for source in sources()
+        for node in source.nodes
+        if isinstance(node, ast.Call) and called(node) in ("SetVariable", "UnsetVariable")
+    ]
+    assert [(place, name) for place, name in edits if "{}" not in name and name not in VARIABLES_AND_OPTIONS] == []
 
 
 def test_python_names_no_playbook_to_run_in_prose() -> None:

@@ -131,7 +131,7 @@ def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
         state, command = _explained(_condition(workload, "Failed")), kubectl("delete", ObjectRef.of(workload))
         step = NextStep(Manual("Fix the cause"), ", delete the Job with ", command, ", then run ", Playbook("site"))
     else:
-        step = NextStep(Manual("Fix the cause"), ", which ", command, " shows, then run ", Playbook("site"))
+        step = NextStep("Find the cause with ", command, ", ", Manual("fix it"), ", then run ", Playbook("site"))
     return NotReady(f"{title(workload)}: {state}" + (f" ({cause})" if cause else ""), step, left, failed)
 
 

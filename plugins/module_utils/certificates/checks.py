@@ -204,7 +204,7 @@ def _signer(certificate: CertificateStatus) -> Iterator[Problem]:
 def _names(certificate: CertificateStatus) -> Iterator[Problem]:
     if certificate.lacks:
         path = certificate.path
-        step = NextStep(
+        step: str = NextStep(
             Manual(f"move {path} and its key aside"),
             " and generate new ones: ",
             Shell(f"kubeadm init phase certs {certificate.name}", certificate.host),

@@ -84,7 +84,7 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
         if not host.node_ip:
             continue
         if host.node_ip == str(context.inputs.vip) and host.name != own_endpoint(context.inputs):
-            step = SetVariable("kube_vip").saying(
+            step: str = SetVariable("kube_vip").saying(
                 "Choose an unused address for kube_vip. Only a single control plane without kube_lb can use its "
                 "node address"
             )
