@@ -260,6 +260,12 @@ def operated(settings: lab_settings.Settings, work: Path, args: argparse.Namespa
     yield from map(asdict, operations.rows(site, args.points or (), reuse=kept(settings, args)))
 
 
+def diagnosed(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Inject faults, and follow the next steps that verify prints."""
+    site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), diagnosis.MACHINES, work)
+    yield from map(asdict, diagnosis.rows(site, args.points or (), reuse=kept(settings, args)))
+
+
 def cas_rotated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Rotate the CAs and the service account key, roll that back, extend the CAs, and shut out a leaked admin.conf."""
     site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), rotate_ca.MACHINES, work)
@@ -356,7 +362,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     ),
     "conformance": conformant,
     "vm": virtual,
-    "diagnosis": in_parts(diagnosis.MACHINES, upgrades.CPUS, diagnosis.rows),
+    "diagnosis": diagnosed,
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(
         ordinary_cases.MACHINES, ordinary.CPUS, lambda site, only: ordinary.OrdinaryCampaign(site, only).rows(), KIND
@@ -424,7 +430,7 @@ def main() -> int:
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="keep the lab; addons, alerts, anywhere-*, conformance, drills, operations, soak and vm reuse a kept one",
+        help="keep the lab; addons, alerts, anywhere-*, conformance, diagnosis, drills, operations, soak and vm reuse it",
     )
     parser.add_argument(
         "--focus",

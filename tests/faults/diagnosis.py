@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Inject faults, and check that verify names each cause and passes again after the repair."""
+"""Inject faults, and check that verify names each cause and passes again after its next step."""
 
 from __future__ import annotations
 
@@ -10,38 +10,45 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     CONTROLLER,
+    Manual,
     NextAction,
     Playbook,
     Shell,
+    Wait,
     read_step,
 )
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults import numbered_steps, operations, report_rows
-from tests.faults.diagnosis_faults import FAULTS, Fault, Script
+from tests.faults.diagnosis_faults import CASES, Fault, Script
 from tests.faults.numbered_steps import NumberedStep
 from tests.faults.steps import Failed, Passed, problem_of
 
 Row = Mapping[str, Any]
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
 VERIFY = "playbooks/verify.yml"
-# The kubelet's back-off and its pressure conditions both last five minutes.
-RECOVERY_SECONDS = 420
+# The kubelet's back-off lasts up to five minutes.
+RECOVERY_SECONDS = 330
 
 
 def causes_of(rows: Sequence[Row], status: str) -> list[Row]:
     return [row for row in rows if row["status"] == status and "blocked_by" not in row]
 
 
-def misdiagnosis(fault: Fault, rows: Sequence[Row]) -> str:
+def rows_about(fault: Fault, rows: Sequence[Row]) -> list[Row]:
+    check, words = fault.cause
+    return [row for row in causes_of(rows, fault.status) if row["check"] == check and words in _text(row)]
+
+
+def misdiagnosis(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
     """The first failure must be the first cause, and no cause may be missing or blocked."""
-    reported = causes_of(rows, fault.status)
-    for number, (check, words) in enumerate(fault.causes):
-        candidates = reported[:1] if number == 0 and fault.status == "fail" else reported
-        if not any(row["check"] == check and words in _text(row) for row in candidates):
-            return f"expected {check} ({words}), found {[_text(row) for row in reported[:3]]}"
+    failures = causes_of(rows, "fail")
+    for fault in faults:
+        if not rows_about(fault, failures[:1] if fault is faults[0] and fault.status == "fail" else rows):
+            return f"expected {fault.cause}, found {[_text(row) for row in failures[:3]]}"
     return ""
 
 
@@ -55,41 +62,74 @@ def run_scripts(site: Site, scripts: Sequence[Script]) -> None:
             site.on(host, "sh", "-c", script)
 
 
-def follow(site: Site, action: NextAction, subject: str) -> str:
+def needs_person(action: NextAction) -> bool:
+    return isinstance(action, Manual) or (isinstance(action, Shell) and " edit " in action.command)
+
+
+def perform(site: Site, action: NextAction, subject: str) -> str:
     """Returns the problem, or ""."""
     if isinstance(action, Playbook):
         return site.play(f"playbooks/{action.name}.yml", *action.arguments()).problem()
-    if not isinstance(action, Shell):
-        return f"the next step needs a person: {action}"
-    host = site.admin if action.host == CONTROLLER else action.host or subject
-    site.on(host, "env", f"KUBECONFIG={ADMIN_CONF}", "sh", "-c", action.command)
+    if isinstance(action, Shell):
+        host = site.admin if action.host == CONTROLLER else action.host or subject
+        site.on(host, "env", f"KUBECONFIG={ADMIN_CONF}", "sh", "-c", action.command)
+        return ""
+    return "" if isinstance(action, Wait) else f"the campaign cannot {action}"
+
+
+def follow(site: Site, fault: Fault, rows: Sequence[Row], undone: set[Fault]) -> str:
+    """Follow the recommended alternative of each of the fault's rows. Returns the problem, or ""."""
+    steps = {read_step(row): row["subject"] for row in rows_about(fault, rows)}
+    if not all(fault.manual in step for step in steps):
+        return f"a next step does not say '{fault.manual}': {list(steps)}"
+    for step, subject in steps.items():
+        for action in step.actions or [Manual(step)]:
+            if not needs_person(action):
+                if problem := perform(site, action, subject):
+                    return problem
+            elif fault.manual and fault not in undone:
+                run_scripts(site, fault.undo)
+                undone.add(fault)
     return ""
 
 
-def recovered(site: Site) -> str:
+def recovered(site: Site, faults: Sequence[Fault] = ()) -> str:
     """verify gives some checks little time, so it is repeated."""
-    deadline = time.monotonic() + RECOVERY_SECONDS
-    problem = "verify has not run"
-    while problem and time.monotonic() < deadline:
-        problem = problem_of(site.play(VERIFY))
+    problem = ""
+    for _attempt in polling.attempts(RECOVERY_SECONDS, 0):
+        run = site.play(VERIFY, "-e", "verify_timeout=60")
+        left = [_text(row) for fault in faults for row in rows_about(fault, run.verify.get("rows", []))]
+        problem = problem_of(run) or "".join(left[:1])
+        if not problem:
+            break
     return problem
 
 
-def try_fault(site: Site, fault: Fault) -> str:
-    run_scripts(site, fault.inject)
+def describe(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
+    """What repaired each fault, for the results."""
+    repairs = []
+    for fault in faults:
+        actions = read_step(rows_about(fault, rows)[0]).actions
+        playbooks = [f"`{action.name}`" for action in actions if isinstance(action, Playbook)]
+        repair = " and ".join([*playbooks, *(["manual work"] if fault.manual else [])]) or "a command"
+        repairs.append(f"`{fault.cause[0]}`, repaired by {repair}")
+    return "; ".join(repairs)
+
+
+def try_faults(site: Site, faults: Sequence[Fault]) -> str:
+    undone: set[Fault] = set()
+    for fault in faults:
+        run_scripts(site, fault.inject)
     try:
-        time.sleep(fault.seconds)
-        reported = site.play(VERIFY, "-e", "verify_timeout=60").verify.get("rows", [])
-        problem = misdiagnosis(fault, reported)
-        if fault.is_followed and not problem:
-            cause = causes_of(reported, fault.status)[0]
-            problem = "".join(follow(site, action, cause["subject"]) for action in read_step(cause).actions)
-            problem = problem or recovered(site)
+        time.sleep(max(fault.seconds for fault in faults))
+        rows = site.play(VERIFY, "-e", "verify_timeout=20").verify.get("rows", [])
+        problem = misdiagnosis(faults, rows)
+        for fault in faults:
+            problem = problem or follow(site, fault, rows, undone)
+        problem = problem or recovered(site, faults)
     finally:
-        run_scripts(site, fault.undo)
-    note = "repaired by its next step" if fault.is_followed else "undone by the campaign"
-    problem = problem or ("" if fault.is_followed else recovered(site))
-    return Failed(problem, "") if problem else Passed(note)
+        run_scripts(site, [script for fault in reversed(faults) if fault not in undone for script in fault.undo])
+    return Failed(problem, "") if problem else Passed(describe(faults, rows))
 
 
 def install(site: Site) -> str:
@@ -97,13 +137,19 @@ def install(site: Site) -> str:
     return problem_of(site.play("site.yml")) or problem_of(site.play(VERIFY))
 
 
-def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+def title(faults: Sequence[Fault]) -> str:
+    name = ", and ".join(fault.name for fault in faults)
+    return f"{name} ({faults[0].report})" if len(faults) == 1 and faults[0].report else name
+
+
+def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
     """A wrong diagnosis does not stop the campaign, but a cluster that stays broken does."""
     site.minutes, site.variables = operations.MINUTES, {"etcd_quota_mib": 64}
     steps = [("a healthy cluster passes", partial(install, site))]
-    steps += [(fault.name, partial(try_fault, site, fault)) for fault in FAULTS]
+    steps += [(title(faults), partial(try_faults, site, faults)) for faults in CASES]
+    selected = {*only, *([] if reuse or not only else [1])}
     for number, step in enumerate(steps, 1):
-        for result in numbered_steps.run(site, {number: [step]}, {1, *only} if only else ()):
+        for result in numbered_steps.run(site, {number: [step]}, selected):
             yield result
             if result.problem and (number == 1 or recovered(site)):
                 return
@@ -111,8 +157,8 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    faults = [row for row in data["runs"] if row["number"] > 1]
-    score = f"{sum(not row['problem'] for row in faults)} of {len(FAULTS)} faults and combinations passed."
+    passed = sum(not row["problem"] for row in data["runs"] if 1 < row["number"] <= 1 + len(CASES))
+    score = f"{passed} of {len(CASES)} faults and combinations passed."
     return numbered_steps.section(
         "Diagnosis", f"One load balancer, three control planes and two workers. {score}", data
     )

@@ -30,24 +30,17 @@ DROP_IN = "/var/lib/kubelet/config.d/90-fault.conf"
 class Fault:
     name: str
     inject: tuple[Script, ...]
-    undo: tuple[Script, ...]
-    # For each cause in the order of the report: its check, and words of its subject, finding or evidence.
-    causes: tuple[tuple[str, str], ...]
-    # Whether the recommended actions repair it without a person. `undo` then only cleans up.
-    is_followed: bool = False
+    # The check that must report it, and words of that row's subject, finding or evidence.
+    cause: tuple[str, str]
+    # Runs in place of the work that the next step leaves to a person, and otherwise cleans up after the repair.
+    undo: tuple[Script, ...] = ()
+    # The words with which the next step must describe that work. Empty if its commands must be enough.
+    manual: str = ""
     status: str = "fail"
     # How long the fault needs to show.
-    seconds: int = 20
-
-    def __add__(self, other: Fault) -> Fault:
-        """Both at once. The lower layer comes first."""
-        return Fault(
-            f"{self.name}, and {other.name}",
-            self.inject + other.inject,
-            other.undo + self.undo,
-            self.causes + other.causes,
-            seconds=max(self.seconds, other.seconds),
-        )
+    seconds: int = 0
+    # A public report of the same fault.
+    report: str = ""
 
 
 def on(hosts: str, script: str) -> tuple[Script, ...]:
@@ -64,55 +57,60 @@ def created(manifest: Mapping[str, Any]) -> tuple[Script, ...]:
 
 def moved(name: str, hosts: str, path: str, cause: tuple[str, str], **more: Any) -> Fault:
     undo = f"if [ -e {path} ]; then rm -f /var/tmp/fault-file; else mv /var/tmp/fault-file {path}; fi"
-    return Fault(name, on(hosts, f"mv {path} /var/tmp/fault-file"), on(hosts, undo), (cause,), **more)
+    return Fault(name, on(hosts, f"mv {path} /var/tmp/fault-file"), cause, on(hosts, undo), **more)
 
 
-def edited(name: str, hosts: str, path: str, edit: str, cause: tuple[str, str]) -> Fault:
+def edited(name: str, hosts: str, component: str, edit: str, cause: tuple[str, str], **more: Any) -> Fault:
     """sed's temporary file would be a second manifest, so the file is rewritten in place."""
+    path = f"{MANIFESTS}/{component}.yaml"
     inject = f"cp {path} /var/tmp/fault-edit && sed {shlex.quote(edit)} /var/tmp/fault-edit >{path}"
-    return Fault(name, on(hosts, inject), on(hosts, f"cat /var/tmp/fault-edit >{path}"), (cause,), seconds=70)
+    return Fault(name, on(hosts, inject), cause, on(hosts, f"cat /var/tmp/fault-edit >{path}"), seconds=45, **more)
 
 
 def stopped(name: str, hosts: str, unit: str) -> Fault:
     inject, undo = (on(hosts, f"systemctl {verb} {unit}") for verb in ("stop", "start"))
-    return Fault(name, inject, undo, (("services", f"{unit} is inactive"),), is_followed=True)
+    return Fault(name, inject, ("services", f"{unit} is inactive"), undo)
 
 
 def suspended(name: str, host: str, process: str) -> Fault:
     inject, undo = (on(host, f"pkill -{signal} -x {process}") for signal in ("STOP", "CONT"))
-    return Fault(name, inject, undo, (("daemons", f"{process} is suspended"),), is_followed=True)
+    return Fault(name, inject, ("daemons", f"{process} is suspended"), undo)
 
 
-def turned_off(name: str, host: str, sysctl: str) -> Fault:
+def turned_off(name: str, host: str, sysctl: str, report: str) -> Fault:
     inject, undo = (on(host, f"sysctl -w {sysctl}={value}") for value in (0, 1))
-    return Fault(name, inject, undo, (("kernel", sysctl),), is_followed=True, seconds=0)
+    return Fault(name, inject, ("kernel", sysctl), undo, report=report)
 
 
-def dropped(name: str, host: str, hook: str, match: str, cause: tuple[str, str], seconds: int = 0) -> Fault:
+def dropped(name: str, host: str, hook: str, match: str, cause: tuple[str, str], **more: Any) -> Fault:
     rules = f"add table inet fault; add chain inet fault lost {{ type filter hook {hook} priority -300; }}; "
     inject = f"nft '{rules}add rule inet fault lost {match} drop'"
-    return Fault(name, on(host, inject), on(host, "nft delete table inet fault"), (cause,), seconds=seconds)
+    return Fault(name, on(host, inject), cause, on(host, "nft delete table inet fault"), **more)
 
 
-def mounted(name: str, options: str, fill: str, words: str) -> Fault:
+def mounted(name: str, options: str, fill: str, words: str, **more: Any) -> Fault:
     """The nodes share one disk, so a load balancer gets a small file system for its logs."""
     inject = f"mount -t tmpfs -o {options} fault /var/log && {{ {fill}; true; }}"
-    return Fault(name, on("lb1", inject), on("lb1", "umount -l /var/log"), (("disks", words),), seconds=0)
+    return Fault(name, on("lb1", inject), ("disks", words), on("lb1", "umount -l /var/log"), **more)
 
 
-def kubelet_setting(name: str, setting: Mapping[str, Any], cause: tuple[str, str]) -> Fault:
-    config = json.dumps({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", **setting})
-    inject = f"echo {shlex.quote(config)} >{DROP_IN}; systemctl restart --no-block kubelet"
+def kubelet_setting(name: str, setting: Mapping[str, Any], cause: tuple[str, str], manual: str) -> Fault:
+    eviction = {"evictionPressureTransitionPeriod": "5s"}
+    config = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", **eviction, **setting}
+    inject = f"echo {shlex.quote(json.dumps(config))} >{DROP_IN}; systemctl restart --no-block kubelet"
     undo = f"rm {DROP_IN}; systemctl restart kubelet"
-    return Fault(name, on("w2", inject), on("w2", undo), (cause,), seconds=60)
+    return Fault(name, on("w2", inject), cause, on("w2", undo), manual, seconds=20)
 
 
-def corefile(name: str, old: str, new: str, cause: tuple[str, str], status: str = "fail") -> Fault:
-    def replace(before: str, after: str) -> tuple[Script, ...]:
-        edit = f"-n kube-system get configmap coredns -o yaml | sed 's#{before}#{after}#' | {KUBECTL} replace -f -"
-        return kubectl(edit) + kubectl("-n kube-system delete pod -l k8s-app=kube-dns")
+def reconfigured(name: str, addon: str, old: str, new: str, cause: tuple[str, str], **more: Any) -> Fault:
+    """Edit the ConfigMap of CoreDNS or kube-proxy, and restart its pods."""
 
-    return Fault(name, replace(old, new), replace(new, old), (cause,), status=status)
+    def change(before: str, after: str) -> tuple[Script, ...]:
+        edit = f"-n kube-system get configmap {addon} -o yaml | sed 's#{before}#{after}#' | {KUBECTL} replace -f -"
+        label = "kube-dns" if addon == "coredns" else addon
+        return kubectl(edit) + kubectl(f"-n kube-system delete pod -l k8s-app={label} --grace-period=1")
+
+    return Fault(name, change(old, new), cause, change(new, old), seconds=10, **more)
 
 
 GONE = {"namespace": "default", "name": "gone"}
@@ -159,35 +157,97 @@ EXPIRE_KUBELET = (
 )
 ADD_FLAG = "s#^    - {0}$#&\\n    - {1}#"
 
+# Every free address of the node is reserved for a container that does not exist.
+LEAK_ADDRESSES = (
+    ". /run/flannel/subnet.env; cd /var/lib/cni/networks/cbr0; for i in $(seq 2 254); do f=${FLANNEL_SUBNET%.*}.$i; "
+    "[ -e $f ] || { printf '%064x\\r\\neth0' $i >$f; touch -d yesterday $f; }; done"
+)
+ROTATED_LOG = "/var/log/pods/shop_web_1/web/0.log.20260101-000000"
+RUNTIME_CONFIG = "/etc/containerd/config.toml"
+DISABLE_CRI = (
+    f"cp {RUNTIME_CONFIG} /var/tmp/fault-edit; sed -i -e '/^disabled_plugins/d' "
+    f"-e '/^version/a disabled_plugins = [\"io.containerd.grpc.v1.cri\"]' {RUNTIME_CONFIG}; "
+    "systemctl restart containerd; systemctl restart --no-block kubelet"
+)
+
 NO_SCHEDULER = moved(
-    "every scheduler is gone", PLANES, f"{MANIFESTS}/kube-scheduler.yaml", ("kube-scheduler", "is missing"), seconds=60
+    "every scheduler is gone", PLANES, f"{MANIFESTS}/kube-scheduler.yaml", ("kube-scheduler", "is missing"), seconds=45
 )
 DEAD_API = Fault(
     "an APIService has lost its Service",
     created(API_SERVICE),
+    ("aggregated apis", "v1.gone.example.com"),
     kubectl("delete apiservice v1.gone.example.com --ignore-not-found"),
-    (("aggregated apis", "v1.gone.example.com"),),
-    is_followed=True,
 )
 DEAD_WEBHOOK = Fault(
     "a webhook for pods has no server",
     created(WEBHOOK),
-    kubectl("delete validatingwebhookconfiguration gone"),
-    (("admission", "gone.example.com"),),
+    ("admission", "gone.example.com"),
+    kubectl("delete validatingwebhookconfiguration gone --ignore-not-found"),
+    report="kai-scheduler/KAI-Scheduler#751",
 )
 BLACK_HOLE = dropped(
-    "large packets are lost", "w2", "input", "udp dport 8472 meta length > 1400", ("large packets", "w2")
+    "large packets are lost", "w2", "input", "udp dport 8472 meta length > 1400", ("large packets", "w2"), manual="MTU"
 )
 HUNG_RUNTIME = suspended("containerd hangs", "w2", "containerd")
-NO_FORWARDING = turned_off("forwarding is off", "w1", "net.ipv4.ip_forward")
-FULL_DISK = mounted("a disk is full", "size=1m", "head -c 2M /dev/zero >/var/log/fill", "MiB free")
+NO_FORWARDING = turned_off("forwarding is off", "w1", "net.ipv4.ip_forward", "openshift/origin#9931")
+FULL_DISK = mounted(
+    "a disk is full", "size=1m", "head -c 2M /dev/zero >/var/log/fill", "MiB free", manual="Find what else fills it"
+)
 
 FAULTS = (
-    FULL_DISK,
-    mounted("a disk has no inodes left", "size=1g,nr_inodes=20", "cd /var/log; touch $(seq 30)", "inodes free"),
-    mounted("a file system is read-only", "ro", "true", "not writable"),
+    DEAD_API,
+    DEAD_WEBHOOK,
+    Fault("all workers are cordoned", kubectl("cordon w1 w2"), ("capacity", "w1"), kubectl("uncordon w1 w2")),
+    Fault(
+        "CoreDNS is scaled to zero",
+        kubectl("-n kube-system scale deployment coredns --replicas=0"),
+        ("coredns", "0 replicas"),
+        seconds=10,
+    ),
+    reconfigured(
+        "the Corefile has a typo",
+        *("coredns", "loadbalance", "loadbalanse", ("coredns", "Corefile")),
+        manual="edit configmap coredns",
+        report="coredns/deployment#215",
+    ),
+    reconfigured(
+        "the upstream DNS server is down",
+        *("coredns", "/etc/resolv.conf", "127.0.0.1:5399", ("upstream dns", ":5399")),
+        manual="Make the upstream server reachable",
+        status="warn",
+    ),
+    dropped(
+        "VXLAN is blocked",
+        *("w2", "input", "udp dport 8472", ("pod network", "w2")),
+        manual="UDP 8472",
+        report="flannel-io/flannel#871",
+    ),
+    BLACK_HOLE,
+    moved(
+        "flannel's subnet file is gone",
+        *("w2", "/run/flannel/subnet.env", ("probe pods", "subnet.env")),
+        report="kubernetes/kubernetes#70202",
+    ),
+    moved(
+        "a CNI plugin is gone",
+        *("w2", "/opt/cni/bin/bridge", ("probe pods", "failed to find plugin")),
+        report="projectcalico/cni-plugin#321",
+    ),
+    dropped(
+        "a node cannot reach the API",
+        *("w2", "output", "tcp dport 6443", ("api access", "w2")),
+        manual="firewall",
+        seconds=40,
+    ),
+    edited(
+        "an API server has an unknown flag",
+        *("cp3", "kube-apiserver", ADD_FLAG.format("kube-apiserver", "--no-such-flag")),
+        ("kube-apiserver", "unknown flag"),
+        manual=f"Undo the last change to {MANIFESTS}/kube-apiserver.yaml on cp3",
+    ),
     NO_FORWARDING,
-    turned_off("bridge filtering is off", "w1", "net.bridge.bridge-nf-call-iptables"),
+    turned_off("bridge filtering is off", "w1", "net.bridge.bridge-nf-call-iptables", "kubernetes/kubernetes#33798"),
     HUNG_RUNTIME,
     suspended("the kubelet hangs", "w2", "kubelet"),
     suspended("kube-proxy hangs", "w1", "kube-proxy"),
@@ -195,57 +255,91 @@ FAULTS = (
     stopped("the kubelet is stopped", "w2", "kubelet"),
     stopped("HAProxy is stopped", "lb1", "haproxy"),
     stopped("keepalived is stopped", "lb1", "keepalived"),
-    kubelet_setting("the kubelet rejects its configuration", {"maxPods": -1}, ("services", "kubelet is")),
-    kubelet_setting("memory pressure", {"evictionHard": {"memory.available": "99%"}}, ("node conditions", "Memory")),
-    dropped("a node cannot reach the API", "w2", "output", "tcp dport 6443", ("api access", "w2"), 70),
-    dropped("VXLAN is blocked", "w2", "input", "udp dport 8472", ("pod network", "w2")),
-    BLACK_HOLE,
-    moved(
-        "flannel's subnet file is gone", "w2", "/run/flannel/subnet.env", ("probe pods", "subnet.env"), is_followed=True
+    Fault("containerd's socket is gone", on("w2", "rm /run/containerd/containerd.sock"), ("containerd", "w2")),
+    Fault(
+        "pod addresses have leaked",
+        on("w2", LEAK_ADDRESSES),
+        ("pod addresses", "w2"),
+        report="flannel-io/flannel#1416",
     ),
-    moved("a CNI plugin is gone", "w2", "/opt/cni/bin/bridge", ("probe pods", "failed to find plugin")),
+    mounted(
+        "rotated container logs fill a disk",
+        *("size=100m", f"mkdir -p $(dirname {ROTATED_LOG}); head -c 99M /dev/zero >{ROTATED_LOG}", "MiB free"),
+    ),
+    mounted(
+        "a disk has no inodes left",
+        *("size=1g,nr_inodes=20", "cd /var/log; touch $(seq 30)", "inodes free"),
+        manual="delete them",
+        report="kubernetes/kubernetes#105440",
+    ),
+    mounted("a file system is read-only", "ro", "true", "not writable", manual="mount"),
+    kubelet_setting(
+        "the kubelet rejects its configuration",
+        *({"maxPods": -1}, ("services", "kubelet is"), "Undo the last change to the settings of kubelet"),
+    ),
+    kubelet_setting(
+        "memory pressure",
+        *({"evictionHard": {"memory.available": "99%"}}, ("node conditions", "Memory"), "largest processes"),
+    ),
+    Fault(
+        "containerd's CRI plugin is disabled",
+        on("w2", DISABLE_CRI),
+        ("services", "RuntimeService"),
+        on("w2", f"cat /var/tmp/fault-edit >{RUNTIME_CONFIG}; systemctl restart containerd"),
+        manual=RUNTIME_CONFIG,
+        seconds=10,
+        report="containerd/containerd#14121",
+    ),
+    dropped(
+        "the kubelet's port is blocked",
+        *("w2", "input", "iifname != lo tcp dport 10250", ("kubelet api", "w2")),
+        manual="TCP 10250",
+        report="kubernetes/kubernetes#107186",
+    ),
+    moved(
+        "the CNI configuration is gone",
+        *("w2", "/etc/cni/net.d/10-flannel.conflist", ("nodes", "cni plugin not initialized")),
+        seconds=20,
+        report="kubernetes/kubernetes#103324",
+    ),
+    Fault(
+        "the pod bridge has a stale address",
+        on("w2", "ip -4 address flush dev cni0; ip address add 10.250.0.1/24 dev cni0"),
+        ("probe pods", "already has an IP address"),
+        report="containernetworking/cni#306",
+    ),
+    Fault(
+        "the Service kube-dns is deleted",
+        kubectl("-n kube-system delete service kube-dns"),
+        ("coredns", "Service kube-dns"),
+    ),
+    Fault(
+        "the kube-proxy DaemonSet is deleted",
+        kubectl("-n kube-system delete daemonset kube-proxy"),
+        ("system pods", "kube-proxy"),
+        seconds=5,
+    ),
     NO_SCHEDULER,
     edited(
         "the controller managers have an unknown flag",
-        PLANES,
-        f"{MANIFESTS}/kube-controller-manager.yaml",
-        ADD_FLAG.format("kube-controller-manager", "--no-such-flag"),
+        *(PLANES, "kube-controller-manager", ADD_FLAG.format("kube-controller-manager", "--no-such-flag")),
         ("kube-controller-manager", "unknown flag"),
+        manual=f"Undo the last change to {MANIFESTS}/kube-controller-manager.yaml",
     ),
-    edited(
-        "an API server has an unknown flag",
-        "cp3",
-        f"{MANIFESTS}/kube-apiserver.yaml",
-        ADD_FLAG.format("kube-apiserver", "--no-such-flag"),
-        ("kube-apiserver", "unknown flag"),
-    ),
-    edited(
-        "the ReplicaSet controller is disabled",
-        PLANES,
-        f"{MANIFESTS}/kube-controller-manager.yaml",
-        "s#--controllers=#&-replicaset,#",
-        ("workload", "kube-controller-manager"),
-    ),
-    DEAD_API,
-    DEAD_WEBHOOK,
-    Fault("all workers are cordoned", kubectl("cordon w1 w2"), kubectl("uncordon w1 w2"), (("capacity", "w1"),), True),
     Fault(
-        "CoreDNS is scaled to zero",
-        kubectl("-n kube-system scale deployment coredns --replicas=0"),
-        kubectl("-n kube-system scale deployment coredns --replicas=2"),
-        (("coredns", "0 replicas"),),
-        is_followed=True,
+        "a Node object is deleted",
+        kubectl("delete node w2"),
+        ("nodes", "not in the cluster"),
+        report="kubernetes/kubernetes#71398",
     ),
-    corefile("the Corefile has a typo", "loadbalance", "loadbalanse", ("coredns", "Corefile")),
-    corefile(
-        "the upstream DNS server is down", "/etc/resolv.conf", "127.0.0.1:5399", ("upstream dns", ":5399"), "warn"
+    kubelet_setting(
+        "disk pressure",
+        *({"evictionHard": {"nodefs.available": "99%"}}, ("disks", "evicts pods"), "Find what else fills it"),
     ),
-    NO_SCHEDULER + BLACK_HOLE + DEAD_API,
-    NO_FORWARDING + HUNG_RUNTIME,
-    FULL_DISK + DEAD_WEBHOOK,
-    # These come last: the kubelet may delete images, and only their repair undoes the other three.
-    kubelet_setting("disk pressure", {"evictionHard": {"nodefs.available": "99%"}}, ("disks", "evicts pods")),
-    Fault("a kubelet certificate has expired", on("cp3", EXPIRE_KUBELET), (), (("certificates", "expired"),), True),
-    Fault("etcd is full", on("cp1", f"{FILL_ETCD}; {ETCDCTL} del fill/ --prefix"), (), (("etcd", "NOSPACE"),), True),
-    Fault("an etcd database is damaged", on("cp3", DAMAGE_ETCD), (), (("etcd process", "cp3"),), True, seconds=90),
+    Fault("a kubelet certificate has expired", on("cp3", EXPIRE_KUBELET), ("certificates", "expired"), seconds=10),
+    Fault("etcd is full", on("cp1", f"{FILL_ETCD}; {ETCDCTL} del fill/ --prefix"), ("etcd", "NOSPACE")),
+    Fault("an etcd database is damaged", on("cp3", DAMAGE_ETCD), ("etcd process", "cp3"), seconds=45),
 )
+# The lower layer comes first.
+COMBINATIONS = ((NO_SCHEDULER, BLACK_HOLE, DEAD_API), (NO_FORWARDING, HUNG_RUNTIME), (FULL_DISK, DEAD_WEBHOOK))
+CASES: tuple[tuple[Fault, ...], ...] = (*((fault,) for fault in FAULTS), *COMBINATIONS)
