@@ -2,6 +2,7 @@
 # Reads everything that the plan of a rolling operation needs. Changes nothing. The plan's step turns the results into a
 # ClusterSnapshot, and reports whatever did not respond. Each part lists its variables.
 #   inspect_balancers   optional: false if the plan does not need the state of HAProxy
+#   inspect_drains      optional: false if the operation evicts no pod
 - name: inspect | Read the hosts
   ansible.builtin.import_tasks: inspect/hosts.yml
 
@@ -24,7 +25,7 @@
 - name: inspect | Check which pods can be evicted
   ansible.builtin.import_tasks: inspect/drains.yml
   vars:
-    inspect_drained: "{{ __inspection.drainable }}"
+    inspect_drained: "{{ __inspection.drainable if inspect_drains | default(true) else [] }}"
 
 # These tasks run on every host, so they are included only if the user has set one of their options.
 - name: inspect | Check the pools and task files

@@ -210,6 +210,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import (
     causes,
     cluster,
@@ -223,6 +224,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster_heal
     check_cluster_health,
     check_upstream_dns,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.kubelet_api import KubeletProbe
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_workload import probe_workload
 
 
@@ -237,11 +239,15 @@ def diagnose(
     clients: ApiClients,
     expected: ExpectedCluster,
     probe: probe_pods.ProbePods | None,
+    kubelets: KubeletProbe,
     nodes: Sequence[Mapping[str, Any]],
 ) -> list[Row]:
     """The part of the full diagnosis that is repeated until the cluster has settled."""
     rows = check_cluster_health(clients.client(), expected, nodes)
-    return rows + ([probe_workload(clients.client(), probe.spec)] if probe and probe.has_pods else [])
+    if probe and probe.has_pods:
+        ready = {node["metadata"]["name"] for node in nodes if is_ready(node)}
+        rows += [probe_workload(clients.client(), probe.spec), *kubelets.rows(sorted(ready.intersection(probe.nodes)))]
+    return rows
 
 
 def read_once(clients: ApiClients, expected: ExpectedCluster, depth: str) -> list[Row]:
@@ -289,7 +295,8 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         report_addons=params["report_addons"],
     )
     if is_full:
-        checks.diagnose, checks.turn = partial(diagnose, clients, expected, probe), secrets.randbelow(1 << 30)
+        checks.diagnose = partial(diagnose, clients, expected, probe, KubeletProbe(clients.new_client))
+        checks.turn = secrets.randbelow(1 << 30)
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])
         rows = result.rows + (read_once(clients, expected, params["diagnosis"]) if checks.nodes else [])

@@ -2,13 +2,13 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run one step of a reboot or a shutdown on a machine."""
+"""Run one step of a reboot, a shutdown or a repair on a machine."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: machine_step
-short_description: (Internal) Run one step of a reboot or a shutdown on a machine
+short_description: (Internal) Run one step of a reboot, a shutdown or a repair on a machine
 version_added: 0.1.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -23,9 +23,10 @@ options:
       - V(upgrade_packages) upgrades the OS packages, except those of Kubernetes and the container runtime.
       - V(reboot) and V(power_off) return just before the machine goes down. V(reboot) does nothing if the record shows
         that it has happened.
+      - V(repair) carries out O(repairs).
     type: str
     required: true
-    choices: [record, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off]
+    choices: [record, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off, repair]
   stage:
     description: The stage to record.
     type: str
@@ -46,6 +47,11 @@ options:
     description: Reboot only if installed updates are waiting for it.
     type: bool
     default: false
+  repairs:
+    description: The light repairs, each with an C(action) and a C(target).
+    type: list
+    elements: dict
+    default: []
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
 """
@@ -71,11 +77,13 @@ from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.light_repair import LightRepair
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record, switch, vip_handover
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.os_packages import UPGRADE_SECONDS, upgrade_packages
+from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions import carry_out
 
 CONNECT_SECONDS = 0.5
 
@@ -136,6 +144,12 @@ def power_off(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, A
     return {"changed": True}
 
 
+def repair(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    for entry in params["repairs"] if effects else ():
+        carry_out(host, LightRepair(**entry))
+    return {"changed": bool(params["repairs"])}
+
+
 STEPS = {
     "record": store,
     "forget": forget,
@@ -145,6 +159,7 @@ STEPS = {
     "upgrade_packages": upgrade,
     "reboot": reboot,
     "power_off": power_off,
+    "repair": repair,
 }
 SPEC: dict[str, Any] = {
     "step": {"type": "str", "required": True, "choices": list(STEPS)},
@@ -153,6 +168,7 @@ SPEC: dict[str, Any] = {
     "peers": {"type": "list", "elements": "dict", "default": []},
     "vip_url": {"type": "str"},
     "only_if_needed": {"type": "bool", "default": False},
+    "repairs": {"type": "list", "elements": "dict", "default": []},
 }
 
 

@@ -22,7 +22,7 @@ LEVELS = (
     ("site",),
     ("operation",),
     ("certificates", "defrag", "encryption", "reset", "snapshot", "verify"),
-    ("backup", "core_addons", "preflight", "removal", "status", "support", "upgrade"),
+    ("backup", "core_addons", "preflight", "removal", "repair", "status", "support", "upgrade"),
     ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
     ("adoption", "interrupted", "reconcile"),
 )

@@ -430,7 +430,7 @@ def main() -> int:
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="keep the lab; addons, alerts, anywhere-*, conformance, diagnosis, drills, operations, soak and vm reuse it",
+        help="keep the lab; most campaigns that have numbered rows reuse a kept one",
     )
     parser.add_argument(
         "--focus",

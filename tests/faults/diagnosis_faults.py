@@ -192,7 +192,7 @@ BLACK_HOLE = dropped(
 HUNG_RUNTIME = suspended("containerd hangs", "w2", "containerd")
 NO_FORWARDING = turned_off("forwarding is off", "w1", "net.ipv4.ip_forward", "openshift/origin#9931")
 FULL_DISK = mounted(
-    "a disk is full", "size=1m", "head -c 2M /dev/zero >/var/log/fill", "MiB free", manual="Find what else fills it"
+    "a disk is full", "size=1m", "head -c 2M /dev/zero >/var/log/fill", "MiB free", manual="find what fills it"
 )
 
 FAULTS = (
@@ -244,7 +244,7 @@ FAULTS = (
         "an API server has an unknown flag",
         *("cp3", "kube-apiserver", ADD_FLAG.format("kube-apiserver", "--no-such-flag")),
         ("kube-apiserver", "unknown flag"),
-        manual=f"Undo the last change to {MANIFESTS}/kube-apiserver.yaml on cp3",
+        manual=f"undo the last change to {MANIFESTS}/kube-apiserver.yaml on cp3",
     ),
     NO_FORWARDING,
     turned_off("bridge filtering is off", "w1", "net.bridge.bridge-nf-call-iptables", "kubernetes/kubernetes#33798"),
@@ -298,7 +298,7 @@ FAULTS = (
     ),
     moved(
         "the CNI configuration is gone",
-        *("w2", "/etc/cni/net.d/10-flannel.conflist", ("nodes", "cni plugin not initialized")),
+        *("w2", "/etc/cni/net.d/10-flannel.conflist", ("system pods", "CNI configuration")),
         seconds=20,
         report="kubernetes/kubernetes#103324",
     ),
@@ -324,7 +324,6 @@ FAULTS = (
         "the controller managers have an unknown flag",
         *(PLANES, "kube-controller-manager", ADD_FLAG.format("kube-controller-manager", "--no-such-flag")),
         ("kube-controller-manager", "unknown flag"),
-        manual=f"Undo the last change to {MANIFESTS}/kube-controller-manager.yaml",
     ),
     Fault(
         "a Node object is deleted",
@@ -334,7 +333,7 @@ FAULTS = (
     ),
     kubelet_setting(
         "disk pressure",
-        *({"evictionHard": {"nodefs.available": "99%"}}, ("disks", "evicts pods"), "Find what else fills it"),
+        *({"evictionHard": {"nodefs.available": "99%"}}, ("disks", "evicts pods"), "find what fills it"),
     ),
     Fault("a kubelet certificate has expired", on("cp3", EXPIRE_KUBELET), ("certificates", "expired"), seconds=10),
     Fault("etcd is full", on("cp1", f"{FILL_ETCD}; {ETCDCTL} del fill/ --prefix"), ("etcd", "NOSPACE")),

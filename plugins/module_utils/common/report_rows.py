@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from .light_repair import LightRepair
 from .next_steps import step_entries
 
 COLUMNS = ("check", "subject", "status", "found", "next_step")
@@ -29,6 +30,8 @@ class Row:
     evidence: tuple[str, ...] = ()
     # Whether this is a failure only if a check that depends on it fails. See verify/causes.py.
     suspect: bool = False
+    # What repair_node does about it. The subject is then a host.
+    repair: LightRepair | None = None
 
     def result(self) -> dict[str, Any]:
         details = {"evidence": list(self.evidence), "suspect": self.suspect}

@@ -31,11 +31,14 @@ REPAIRS = (
     "recover_quorum",
     "remove_addon",
     "remove_node",
+    "repair_node",
     "reset",
     "restore_cluster",
     "restore_etcd",
     "startup",
 )
+# repair_node would start the services that such an operation has stopped.
+STOPS_SERVICES = ("repair_node",)
 JOINS = ("site", "add_nodes", "replace_node", "scale_etcd")
 # Each of these finishes a host's marker, or has its own checks for a control plane that is half restarted.
 DURING_MARKER = (
@@ -126,6 +129,7 @@ RESTORE = Operation(
     ("reconcile", "restore_etcd", "recover_quorum", "restore_cluster"),
     advice="If the control planes have not started yet, that prints the command of the interrupted run",
     permits=("adopt", "renew_certificates", "rotate_ca"),
+    refuses=STOPS_SERVICES,
     stale_if="reconcile has finished since the restore",
 )
 CA_ROTATION = Operation(
@@ -154,7 +158,7 @@ ADOPTION = Operation(
     ("adopt",),
     advice=Playbook("adopt", adopt_rollback=True).saying("To roll back, add -e adopt_rollback=true"),
     permits=("renew_certificates",),
-    refuses=("remove_node",),
+    refuses=("remove_node", *STOPS_SERVICES),
     stale_if="adopt has finished on this node",
 )
 OLD_ENDPOINT = Operation(
@@ -221,6 +225,7 @@ OPERATIONS = (
         ("move_node",),
         options={"nodes": "NODE"},
         permits=(*JOINS, "adopt", "renew_certificates"),
+        refuses=STOPS_SERVICES,
         stale_if="the node is Ready and verify passes",
     ),
     # A control plane that joined now would get an admin.conf that is shut out.
@@ -249,7 +254,14 @@ OPERATIONS = (
         advice="Use the options of the interrupted run",
         stages=("queued", "started", "requested"),
     ),
-    Operation("shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",)),
+    Operation(
+        "shutdown",
+        "the start after a shutdown",
+        paths.POWER_RECORD,
+        ("startup",),
+        stages=("shutdown",),
+        refuses=STOPS_SERVICES,
+    ),
     Operation(
         "after-tasks",
         "a run of roll_after_tasks",
@@ -270,6 +282,7 @@ OPERATIONS = (
             " there",
         ),
         ends_itself=True,
+        refuses=STOPS_SERVICES,
     ),
 )
 RECORD_PATHS = tuple(

@@ -71,6 +71,7 @@ class Backend:
     ready: int
     # The Service's selector: the labels that its pods are known to have.
     pod_labels: Labels
+    exists: bool = True
 
 
 @dataclass(frozen=True)
@@ -200,7 +201,7 @@ def _read_backend(get: Get, namespace: str, name: str) -> Backend:
     except ApiError as exc:
         if exc.status != 404:
             raise
-        selector = {}
+        return Backend(namespace, name, 0, {}, exists=False)
     path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
     # A dual-stack Service lists each pod once for each address family.
     ready = {

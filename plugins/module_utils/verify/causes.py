@@ -49,7 +49,7 @@ ADDONS = ("add-ons", "aggregated apis", "add-on proofs")
 TRAFFIC = ("pod network", "large packets", "service", "dns", "upstream dns")
 PODS = ("system pods", "nodes", "node conditions", "probe pods", *TRAFFIC)
 CONTROL_PLANE = ("etcd process", "etcd", "kube-apiserver", "api", "kube-controller-manager", "kube-scheduler")
-NODE = ("containerd", "kubelet", "kube-proxy", *CONTROL_PLANE, *PODS)
+NODE = ("containerd", "kubelet", "kubelet api", "kube-proxy", *CONTROL_PLANE, *PODS)
 MACHINE = ("balancer services", "runtime service", "services", *NODE)
 LEADERS = ("controllers", "scheduling")
 NEW_PODS = ("workload", "probe pods", *ADDONS)
@@ -96,6 +96,8 @@ LAYERS = (
     Layer("scheduling", (), ("coredns", "workload", *ADDONS)),
     Layer("kube-proxy", ("service", "dns")),
     Layer("node conditions", PODS),
+    Layer("proxy daemon set", (), ("coredns", "service", "dns"), "system pods", "^kube-proxy: "),
+    Layer("network daemon set", (), PODS[1:], "system pods", "^pod network: "),
     Layer("proxy pods", ("service", "dns"), check="system pods", pattern=": kube-proxy"),
     Layer("system pods", PODS),
     Layer("nodes", PODS, pattern="not Ready|not in the cluster"),
@@ -103,6 +105,7 @@ LAYERS = (
     Layer("capacity", (), ("coredns", *ADDONS)),
     Layer("admission", (), ("coredns", *NEW_PODS)),
     Layer("workload", (), ADDONS),
+    Layer("pod addresses", ("probe pods",), pattern="new pods"),
     Layer("probe pods"),
     Layer("pod network", (), ("coredns", *TRAFFIC, *ADDONS)),
     Layer("mtu", ("large packets",)),
@@ -111,6 +114,7 @@ LAYERS = (
     Layer("service", ("dns",), ADDONS),
     Layer("dns", (), ("upstream dns", "add-on proofs")),
     Layer("upstream dns"),
+    Layer("kubelet api"),
     Layer("add-ons"),
     Layer("aggregated apis"),
     Layer("add-on proofs"),

@@ -10,10 +10,11 @@ nodes.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..common.host_keys import host_key_step
+from ..common.light_repair import START, LightRepair
 from ..common.lost_machine import replace_or_remove
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, Shell, Wait, join_steps, read_step
 from ..common.report_rows import Row, names
@@ -25,7 +26,7 @@ from ..site.evidence import traces
 from ..site.facts import parse_kubernetes
 from ..site.host_rules import Offset
 from .host_health import read_log
-from .repairs import repair_for
+from .repairs import repair_for, repair_node
 
 # Description of the bootstrap tokens that this collection creates.
 OWN_DESCRIPTION = "quorum.kubeadm"
@@ -185,23 +186,27 @@ def check_services(hosts: HostResults) -> list[Row]:
             checked += 1
             state = str((units.get(unit) or {}).get("active") or "unknown").replace("unknown", "not installed")
             if state not in RUNNING:
-                step = NextStep(
-                    f"On {name}: ",
-                    Shell(f"journalctl -u {unit}", name),
-                    ", then ",
-                    Shell(f"systemctl start {unit}", name),
-                )
-                if unit in LB_UNITS:
-                    step = NextStep(step, OR, ". If the machine is new or was reinstalled, run ", SITE)
-                if state == "not installed" or (unit in NODE_UNITS and _is_fresh(node or {})):
-                    step = NextStep(
-                        "If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name)
-                    )
-                # The errors of a service that was stopped are not why it is down.
-                log = () if state == "inactive" else read_log(node, unit)
-                step = repair_for(log[-1:], unit, name) or step
-                rows.append(Row("services", name, "fail", f"{unit} is {state}", step, evidence=log))
+                rows.append(_service_row(name, node or {}, unit, state))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
+
+
+def _service_row(name: str, node: Mapping[str, Any], unit: str, state: str) -> Row:
+    # The errors of a service that was stopped are not why it is down.
+    log = () if state == "inactive" else read_log(node, unit)
+    row = Row("services", name, "fail", f"{unit} is {state}", evidence=log)
+    if known := repair_for(log[-1:], unit, name):
+        return replace(row, next_step=known)
+    if state == "not installed" or (unit in NODE_UNITS and _is_fresh(node)):
+        step = NextStep("If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name))
+        return replace(row, next_step=step)
+    step = repair_node(name, f"systemctl start {unit}")
+    if state != "inactive":
+        step = NextStep(
+            "Read ", Shell(f"journalctl -u {unit}", name), f" on {name}, and ", Manual("fix it"), ". ", step
+        )
+    if unit in LB_UNITS:
+        step = NextStep(step, OR, ". If the machine is new or was reinstalled, run ", SITE)
+    return replace(row, next_step=step, repair=LightRepair(START, unit))
 
 
 def _is_fresh(node: Mapping[str, Any]) -> bool:

@@ -28,6 +28,7 @@ MIRROR_PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=tier%3Dcontrol-
 API_SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 TERMINATING = "/api/v1/namespaces?fieldSelector=status.phase%3DTerminating"
 COREDNS = "/apis/apps/v1/namespaces/kube-system/deployments/coredns"
+DNS_SERVICE = "/api/v1/namespaces/kube-system/services/kube-dns"
 LOG_QUERY = {"tailLines": "100", "sinceSeconds": "600", "limitBytes": "65536"}
 
 
@@ -64,13 +65,19 @@ def _check_system_pods(
     api: KubeApi, nodes: Sequence[Node], node_count: int, expected: ExpectedCluster
 ) -> Iterator[Row]:
     read_log = partial(_read_log, api, {node.name for node in nodes if node.ready or lacks_network(node.reason)})
+    agents = []
     for agent, (namespace, label) in AGENTS.items():
         is_ours = expected.pod_network or agent == "kube-proxy"
         daemon_set = api.find(f"/apis/apps/v1/namespaces/{namespace}/daemonsets/{agent}") if is_ours else None
+        agents += [agent] if daemon_set else []
         if daemon_set and not system_pods.is_complete(daemon_set, node_count):
             pods = api.list(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": label})
             yield from system_pods.check_agent(agent, pods, nodes, read_log)
+        elif daemon_set and agent != "kube-proxy":
+            yield from system_pods.check_cni_config(agent, nodes)
+    yield from system_pods.check_daemon_sets(agents, expected)
     deployment, pods = api.find(COREDNS), api.list(PODS)
+    yield from system_pods.check_dns_objects(deployment, api.find(DNS_SERVICE), expected)
     awaits_network = not expected.pod_network and any(lacks_network(node.reason) for node in nodes)
     if deployment and not awaits_network and not blocks_dns(nodes, pods):
         yield from system_pods.check_coredns(deployment, pods, read_log)

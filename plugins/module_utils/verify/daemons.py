@@ -6,12 +6,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
-from ..common.next_steps import OR, Manual, NextStep, SetVariable, Shell
+from ..common.light_repair import RESTART, RESTART_AGENT, RESUME, WRITE_MANIFEST, LightRepair
+from ..common.next_steps import OR, Manual, NextStep, SetVariable
 from ..common.report_rows import Row
 from .causes import hint, suspect
 from .host_health import HostHealth
-from .repairs import repair_for, restart_agent, restart_static_pod, restart_unit, rewrite_manifest
+from .repairs import (
+    STATELESS,
+    repair_for,
+    repair_node,
+    restart_agent,
+    restart_static_pod,
+    restart_unit,
+    rewrite_manifest,
+)
 
 CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 # The limit of the alert EtcdSlowDisk, rounded up to a bucket of etcd's histogram.
@@ -34,12 +44,14 @@ def check_daemons(host: HostHealth) -> Iterator[Row]:
     """Most rows are suspects: a host is read only once, and a daemon may just be restarting."""
     name = host.name
     for process, pid in host.suspended.items():
-        step = NextStep(f"On {name}: ", Shell(f"kill -CONT {pid}", name))
-        yield Row("daemons", name, "fail", f"{process} is suspended by a signal", step)
+        found, step = f"{process} is suspended by a signal", repair_node(name, f"kill -CONT {pid}")
+        yield Row("daemons", name, "fail", found, step, repair=LightRepair(RESUME, process))
+    errors = {daemon: error for daemon, error in host.errors.items() if daemon not in host.suspended}
     for unit in ("containerd", "kubelet"):
-        if unit in host.errors:
-            yield suspect(unit, name, host.errors[unit], restart_unit(unit, name), host.logs.get(unit, ()))
-    if error := host.errors.get("kube-proxy"):
+        if unit in errors:
+            row = suspect(unit, name, errors[unit], restart_unit(unit, name), host.logs.get(unit, ()))
+            yield replace(row, repair=LightRepair(RESTART, unit))
+    if error := errors.get("kube-proxy"):
         yield _proxy_row(name, error)
     if error := host.errors.get("api"):
         step = NextStep(Manual(f"Check the routes, the firewall and name resolution on {name}", name))
@@ -47,26 +59,35 @@ def check_daemons(host: HostHealth) -> Iterator[Row]:
 
 
 def _proxy_row(name: str, error: str) -> Row:
-    step = NextStep("Restart it: ", restart_agent("kube-proxy", name))
-    if error.startswith("responds"):
-        return Row("kube-proxy", name, "fail", f"runs, but does not apply changes of Services: it {error}", step)
     # Its health endpoint can be configured to listen elsewhere.
-    return (hint if "refused" in error else suspect)("kube-proxy", name, error, step)
+    if "refused" in error:
+        return hint("kube-proxy", name, error, NextStep("Restart it: ", restart_agent("kube-proxy", name)))
+    row = suspect("kube-proxy", name, error, repair_node(name, "pkill -KILL -x kube-proxy"))
+    if error.startswith("responds"):
+        found = f"runs, but does not apply changes of Services: it {error}"
+        row = replace(row, status="fail", suspect=False, found=found)
+    return replace(row, repair=LightRepair(RESTART_AGENT, "kube-proxy"))
 
 
 def check_static_pods(host: HostHealth, control_planes: Sequence[str], etcd_members: Sequence[str]) -> Iterator[Row]:
-    kubernetes = host.facts.kubernetes
     if host.name not in control_planes or not host.is_node:
         return
     for component in (*(["etcd"] if host.name in etcd_members else []), *CONTROL_PLANE):
-        check = "etcd process" if component == "etcd" else component
-        if component in host.errors:
-            log = host.logs.get(component, ())
-            step = repair_for(log, component, host.name) or restart_static_pod(component, host.name)
-            yield suspect(check, host.name, host.errors[component], step, log)
-        elif component not in (*kubernetes.manifests, *kubernetes.stopped_pods.components):
-            found = f"/etc/kubernetes/manifests/{component}.yaml is missing"
-            yield Row(check, host.name, "fail", found, rewrite_manifest(component, host.name))
+        if row := _static_pod_row(host, component):
+            is_rewritten = component in STATELESS and row.next_step == rewrite_manifest(component, host.name)
+            yield replace(row, repair=LightRepair(WRITE_MANIFEST, component) if is_rewritten else None)
+
+
+def _static_pod_row(host: HostHealth, component: str) -> Row | None:
+    check, kubernetes = "etcd process" if component == "etcd" else component, host.facts.kubernetes
+    if component in host.errors:
+        log = host.logs.get(component, ())
+        step = repair_for(log, component, host.name) or restart_static_pod(component, host.name)
+        return suspect(check, host.name, host.errors[component], step, log)
+    if component in (*kubernetes.manifests, *kubernetes.stopped_pods.components):
+        return None
+    found = f"/etc/kubernetes/manifests/{component}.yaml is missing"
+    return Row(check, host.name, "fail", found, rewrite_manifest(component, host.name))
 
 
 def check_etcd_speed(host: HostHealth) -> Iterator[Row]:

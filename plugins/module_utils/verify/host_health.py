@@ -36,6 +36,7 @@ class HostHealth:
     suspended: Mapping[str, int] = field(default_factory=dict)
     # The result of each probe that failed, by daemon. "api" is the kubelet's API endpoint.
     errors: Mapping[str, str] = field(default_factory=dict)
+    leaked_addresses: int = 0
     logs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     etcd: EtcdMetrics = field(default_factory=EtcdMetrics)
 
@@ -67,6 +68,7 @@ def parse_health(name: str, node: Mapping[str, Any]) -> HostHealth:
         kubelet_config=health["kubelet_config"],
         suspended=health["suspended"],
         errors=health["errors"],
+        leaked_addresses=health.get("leaked_addresses", 0),
         logs={daemon: read_log(node, daemon) for daemon in health["logs"]},
         etcd=EtcdMetrics(
             metrics.get("uptime", 0.0),

@@ -5,17 +5,20 @@
 
 from __future__ import annotations
 
+import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from ..common.kubelet_values import hard_thresholds
+from ..common.light_repair import DELETE_LOGS, ENABLE_SYSCTL, RELEASE_ADDRESSES, LightRepair
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
-from ..common.report_rows import Row
+from ..common.report_rows import Row, counted
 from ..site import host_rules
 from ..site.facts import FileSystem
 from .causes import hint, suspect
 from .host_health import HostHealth
-from .repairs import free_space, turn_off_swap
+from .repairs import free_space, repair_node, turn_off_swap
 
 # etcd allocates its write-ahead log in files of this size.
 FULL_MIB = 64
@@ -31,35 +34,44 @@ SKEW_WARNING_SECONDS = 2.0
 SKEW_FAILURE_SECONDS = 30.0
 # flannel connects pods to this bridge. Replies from a Service on the same node pass only through it.
 POD_BRIDGE = "cni0"
+MANY_LEAKED_ADDRESSES = 32
+LOGS = "/var/log"
 
 
 def check_disks(host: HostHealth) -> list[Row]:
     """Report the worst problem of each file system."""
     rows: dict[str, Row] = {}
     for path, disk in host.disks.items():
-        if row := _unusable_disk(host.name, path, disk):
+        if row := _unusable_disk(host, path, disk):
             rows.setdefault(disk.mount, row)
     thresholds = hard_thresholds(host.kubelet_config) if host.is_node else {}
     for shortage in host_rules.eviction_shortages(host.disks, thresholds):
-        step = free_space(shortage.mount, host.name)
-        rows.setdefault(shortage.mount, suspect("disks", host.name, shortage.found, step))
+        rows.setdefault(shortage.mount, replace(_lacks_space(host, shortage.mount, shortage.found), suspect=True))
     for disk in host.disks.values():
         if disk.used_percent > NEARLY_FULL_PERCENT and disk.free_bytes < PLENTY_BYTES:
-            found = f"{disk.mount} is {disk.used_percent:.0f} % full"
-            rows.setdefault(disk.mount, Row("disks", host.name, "warn", found, free_space(disk.mount, host.name)))
+            rows.setdefault(
+                disk.mount, _lacks_space(host, disk.mount, f"{disk.mount} is {disk.used_percent:.0f} % full")
+            )
     return list(rows.values())
 
 
-def _unusable_disk(name: str, path: str, disk: FileSystem) -> Row | None:
+def _lacks_space(host: HostHealth, mount: str, found: str, status: str = "warn") -> Row:
+    has_logs = LOGS in host.disks and host.disks[LOGS].mount == mount
+    step = free_space(mount, host.name, has_logs=has_logs)
+    return Row("disks", host.name, status, found, step, repair=LightRepair(DELETE_LOGS, mount) if has_logs else None)
+
+
+def _unusable_disk(host: HostHealth, path: str, disk: FileSystem) -> Row | None:
     if not disk.writable:
-        return Row("disks", name, "fail", *host_rules.read_only(path, disk))
+        return Row("disks", host.name, "fail", *host_rules.read_only(path, disk))
     if disk.total_bytes and disk.free_bytes >> 20 < FULL_MIB and disk.used_percent > NEARLY_FULL_PERCENT:
-        found = f"{path} is full: {disk.free_bytes >> 20} MiB free on {disk.mount}"
-        return Row("disks", name, "fail", found, free_space(disk.mount, name))
+        return _lacks_space(
+            host, disk.mount, f"{path} is full: {disk.free_bytes >> 20} MiB free on {disk.mount}", "fail"
+        )
     if disk.inodes_total and disk.inodes_free < FULL_INODES:
-        usage = Shell(f"du -x --inodes --max-depth=3 {disk.mount} | sort -n | tail", name)
+        usage = Shell(f"du -x --inodes --max-depth=3 {shlex.quote(disk.mount)} | sort -n | tail", host.name)
         step = NextStep("Find the files with ", usage, ", and ", Manual("delete them"))
-        return Row("disks", name, "fail", f"{path} is full: {disk.inodes_free} inodes free on {disk.mount}", step)
+        return Row("disks", host.name, "fail", f"{path} is full: {disk.inodes_free} inodes free on {disk.mount}", step)
     return None
 
 
@@ -77,11 +89,10 @@ def check_kernel(host: HostHealth) -> Iterator[Row]:
     for name in _needed_sysctls(host):
         if host.sysctls.get(name) == "0":
             step = NextStep(
-                f"On {host.name}: ",
-                Shell(f"sysctl -w {name}=1", host.name),
-                ". Look in /etc/sysctl.d for what has turned it off",
+                repair_node(host.name, f"sysctl -w {name}=1"), ". Look in /etc/sysctl.d for what has turned it off"
             )
-            yield Row("kernel", host.name, "fail", f"{name} is 0, so the traffic of pods is not routed", step)
+            found = f"{name} is 0, so the traffic of pods is not routed"
+            yield Row("kernel", host.name, "fail", found, step, repair=LightRepair(ENABLE_SYSCTL, name))
     if host.connections > host.connection_limit * NEARLY_ALL_CONNECTIONS > 0:
         found = f"the conntrack table has {host.connections} of {host.connection_limit} entries, and drops the rest"
         command = Shell(f"sysctl -w net.netfilter.nf_conntrack_max={2 * host.connection_limit}", host.name)
@@ -101,6 +112,17 @@ def _needed_sysctls(host: HostHealth) -> list[str]:
         "net.bridge.bridge-nf-call-ip6tables": has_bridge and ":" in addresses,
     }
     return [name for name, is_needed in needs.items() if is_needed]
+
+
+def check_pod_addresses(host: HostHealth) -> Iterator[Row]:
+    """A power loss can leak a few addresses, which is harmless."""
+    if host.leaked_addresses:
+        found = f"{counted(host.leaked_addresses, 'reservation')} for containers that no longer exist"
+        step = NextStep("Release them: ", Playbook("repair_node", nodes=host.name))
+        row = hint("pod addresses", host.name, found, step)
+        if host.leaked_addresses >= MANY_LEAKED_ADDRESSES:
+            row = suspect("pod addresses", host.name, f"{found}, so new pods may get no address", step)
+        yield replace(row, repair=LightRepair(RELEASE_ADDRESSES))
 
 
 def check_clocks(offsets: Mapping[str, host_rules.Offset]) -> Iterator[Row]:

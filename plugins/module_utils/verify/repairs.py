@@ -6,10 +6,12 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Callable, Iterable
 
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..host.component_health import LOG_PATTERN
+from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
 from ..site.host_rules import SYNCHRONIZE
 
 # The namespace and the pods' label of each node agent, by the name of its DaemonSet.
@@ -19,13 +21,20 @@ AGENTS = {
     "calico-node": ("kube-system", "k8s-app=calico-node"),
     "cilium": ("kube-system", "k8s-app=cilium"),
 }
+# repair_node can write the manifests of these components.
+STATELESS = ("kube-controller-manager", "kube-scheduler")
 RESTART_DNS = Shell("kubectl -n kube-system rollout restart deployment coredns", CONTROLLER)
+
+
+def repair_node(host: str, command: str) -> NextStep:
+    """command: does the same by hand."""
+    return NextStep("Run ", Playbook("repair_node", nodes=host), OR, f", or on {host}: ", Shell(command, host))
 
 
 def restart_unit(unit: str, host: str) -> NextStep:
     """Containers keep running while the kubelet or containerd restarts."""
-    restart = Shell(f"systemctl restart {unit}", host)
-    return NextStep(f"On {host}: ", restart, OR, ". If that does not help, run ", Playbook("reboot", nodes=host))
+    restart = repair_node(host, f"systemctl restart {unit}")
+    return NextStep(restart, OR, ". If that does not help, run ", Playbook("reboot", nodes=host))
 
 
 def restart_agent(agent: str, node: str) -> Shell:
@@ -33,17 +42,21 @@ def restart_agent(agent: str, node: str) -> Shell:
     return Shell(f"kubectl -n {namespace} delete pod -l {label} --field-selector spec.nodeName={node}", CONTROLLER)
 
 
+def recreate_addon(addon: str, control_plane: str) -> NextStep:
+    """kubeadm creates the objects from the configuration in the cluster, but without the inventory's settings."""
+    create = Shell(f"kubeadm upgrade node phase addon {addon}", control_plane)
+    return NextStep(f"On {control_plane}: ", create, ". Then run ", Playbook("site"))
+
+
 def rebuild(host: str) -> Playbook:
     return Playbook("replace_node", nodes=host, replace_anew=True)
 
 
 def rewrite_manifest(component: str, host: str) -> NextStep:
-    """rolling_restart needs every API server and etcd member, so it cannot repair those."""
-    undo = Manual(f"Undo the last change to /etc/kubernetes/manifests/{component}.yaml on {host}", host)
-    if component in ("etcd", "kube-apiserver"):
-        return NextStep(undo, OR, ", or rebuild the machine: ", rebuild(host))
-    rewrite = Playbook("rolling_restart", nodes=host)
-    return NextStep(undo, OR, ". If another control plane works, you can also write it from the inventory: ", rewrite)
+    undo = Manual(f"undo the last change to /etc/kubernetes/manifests/{component}.yaml on {host}", host)
+    if component in STATELESS:
+        return NextStep("Write its manifest again: ", Playbook("repair_node", nodes=host), OR, ", or ", undo)
+    return NextStep("Restore its manifest: ", undo, OR, ", or rebuild the machine: ", rebuild(host))
 
 
 def restart_static_pod(component: str, host: str) -> NextStep:
@@ -53,10 +66,10 @@ def restart_static_pod(component: str, host: str) -> NextStep:
     return NextStep(f"On {host}, read ", log, ", then restart it: ", restart, OR, ". Otherwise run ", rebuild(host))
 
 
-def free_space(mount: str, host: str) -> NextStep:
-    usage = Shell(f"du -xh --max-depth=3 {mount} | sort -h | tail", host)
-    journal = Shell("journalctl --vacuum-size=200M", host)
-    return NextStep(f"On {host}: ", journal, ". Find what else fills it with ", usage, ", and ", Manual("delete that"))
+def free_space(mount: str, host: str, *, has_logs: bool = True) -> NextStep:
+    usage = Shell(f"du -xh --max-depth=3 {shlex.quote(mount)} | sort -h | tail", host)
+    find = NextStep(f"On {host}, find what fills it with ", usage, ", and ", Manual("delete that"))
+    return NextStep("Delete old logs: ", Playbook("repair_node", nodes=host), ". ", find) if has_logs else find
 
 
 def turn_off_swap(host: str) -> NextStep:
@@ -83,10 +96,24 @@ def _fix_settings(daemon: str, host: str) -> NextStep:
 
 def _release_addresses(_daemon: str, host: str) -> NextStep:
     return NextStep(
-        "The node has no pod address left. Move pods away, or lower maxPods",
+        "The node has no pod address left. Release leaked ones: ",
+        Playbook("repair_node", nodes=host),
         OR,
-        ". If it runs fewer pods than its subnet has addresses, ",
-        Manual("delete the files in /var/lib/cni/networks/* that are named after addresses of no pod", host),
+        ". If there are none, move pods away, or lower maxPods",
+    )
+
+
+def _reset_bridge(_daemon: str, host: str) -> NextStep:
+    """The pods on the bridge have addresses from its old subnet, and only new sandboxes get others."""
+    return NextStep("The pod bridge is left from another subnet. Run ", Playbook("reboot", nodes=host))
+
+
+def _enable_cri(_daemon: str, host: str) -> NextStep:
+    return NextStep(
+        "containerd does not serve the CRI. ",
+        Manual(f"On {host}, remove it from disabled_plugins in {CONTAINERD_CONFIG}, or correct its settings", host),
+        ", then ",
+        Shell("systemctl restart containerd kubelet", host),
     )
 
 
@@ -125,7 +152,9 @@ KNOWN_ERRORS: tuple[tuple[str, Callable[[str, str], NextStep]], ...] = (
         "|failed to (?:load|validate|merge) (?:[Kk]ubelet|TOML)|Fatal errors found in configuration",
         _fix_settings,
     ),
+    ("unknown service runtime.v1", _enable_cri),
     ("no IP addresses available", _release_addresses),
+    ("already has an IP address different from", _reset_bridge),
     ("flannel/subnet.env", lambda _daemon, host: NextStep("Restart flannel: ", restart_agent("flannel", host))),
     (
         "failed to find plugin|Failed at step EXEC|ErrImage|ImagePullBackOff|failed to get sandbox image",

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ..common.log_lines import last_errors, shortened
@@ -13,9 +13,9 @@ from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.report_rows import Row
 from ..kube.node import Node, condition, is_ready
 from .causes import hint
-from .checks import PATIENCE_SECONDS
+from .checks import PATIENCE_SECONDS, SITE, ExpectedCluster
 from .nodes import lacks_network
-from .repairs import AGENTS, RESTART_DNS, repair_for, restart_agent
+from .repairs import AGENTS, RESTART_DNS, recreate_addon, repair_for, restart_agent
 
 Object = Mapping[str, Any]
 # Returns the end of a pod's log, or "" if it cannot be read.
@@ -61,6 +61,33 @@ def check_agent(agent: str, pods: Sequence[Object], nodes: Sequence[Node], read_
             describe = Shell(f"kubectl -n {AGENTS[agent][0]} describe daemonset {agent}", CONTROLLER)
             step = NextStep("Check its node selector, tolerations and events: ", describe)
             yield hint(CHECK, node, f"{agent} has no pod on this node", step)
+
+
+def check_cni_config(agent: str, nodes: Sequence[Node]) -> Iterator[Row]:
+    """For an agent that runs on every node. It writes the configuration when its pod starts."""
+    for node in (node for node in nodes if not node.ready and lacks_network(node.reason)):
+        found = f"{agent} runs, but the container runtime has no valid CNI configuration"
+        yield hint(CHECK, node.name, found, NextStep("Restart it: ", restart_agent(agent, node.name)))
+
+
+def check_daemon_sets(agents: Collection[str], expected: ExpectedCluster) -> Iterator[Row]:
+    """agents: those whose DaemonSet exists. Cilium, or a network of the user's choice, may replace kube-proxy."""
+    if not expected.pod_network:
+        return
+    if "kube-proxy" not in agents and "cilium" not in agents:
+        step = recreate_addon("kube-proxy", expected.control_planes[0])
+        yield hint(CHECK, "kube-proxy", "its DaemonSet does not exist", step)
+    if set(agents) <= {"kube-proxy"}:
+        yield hint(CHECK, "pod network", "its DaemonSet does not exist", NextStep("Run ", SITE))
+
+
+def check_dns_objects(deployment: Object | None, service: Object | None, expected: ExpectedCluster) -> Iterator[Row]:
+    """Only a hint, because another DNS server may have replaced CoreDNS."""
+    objects = {"the Deployment coredns": deployment, "the Service kube-dns": service}
+    for title in (title for title, found in objects.items() if found is None):
+        yield hint(
+            "coredns", "CoreDNS", f"{title} does not exist", recreate_addon("coredns", expected.control_planes[0])
+        )
 
 
 def check_coredns(deployment: Object, pods: Sequence[Object], read_log: ReadLog) -> Iterator[Row]:

@@ -38,13 +38,14 @@ def check_admission(get: Get) -> list[Row]:
     for hook in read_webhooks(get):
         blocked = dict.fromkeys(hook.intercepted(ESSENTIAL))
         if hook.backend and not hook.backend.ready and blocked:
-            service = f"{hook.backend.namespace}/{hook.backend.name}"
+            service, bypass = f"{hook.backend.namespace}/{hook.backend.name}", Shell(hook.bypass, CONTROLLER)
+            state = "has no ready endpoint"
             step = NextStep(
-                Manual(f"Repair the pods of {service}"),
-                OR,
-                ", or let requests pass without this policy: ",
-                Shell(hook.bypass, CONTROLLER),
+                Manual(f"Repair the pods of {service}"), OR, ", or let requests pass without this policy: ", bypass
             )
-            found = f"its Service {service} has no ready endpoint, so it rejects {names(blocked)}"
+            if not hook.backend.exists:
+                state = "does not exist"
+                step = NextStep("Let requests pass without it: ", bypass, OR, ", or install its application again")
+            found = f"its Service {service} {state}, so it rejects {names(blocked)}"
             rows.append(Row("admission", hook.spec["name"], "fail", found, step, PATIENCE_SECONDS))
     return rows

@@ -1,0 +1,25 @@
+---
+short_description: Apply the light repairs that verify recommends
+description: >-
+  Diagnoses the machines as C(verify) does, prints a plan, and repairs one machine at a time. It drains nothing, and works
+  while the API or other machines are down.
+argument_specs:
+  repair_node:
+    short_description: Options of the repair_node playbook
+    topic: Backup and recovery
+    position: 7
+    changes: >-
+      Starts stopped services, restarts a hung containerd, kubelet or kube-proxy, turns forwarding back on, releases
+      leaked pod addresses, and writes a broken manifest of the scheduler or controller manager again.
+      On a full disk, it deletes rotated container logs and old journal files.
+    check_mode: Print what was found, and its repair.
+    imports: [verify]
+    changes_all_machines: true
+    examples: ansible-playbook quorum.kubeadm.repair_node -i INVENTORY -e nodes=w2
+    options:
+      nodes:
+        description: Repair only these machines, separated by commas.
+        default_text: all
+        source: extra_vars
+      roll_batch:
+        description: Number or percentage of workers to repair at a time.

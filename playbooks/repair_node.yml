@@ -1,0 +1,41 @@
+---
+# Diagnoses the machines as verify does, prints a plan, and repairs one machine at a time. It drains nothing, and works while the
+# API or other machines are down.
+# Changes: Starts stopped services, restarts a hung containerd, kubelet or kube-proxy, turns forwarding back on, releases leaked
+# pod addresses, and writes a broken manifest of the scheduler or controller manager again. On a full disk, it deletes rotated
+# container logs and old journal files.
+#   --check          Print what was found, and its repair
+#   -e nodes=w1,w2   Repair only these machines, separated by commas (all)
+#   -e roll_batch=N  Number or percentage of workers to repair at a time (1)
+# It also accepts the options of verify.
+# `make docs` generates this comment from repair_node.meta.yml.
+
+- name: Start
+  ansible.builtin.import_playbook: phases/start.yml
+  vars:
+    start_playbook: repair_node
+
+- name: Plan
+  ansible.builtin.import_playbook: phases/plan.yml
+  vars:
+    plan_step: repair_plan
+    plan_facts: repair/facts
+    inspect_balancers: false
+    inspect_drains: false
+
+- name: Repair
+  ansible.builtin.import_playbook: phases/roll.yml
+  vars:
+    roll_phase: Repair
+    roll_change: repair/machine
+    service_stops: "{{ __inputs.stops }}"
+
+- name: Verify
+  ansible.builtin.import_playbook: verify.yml
+  vars:
+    __imported: true
+    verify_skipped: "{{ groups['kube_repair_verified'] is undefined }}"
+    verify_scope: "{{ groups['kube_repair_verified'] | default([]) }}"
+    verify_running_version: true
+    # They could land on a node that is still waiting for its repair.
+    verify_probe_pods: false

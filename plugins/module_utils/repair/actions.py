@@ -1,0 +1,86 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Carry out the light repairs on a host. Each can be repeated."""
+
+from __future__ import annotations
+
+import glob
+import os
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+
+from ..common import light_repair as repairs
+from ..common.light_repair import LightRepair
+from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook
+from ..errors import CommandError
+from ..host.host import Host
+from ..host.pod_addresses import leaked_reservations
+from .manifest import rewrite_manifest
+
+# The kubelet appends a time to a log when it rotates it, and no longer writes to that file.
+ROTATED_LOGS = "/var/log/pods/*/*/*.log.*"
+JOURNALS = "/var/log/journal"
+# systemd waits 90 s before it kills a daemon that ignores SIGTERM.
+COMMAND_SECONDS = 180.0
+NO_SUCH_PROCESS = 1
+
+
+def _run(host: Host, *command: str, harmless: int = 0) -> None:
+    result = host.run(list(command), timeout=COMMAND_SECONDS)
+    if result.code not in (0, harmless):
+        raise CommandError(
+            "The repair failed",
+            where=" ".join(command),
+            found=result.text[-500:] or f"exit status {result.code}",
+            next_step=NextStep(
+                "Find the cause with ", Playbook("verify"), OR, ", or run ", Playbook("reboot", nodes=OWN_NAME)
+            ),
+        )
+
+
+def _delete(paths: Iterable[str]) -> None:
+    for path in paths:
+        with suppress(FileNotFoundError):
+            os.unlink(path)
+
+
+def _is_on(path: str, mount: str) -> bool:
+    try:
+        return os.stat(path).st_dev == os.stat(mount).st_dev
+    except OSError:
+        return False
+
+
+def _delete_logs(host: Host, mount: str) -> None:
+    """Logs on another file system stay, because deleting them would not help."""
+    _delete(path for path in glob.glob(host.real(ROTATED_LOGS)) if _is_on(path, host.real(mount)))
+    if _is_on(host.real(JOURNALS), host.real(mount)):
+        _run(host, "journalctl", f"--vacuum-size={repairs.JOURNAL_SIZE}")
+
+
+def _start(host: Host, unit: str) -> None:
+    # systemd refuses to start a unit that has failed too often.
+    host.run(["systemctl", "reset-failed", unit])
+    _run(host, "systemctl", "start", unit)
+
+
+def _signal(host: Host, name: str, process: str) -> None:
+    _run(host, "pkill", f"-{name}", "--exact", process, harmless=NO_SUCH_PROCESS)
+
+
+ACTIONS: dict[str, Callable[[Host, str], None]] = {
+    repairs.DELETE_LOGS: _delete_logs,
+    repairs.ENABLE_SYSCTL: lambda host, name: _run(host, "sysctl", "-w", f"{name}=1"),
+    repairs.RESUME: lambda host, process: _signal(host, "CONT", process),
+    repairs.START: _start,
+    repairs.RESTART: lambda host, unit: _run(host, "systemctl", "restart", unit),
+    # The kubelet starts its container again, which needs no API.
+    repairs.RESTART_AGENT: lambda host, process: _signal(host, "KILL", process),
+    repairs.WRITE_MANIFEST: rewrite_manifest,
+    repairs.RELEASE_ADDRESSES: lambda host, _target: _delete(map(host.real, leaked_reservations(host))),
+}
+
+
+def carry_out(host: Host, repair: LightRepair) -> None:
+    ACTIONS[repair.action](host, repair.target)

@@ -1,0 +1,103 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan repair_node: the light repairs that verify's own rules find on the selected machines. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict
+from typing import Any
+
+from ..common.findings import Finding, warning
+from ..common.light_repair import RESTART, RESTART_AGENT, TITLES, LightRepair
+from ..common.next_steps import NextStep, Playbook
+from ..common.report_rows import counted
+from ..common.text_tables import host_list
+from ..operation import checks
+from ..operation.checks import Snapshot
+from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
+from ..operation.plan import OperationPlan, PlanTable
+from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
+from ..site.maintenance import KUBELET
+from ..verify.checks import HostResults, check_services
+from ..verify.hosts import diagnose_hosts
+
+# What was found, by its repair.
+Repairs = dict[LightRepair, str]
+# The hosts that the closing verify reports on.
+VERIFIED_GROUP = "kube_repair_verified"
+
+
+def _diagnose(snapshot: Snapshot, reports: Mapping[str, Any]) -> dict[str, Repairs]:
+    external_etcd = [name for name in snapshot.names(ETCD) if name not in snapshot.names(CONTROL_PLANE)]
+    nodes = tuple(machine.name for machine in snapshot.nodes)
+    hosts = HostResults(reports, nodes, tuple(snapshot.names(BALANCER)), etcd=tuple(external_etcd))
+    rows = check_services(hosts) + diagnose_hosts(hosts, snapshot.names(CONTROL_PLANE), snapshot.etcd_hosts)
+    needed: dict[str, Repairs] = {}
+    for row in rows:
+        if row.repair:
+            needed.setdefault(row.subject, {})[row.repair] = row.found
+    return needed
+
+
+def _for_silent_node(machine: Machine) -> Repairs:
+    """A runtime or a kubelet can be stuck although it responds. That is only a guess, so the node must be named."""
+    if machine.node is None or machine.node.ready:
+        return {}
+    return {LightRepair(RESTART, unit): "the node is not Ready" for unit in ("containerd", "kubelet")}
+
+
+def _in_order(repairs: Repairs) -> list[LightRepair]:
+    return sorted(repairs, key=lambda repair: (list(TITLES).index(repair.action), repair.target))
+
+
+def _inputs(machine: Machine, repairs: Repairs) -> dict[str, Any]:
+    restarts = any(repair.action in (RESTART, RESTART_AGENT) for repair in repairs)
+    return {
+        "changes": True,
+        "repairs": [asdict(repair) for repair in _in_order(repairs)],
+        # Starting what is down needs no turn, and may be what brings the API back.
+        "stops": [KUBELET] if restarts and machine.node else [],
+    }
+
+
+def _unreachable(snapshot: Snapshot, selected: Sequence[str], named: Sequence[str]) -> Iterator[Finding]:
+    """No other problem of the cluster stops a repair."""
+    for machine in snapshot.unreachable:
+        if machine.name in named:
+            yield checks.unreachable(machine)
+        elif machine.name in selected:
+            found = f"it does not respond: {machine.problem}"
+            yield warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
+
+
+def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str, Any]) -> OperationPlan:
+    """reports: the `node` of node_info with `health`, by host."""
+    selected, named = select(list(snapshot.by_name), options.nodes, options.pools), options.nodes or ()
+    diagnosed = _diagnose(snapshot, reports)
+    machines = [machine for machine in snapshot.responding if machine.name in selected]
+    needed = {
+        machine.name: diagnosed.get(machine.name) or (_for_silent_node(machine) if machine.name in named else {})
+        for machine in machines
+    }
+    sick = [machine for machine in machines if needed[machine.name]]
+    # Every node reaches the API through the load balancers.
+    order = roll_order(sick, snapshot.etcd, snapshot.vip, options.pools, first=[snapshot.names(BALANCER)])
+    rows = [[name, needed[name][repair], str(repair)] for name in order.hosts for repair in _in_order(needed[name])]
+    lines: list[str | PlanTable] = [
+        f"Repair: {counted(len(sick), 'machine')}. Pods keep running.",
+        PlanTable(["HOST", "FOUND", "REPAIR"], rows),
+    ]
+    if others := [name for name, repairs in needed.items() if not repairs and (name in named or not sick)]:
+        lines.append(
+            NextStep(f"No light repair applies to {host_list(others)}. For other causes, run ", Playbook("verify"))
+        )
+    essential = [machine.name for machine in snapshot.responding if checks.is_essential(machine)]
+    return OperationPlan(
+        findings=sorted([*_unreachable(snapshot, selected, named), *checks.check_identities(snapshot)]),
+        lines=lines,
+        groups={ROLL_GROUP: order.hosts, VERIFIED_GROUP: [*order.hosts, *essential] if sick else []},
+        inputs={machine.name: _inputs(machine, needed[machine.name]) for machine in sick},
+        values={"serial": order.serial},
+    )

@@ -1,0 +1,25 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan the light repairs from the snapshot and from each host's `health` facts."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.plan import plan_repairs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import VERIFY_FACTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import host_results, read_snapshot
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
+
+
+class Step(OperationStep):
+    REPORTS_NO_FINDINGS = False
+
+    def plan_operation(self, _options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+        snapshot = read_snapshot(task_vars)
+        results = host_results(task_vars, [machine.name for machine in snapshot.responding], VERIFY_FACTS)
+        reports = {name: result.get("node") for name, result in results.items()}
+        return plan_repairs(snapshot, self.roll_options(snapshot, task_vars), reports)
