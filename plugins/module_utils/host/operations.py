@@ -254,14 +254,7 @@ OPERATIONS = (
         advice="Use the options of the interrupted run",
         stages=("queued", "started", "requested"),
     ),
-    Operation(
-        "shutdown",
-        "the start after a shutdown",
-        paths.POWER_RECORD,
-        ("startup",),
-        stages=("shutdown",),
-        refuses=STOPS_SERVICES,
-    ),
+    Operation("shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",)),
     Operation(
         "after-tasks",
         "a run of roll_after_tasks",
@@ -282,7 +275,6 @@ OPERATIONS = (
             " there",
         ),
         ends_itself=True,
-        refuses=STOPS_SERVICES,
     ),
 )
 RECORD_PATHS = tuple(

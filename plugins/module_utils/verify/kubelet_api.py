@@ -18,6 +18,7 @@ from .checks import SHORT_PATIENCE_SECONDS
 
 CHECK = "kubelet api"
 MAX_PARALLEL = 6
+GATEWAY_ERRORS = (502, 503, 504)
 # The API server would otherwise try to connect for 30 s.
 TIMEOUT = {"timeout": "5s"}
 
@@ -51,5 +52,6 @@ class KubeletProbe:
             response = self.connect().raw("GET", path, query=TIMEOUT, accept="*/*", retry=False)
         except UnreachableError as exc:
             return exc.found or exc.what
-        is_gateway_error = response.status > 500
-        return response.body.decode("utf-8", "replace") or f"status {response.status}" if is_gateway_error else ""
+        if response.status not in GATEWAY_ERRORS:
+            return ""
+        return response.body.decode("utf-8", "replace") or f"status {response.status}"

@@ -19,10 +19,8 @@ DAEMON = {"check": "daemons", "subject": "w2", "status": "fail", "found": "conta
 
 
 def test_faults_name_existing_checks_and_hosts_and_have_valid_scripts() -> None:
-    assert {check for fault in FAULTS for check, _words in fault.causes} <= {
-        layer.check or layer.name for layer in LAYERS
-    }
-    assert all(fault.undo or fault.is_followed for fault in FAULTS)
+    assert {fault.cause[0] for fault in FAULTS} <= {layer.check or layer.name for layer in LAYERS}
+    assert all(fault.undo for fault in FAULTS if fault.manual)
     scripts = [script for fault in FAULTS for script in (*fault.inject, *fault.undo)]
     assert {host for hosts, _text in scripts for host in hosts.split(",")} <= set(MACHINES)
     subprocess.run(["sh", "-n"], input="\n".join(text for _hosts, text in scripts), text=True, check=True)
@@ -39,4 +37,4 @@ def test_faults_name_existing_checks_and_hosts_and_have_valid_scripts() -> None:
     ],
 )
 def test_every_cause_must_be_named(rows: list[dict[str, Any]], passes: bool) -> None:
-    assert (misdiagnosis(NO_FORWARDING + HUNG_RUNTIME, rows) == "") is passes
+    assert (misdiagnosis((NO_FORWARDING, HUNG_RUNTIME), rows) == "") is passes

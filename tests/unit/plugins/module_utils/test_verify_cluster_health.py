@@ -12,11 +12,14 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import causes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cluster_health as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.dns import check_forwarding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.repairs import AGENTS
 from tests.unit.doubles.api import START, FakeApi, reply
 
 Objects = dict[str, Any]
@@ -93,6 +96,7 @@ BROKEN_PROXY = {
     "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy": {"status": {"numberReady": 1}},
     **pod("kube-proxy-1", {"k8s-app": "kube-proxy"}, state=CRASHING["state"]),
 }
+WEBHOOK_SERVICE = {"/api/v1/namespaces/a/services/b": {"metadata": {"name": "b"}, "spec": {}}}
 BROKEN_DNS = pod("coredns-1", {"k8s-app": "kube-dns"}, state=CRASHING["state"])
 
 
@@ -111,7 +115,7 @@ def problems(change: Objects, expected: ExpectedCluster = EXPECTED, log: str = "
         (lease("kube-scheduler", 60), "scheduling", "fail", "no leader for 60 s, so new pods stay Pending"),
         (lease("kube-controller-manager", 60), "controllers", "fail", "component=kube-controller-manager"),
         (restarted(9, 120), "restarts", "warn", "kube-scheduler has restarted 9 times, last 2 min ago"),
-        (node("w1", DiskPressure="True"), "node conditions", "fail", "vacuum-size"),
+        (node("w1", DiskPressure="True"), "node conditions", "fail", "repair_node"),
         (node("w1", MemoryPressure="True"), "node conditions", "fail", "--sort=-rss"),
         (node("w1", PIDPressure="True"), "node conditions", "fail", "--sort=-nlwp"),
         (node("w1", NetworkUnavailable="True"), "node conditions", "fail", "reboot -i INVENTORY -e nodes=w1"),
@@ -125,7 +129,8 @@ def problems(change: Objects, expected: ExpectedCluster = EXPECTED, log: str = "
             "Repair the pods of the Service default/",
         ),
         (terminating(700), "namespaces", "warn", "finalizers remain"),
-        (webhook("pods"), "admission", "fail", "a/b has no ready endpoint, so it rejects pods"),
+        (webhook("pods"), "admission", "fail", "a/b does not exist, so it rejects pods"),
+        ({**webhook("pods"), **WEBHOOK_SERVICE}, "admission", "fail", "a/b has no ready endpoint"),
         (webhook("deployments"), "admission", "fail", "kubectl patch validatingwebhookconfiguration policy"),
         (BROKEN_PROXY, "system pods", "fail", "kube-proxy: CrashLoopBackOff Error: no -> Restart it: kubectl"),
         (BROKEN_DNS, "coredns", "fail", "0 of 1 pods are ready: CrashLoopBackOff Error: no -> Restart it"),
@@ -199,3 +204,33 @@ def test_an_incomplete_diagnosis_is_reported(code: int, status: str) -> None:
 def test_forwarding_errors_name_the_upstream_server(error: str, upstreams: list[str]) -> None:
     rows = check_forwarding(f"[INFO] ready\n[ERROR] plugin/errors: 2 {error}\n")
     assert [(row.subject, row.status) for row in rows] == [(upstream, "warn") for upstream in upstreams]
+
+
+def daemon_sets(*agents: str) -> Objects:
+    return {
+        f"/apis/apps/v1/namespaces/{AGENTS[agent][0]}/daemonsets/{agent}": {"status": {"numberReady": 2}}
+        for agent in agents
+    }
+
+
+DNS_SERVICE = {subject.DNS_SERVICE: {"metadata": {"name": "kube-dns"}}}
+COMPLETE = {**daemon_sets("kube-proxy", "flannel"), **DNS_SERVICE}
+
+
+@pytest.mark.parametrize(
+    ("objects", "symptom", "words"),
+    [
+        ({**daemon_sets("flannel"), **DNS_SERVICE}, "service", "phase addon kube-proxy"),
+        ({**daemon_sets("kube-proxy"), **DNS_SERVICE}, "probe pods", "quorum.kubeadm.site"),
+        (daemon_sets("kube-proxy", "flannel"), "dns", "phase addon coredns"),
+        ({**COMPLETE, **node("w1", message="NetworkPluginNotReady", Ready="False")}, "probe pods", "app=flannel"),
+        ({**daemon_sets("cilium"), **DNS_SERVICE}, "service", "the symptom's own step"),
+        (COMPLETE, "dns", "the symptom's own step"),
+    ],
+)
+def test_a_missing_system_object_is_reported_only_with_its_symptom(objects: Objects, symptom: str, words: str) -> None:
+    rows = [row.result() for row in subject.check_cluster_health(FakeApi({**HEALTHY, **objects}), EXPECTED)]
+    assert causes.problems(causes.causes_first(rows)) == []
+    rows.append(Row(symptom, "w1", "fail", "timeout", "the symptom's own step").result())
+    (cause,) = causes.problems(causes.causes_first(rows))
+    assert words in cause["next_step"]
