@@ -166,6 +166,13 @@ def _rotated(items: list[Item], turn: int) -> list[Item]:
     return items[turn % len(items) :] + items[: turn % len(items)]
 
 
+def _no_route(ends: str) -> str:
+    return (
+        f"Check the firewalls between {ends} (flannel: UDP 8472), and restart the pod network's agent on each. "
+        f"See {DOCS}#pods-cannot-reach-each-other"
+    )
+
+
 def connection_tests(
     pods: Sequence[ProbePod], cluster_ips: Sequence[str], domain: str, namespace: str
 ) -> list[ConnectionTest]:
@@ -174,10 +181,7 @@ def connection_tests(
     tested = []
     for pod, peer in zip(pods, [*pods[1:], *pods[:1]]):
         if pod != peer:
-            step: str = (
-                f"Check the CNI on {pod.node} and {peer.node}, and firewalls between them (flannel: UDP 8472). "
-                f"See {DOCS}#pods-cannot-reach-each-other"
-            )
+            step: str = _no_route(f"{pod.node} and {peer.node}")
             tested += [
                 ConnectionTest("pod network", f"{pod.node} -> {peer.node}{family}", pod.name, address, PORT, step)
                 for address, family in _by_family([peer.address, peer.second])
@@ -374,5 +378,5 @@ class ProbePods:
 
 
 def _step(test: ConnectionTest, error: str) -> str:
-    unreached = error.startswith(POD_UNREACHABLE) and test.check != LARGE_PACKETS
-    return "Check the CNI between the control planes and that node" if unreached else test.step
+    unreached = error.startswith(POD_UNREACHABLE) and test.check not in (LARGE_PACKETS, UPSTREAM)
+    return _no_route(f"the control planes and {test.subject.split()[0]}") if unreached else test.step
