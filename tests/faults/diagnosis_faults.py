@@ -255,11 +255,17 @@ FAULTS = (
     stopped("the kubelet is stopped", "w2", "kubelet"),
     stopped("HAProxy is stopped", "lb1", "haproxy"),
     stopped("keepalived is stopped", "lb1", "keepalived"),
-    Fault("containerd's socket is gone", on("w2", "rm /run/containerd/containerd.sock"), ("containerd", "w2")),
+    Fault(
+        "containerd's socket is gone",
+        on("w2", "rm /run/containerd/containerd.sock; systemctl restart --no-block kubelet"),
+        ("containerd", "w2"),
+        on("w2", "[ -e /run/containerd/containerd.sock ] || systemctl restart containerd"),
+    ),
     Fault(
         "pod addresses have leaked",
         on("w2", LEAK_ADDRESSES),
         ("pod addresses", "w2"),
+        on("w2", "grep -l ^00000000 /var/lib/cni/networks/cbr0/* | xargs -r rm"),
         report="flannel-io/flannel#1416",
     ),
     mounted(
@@ -306,6 +312,7 @@ FAULTS = (
         "the pod bridge has a stale address",
         on("w2", "ip -4 address flush dev cni0; ip address add 10.250.0.1/24 dev cni0"),
         ("probe pods", "already has an IP address"),
+        on("w2", "ip address delete 10.250.0.1/24 dev cni0; true"),
         report="containernetworking/cni#306",
     ),
     Fault(

@@ -72,9 +72,10 @@ LAYERS = (
     Layer("runtime service", ("services", *NODE), check="services", pattern="containerd"),
     # Nothing starts a service that was stopped, so no other failure explains it.
     Layer("stopped services", NODE, check="services", pattern="is inactive|is not installed"),
-    Layer("services", NODE),
     Layer("daemons", NODE),
-    Layer("containerd", NODE),
+    # A kubelet that starts without its runtime exits.
+    Layer("containerd", ("services", *NODE)),
+    Layer("services", NODE),
     Layer("kubelet", NODE),
     Layer("static pods", (*CONTROL_PLANE, "nodes"), ("etcd cluster", "api endpoint")),
     Layer("etcd data", CONTROL_PLANE),
