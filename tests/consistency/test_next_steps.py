@@ -45,8 +45,6 @@ VARIABLES_AND_OPTIONS = {
 # Names without an underscore are also ordinary words.
 IDENTIFIERS = "|".join(name for name in sorted({*VARIABLES_AND_OPTIONS, *PLAYBOOKS}) if "_" in name)
 ACTION = re.compile(rf"{COMMAND}|\b(?:{IDENTIFIERS})\b|(?<!\S)-e \S+=|\bWait\b|playbook again|try again")
-# The advice in these files may still name a variable in plain text.
-UNCONVERTED = ("plugins/module_utils/verify/", "plugins/plugin_utils/steps/support_")
 # The parameters of Playbook itself.
 OF_ANSIBLE = {"check", "inventory", "limit"}
 # Where it is suggested, the playbook ("" for a rerun of any playbook), and the options.
@@ -140,7 +138,7 @@ def is_text_only(source: Source, step: ast.expr) -> bool:
 
 def test_a_next_step_that_names_a_command_a_variable_or_a_wait_is_a_value() -> None:
     found = [source.place(step) for source, step in next_steps() if is_text_only(source, step)]
-    assert [place for place in found if not place.startswith(UNCONVERTED)] == []
+    assert found == []
 
 
 def test_no_sentence_suggests_a_shell_command_in_prose() -> None:

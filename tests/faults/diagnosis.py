@@ -22,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 )
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.faults import numbered_steps, operations, report_rows
+from tests.faults import diagnosis_outage, numbered_steps, operations, report_rows
 from tests.faults.diagnosis_faults import CASES, Fault, Script
 from tests.faults.numbered_steps import NumberedStep
 from tests.faults.steps import Failed, Passed, problem_of
@@ -137,6 +137,11 @@ def install(site: Site) -> str:
     return problem_of(site.play("site.yml")) or problem_of(site.play(VERIFY))
 
 
+def outage(site: Site) -> str:
+    result = diagnosis_outage.work_in_an_outage(site)
+    return recovered(site) or result
+
+
 def title(faults: Sequence[Fault]) -> str:
     name = ", and ".join(fault.name for fault in faults)
     return f"{name} ({faults[0].report})" if len(faults) == 1 and faults[0].report else name
@@ -147,6 +152,10 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
     site.minutes, site.variables = operations.MINUTES, {"etcd_quota_mib": 64}
     steps = [("a healthy cluster passes", partial(install, site))]
     steps += [(title(faults), partial(try_faults, site, faults)) for faults in CASES]
+    steps += [
+        ("`status` is no slower than a `site` that changes nothing", partial(diagnosis_outage.status_is_fast, site)),
+        ("`status` and `support_bundle` without the API and with a dead machine", partial(outage, site)),
+    ]
     selected = {*only, *([] if reuse or not only else [1])}
     for number, step in enumerate(steps, 1):
         for result in numbered_steps.run(site, {number: [step]}, selected):

@@ -51,6 +51,11 @@ def kubectl(arguments: str) -> tuple[Script, ...]:
     return on("cp2", f"{KUBECTL} {arguments}")
 
 
+def fill_etcd(megabytes: int) -> str:
+    value = "head -c 1000000 /dev/zero | tr '\\0' x"
+    return f"for i in $(seq {megabytes}); do {value} | {ETCDCTL} put fill/$i || break; done"
+
+
 def created(manifest: Mapping[str, Any]) -> tuple[Script, ...]:
     return on("cp2", f"echo {shlex.quote(json.dumps(manifest))} | {KUBECTL} create -f -")
 
@@ -141,8 +146,6 @@ WEBHOOK = {
         }
     ],
 }
-# The campaign lowers the quota to 64 MiB.
-FILL_ETCD = f"for i in $(seq 100); do head -c 1000000 /dev/zero | tr '\\0' x | {ETCDCTL} put fill/$i || break; done"
 DAMAGE_ETCD = (
     f"mv {MANIFESTS}/etcd.yaml /var/tmp/; timeout 120 sh -c 'while pidof etcd; do sleep 1; done'; "
     "dd if=/dev/urandom of=/var/lib/etcd/member/snap/db bs=4096 seek=2 count=2000 conv=notrunc; "
@@ -343,7 +346,8 @@ FAULTS = (
         *({"evictionHard": {"nodefs.available": "99%"}}, ("disks", "evicts pods"), "find what fills it"),
     ),
     Fault("a kubelet certificate has expired", on("cp3", EXPIRE_KUBELET), ("certificates", "expired"), seconds=10),
-    Fault("etcd is full", on("cp1", f"{FILL_ETCD}; {ETCDCTL} del fill/ --prefix"), ("etcd", "NOSPACE")),
+    # The campaign lowers the quota to 64 MiB.
+    Fault("etcd is full", on("cp1", f"{fill_etcd(100)}; {ETCDCTL} del fill/ --prefix"), ("etcd", "NOSPACE")),
     Fault("an etcd database is damaged", on("cp3", DAMAGE_ETCD), ("etcd process", "cp3"), seconds=45),
 )
 # The lower layer comes first.

@@ -128,5 +128,7 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    setup = "2 load balancers, 3 control planes and 2 workers, except for the VM steps. The times are not a benchmark."
+    setup = (
+        "3 control planes, 2 workers and 1 or 2 load balancers, except for the VM steps. The times are not a benchmark."
+    )
     return numbered_steps.section("Reboots, settings, drift and teams", setup, data)

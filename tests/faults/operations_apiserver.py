@@ -14,6 +14,8 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.main import UNIT as DEFRAG_UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
@@ -24,6 +26,7 @@ from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Run, Site
 from tests.faults.cases import save_output
+from tests.faults.diagnosis_faults import ETCDCTL, fill_etcd
 from tests.faults.steps import Passed, StepAction, problem_of, refused
 
 SCHEDULER = "kube-scheduler"
@@ -181,10 +184,34 @@ def fails_over(site: Site) -> str:
     return problem_of(play(site, "verify")) or (Passed(text) if found["seconds"] <= failover.FAILOVER.most else text)
 
 
+def defragments(site: Site) -> str:
+    """The databases grow to 130 MiB, which needs the default quota or more."""
+    node, timer = control_planes(site)[0], ("-e", "etcd_defrag_timer=true")
+    if problem := play(site, "site", *timer).problem():
+        return problem
+    revision = f"$({ETCDCTL} endpoint status -w fields | awk '/\"Revision\"/ {{print $3}}')"
+    shell(site, node, f"{fill_etcd(130)}; {ETCDCTL} del fill/ --prefix; {ETCDCTL} compact --physical {revision}")
+    sizes = [[database_mib(site, name) for name in control_planes(site)]]
+    for _attempt in polling.attempts(60, 5):
+        journal = shell(site, node, f"systemctl start {DEFRAG_UNIT}; journalctl -u {DEFRAG_UNIT} -o cat")
+        if "transfer leadership" in journal:
+            break
+    sizes.append([database_mib(site, name) for name in control_planes(site)])
+    text = f"the databases had {sizes[0]} MiB, and then {sizes[1]} MiB"
+    if min(sizes[0]) < 100 or max(sizes[1]) > 50:
+        return f"{text}: {journal[-400:]}"
+    return problem_of(play(site, "site", "-e", "etcd_defrag_timer=false")) or Passed(text)
+
+
+def database_mib(site: Site, node: str) -> int:
+    return int(site.on(node, "stat", "-c", "%s", "/var/lib/etcd/member/snap/db")) >> 20
+
+
 def steps(site: Site) -> list[tuple[str, StepAction]]:
     return [
         ("settings that cannot start are refused", partial(rejects, site)),
         ("files, volumes and etcd settings take effect", partial(applies, site)),
         ("a file that stops the API server is rolled back", partial(rolls_back, site)),
         ("a worker loses power", partial(fails_over, site)),
+        ("the timer defragments etcd", partial(defragments, site)),
     ]

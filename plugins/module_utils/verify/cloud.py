@@ -8,14 +8,18 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.report_rows import Row, names
 from ..kube.node import UNINITIALIZED, Node
 from .checks import SHORT_PATIENCE_SECONDS
 
 CLOUD_CHECK = "cloud provider"
-STEP = (
-    "Install your provider's cloud controller manager, as an entry of kube_addons with provides: [cloud-provider]. "
-    "If it is installed, read its log"
+STEP = NextStep(
+    SetVariable("kube_addons").saying(
+        "Install your provider's cloud controller manager, as an entry of kube_addons with provides: [cloud-provider]"
+    ),
+    OR,
+    ". If it is installed, read its log",
 )
 
 

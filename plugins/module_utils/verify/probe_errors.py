@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, SetVariable, Shell
 from ..common.report_rows import Row
 from ..errors import KubeadmError
 from ..kube.admission import is_denial
@@ -18,10 +18,20 @@ def error_row(namespace: str, error: KubeadmError) -> Row:
     """Treat an admission denial as a warning. It is not a cluster fault and should not fail a completed run."""
     if is_denial(error.found):
         found = f"DNS, Services and the pod network were not tested: {error.found}"
-        step = "Exempt the namespaces quorum-verify-* from the admission policy, or set verify_probe_pods: false"
+        step = NextStep(
+            "Exempt the namespaces quorum-verify-* from the admission policy",
+            OR,
+            ", or ",
+            SetVariable("verify_probe_pods", value=False).saying("set verify_probe_pods: false"),
+        )
         return Row(CHECK, namespace, "warn", found, step)
     found = error.found or error.what
     return Row(CHECK, namespace, "fail", found, rejection_step(found), SHORT_PATIENCE_SECONDS)
+
+
+def missing_image_step(image: str, node: str) -> NextStep:
+    other = SetVariable("kube_verify_image").saying("set another image with kube_verify_image")
+    return NextStep(f"Make {image} available on {node}", OR, ", or ", other)
 
 
 def rejection_step(message: str) -> str:

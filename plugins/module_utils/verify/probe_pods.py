@@ -26,7 +26,7 @@ from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .dns import UPSTREAM_STEP
 from .etcd_start import DOCS
-from .probe_errors import error_row
+from .probe_errors import error_row, missing_image_step
 from .probe_manifests import PORT, PROBE_SELECTOR, SERVICE, Object, namespace_object, pod_object, service_object
 from .repairs import RESTART_DNS, repair_for, restart_agent
 
@@ -109,7 +109,7 @@ class ProbePod:
     def row(self, image: str, events: Sequence[str] = ()) -> Row:
         """Explain why the pod is not ready. events: the messages of its warnings."""
         pulls = "image" in self.waiting.lower() or "pull" in self.waiting.lower()
-        step = f"Make {image} available on {self.node}, or set another image with kube_verify_image" if pulls else ""
+        step = missing_image_step(image, self.node) if pulls else ""
         found = "the node is not Ready" if self.address else self.waiting
         step = step or repair_for(events, "kubelet", self.node) or ""
         step = step or (NO_NETWORK if found == CREATING else f"Check containerd and the kubelet on {self.node}")

@@ -16,6 +16,7 @@ from ..kube.client import KubeApi
 from ..kube.drain_plan import PROBE_LABEL
 from ..kube.pod_templates import field_at
 from .checks import SHORT_PATIENCE_SECONDS
+from .probe_errors import missing_image_step
 from .probe_manifests import Object, namespace_object
 from .probe_pods import NAMESPACES
 from .proof_steps import Obstacle
@@ -124,7 +125,7 @@ class Sandbox:
         name, node = pod["metadata"]["name"], pod["spec"].get("nodeName")
         waiting = field_at(_container(pod), "state", "waiting") or {}
         if waiting.get("reason") in PULL_ERRORS:
-            step = f"Make {self.image} available on {node}, or set another image with kube_verify_image"
+            step = missing_image_step(self.image, node)
             return Obstacle(f"{node} cannot pull the probe image", step, SHORT_PATIENCE_SECONDS, "warn")
         conditions = [one.get("message") for one in field_at(pod, "status", "conditions") or () if not node]
         reasons = (waiting.get("message"), *conditions, self.warning("Pod", name), waiting.get("reason"))

@@ -18,6 +18,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_minute
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
@@ -95,7 +96,7 @@ class Step(CollectingStep):
             os.makedirs(os.path.dirname(path), exist_ok=True)
             write_archive(path, directory, files)
         except OSError as exc:
-            step = "Free up space, or choose another support_directory"
+            step = NextStep("Free up space", OR, ", or choose another directory: ", Rerun(support_directory="DIR"))
             raise InputError(
                 "The bundle cannot be written", where=path, found=str(exc.strerror), next_step=step
             ) from exc
