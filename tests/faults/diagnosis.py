@@ -166,8 +166,11 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    passed = sum(not row["problem"] for row in data["runs"] if 1 < row["number"] <= 1 + len(CASES))
-    score = f"{passed} of {len(CASES)} faults and combinations passed."
+    cases = dict(enumerate(CASES, 2))
+    problems = {row["number"]: row["problem"] for row in data["runs"] if row["number"] in cases}
+    score = f"{sum(not problem for problem in problems.values())} of {len(problems)} faults and combinations passed."
+    if missing := [str(number) for number in cases if number not in problems]:
+        score += f" Not run: steps {', '.join(missing)}."
     return numbered_steps.section(
         "Diagnosis", f"One load balancer, three control planes and two workers. {score}", data
     )
