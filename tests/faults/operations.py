@@ -128,7 +128,5 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    setup = (
-        "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps). The times are not a benchmark."
-    )
+    setup = "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps). The times are not a benchmark."
     return numbered_steps.section("Reboots, settings, drift and teams", setup, data)

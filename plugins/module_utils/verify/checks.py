@@ -9,7 +9,7 @@ nodes.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -177,8 +177,8 @@ def check_hosts(hosts: HostResults) -> list[Row]:
     return rows or [Row("hosts", names(reached), "ok", f"{len(reached)} reachable")]
 
 
-def check_services(hosts: HostResults) -> list[Row]:
-    """All services that a host needs must be active."""
+def check_services(hosts: HostResults, registered: Collection[str] = ()) -> list[Row]:
+    """All services that a host needs must be active. registered: the names of the Node objects."""
     rows, checked = [], 0
     for name, node in hosts.results.items():
         units = (node or {}).get("units") or {}
@@ -186,11 +186,11 @@ def check_services(hosts: HostResults) -> list[Row]:
             checked += 1
             state = str((units.get(unit) or {}).get("active") or "unknown").replace("unknown", "not installed")
             if state not in RUNNING:
-                rows.append(_service_row(name, node or {}, unit, state))
+                rows.append(_service_row(name, node or {}, unit, state, has_joined=name in registered))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
 
 
-def _service_row(name: str, node: Mapping[str, Any], unit: str, state: str) -> Row:
+def _service_row(name: str, node: Mapping[str, Any], unit: str, state: str, *, has_joined: bool) -> Row:
     # The errors of a service that was stopped are not why it is down.
     log = () if state == "inactive" else read_log(node, unit)
     row = Row("services", name, "fail", f"{unit} is {state}", evidence=log)
@@ -198,6 +198,8 @@ def _service_row(name: str, node: Mapping[str, Any], unit: str, state: str) -> R
         return replace(row, next_step=known)
     if state == "not installed" or (unit in NODE_UNITS and _is_fresh(node)):
         step = NextStep("If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name))
+        if has_joined and unit in NODE_UNITS and _is_fresh(node):
+            step = NextStep("The machine was reinstalled, so ", replace_or_remove(name))
         return replace(row, next_step=step)
     step = repair_node(name, f"systemctl start {unit}")
     if state != "inactive":

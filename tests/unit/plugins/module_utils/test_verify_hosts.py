@@ -172,9 +172,12 @@ def test_a_crashing_service_gets_the_repair_for_its_error(state: str, step: str)
     assert bool(row.evidence) is (state == "activating")
 
 
-def test_the_services_of_a_wiped_machine_are_not_started() -> None:
+@pytest.mark.parametrize(("registered", "playbook"), [((), "site"), (("cp2",), "replace_node")])
+def test_the_services_of_a_wiped_machine_are_not_started(registered: tuple[str, ...], playbook: str) -> None:
     units = {"kubelet": {"active": "inactive"}, "containerd": {"active": "active"}}
-    (row,) = check_services(HostResults({"cp2": {"units": units, "kubernetes": {"kubelet_conf": None}}}, ("cp2",)))
+    hosts = HostResults({"cp2": {"units": units, "kubernetes": {"kubelet_conf": None}}}, ("cp2",))
+    (row,) = check_services(hosts, registered)
+    assert row.next_step.split("quorum.kubeadm.")[1].startswith(playbook)
     assert "replace_node -i INVENTORY -e nodes=cp2" in row.next_step
 
 
