@@ -79,6 +79,14 @@ status:
     host: cp1
     result: taken
     newest: {name: etcd-prod-r4711-20260131T060000Z, at: 1769839200.0, by: cp1, revision: 4711}
+stored:
+  description: The newest backup on this host's disk, whether its own or a peer's copy. Null if there is none.
+  returned: with O(state=queried)
+  type: dict
+timer_enabled_at:
+  description: When the timer was enabled, in seconds since the epoch. Null if it is disabled.
+  returned: with O(state=queried)
+  type: float
 steps:
   description: The steps that would be taken, in order.
   returned: with O(state=created) in check mode

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
@@ -17,8 +18,12 @@ from ..site import backup_encryption
 from . import misplaced, peers
 from .config import BackupConfig
 from .coordination import BackupPeer, parse_peer
+from .manifest import files_by_set, is_complete, parse_name
+from .plan import LatestBackup
 from .run import BackupIo, read_config, register_host, status_path, unregister_hosts
-from .status import misplaced_text
+from .status import misplaced_text, parse_status
+
+TIMER_LINK = "/etc/systemd/system/timers.target.wants/quorum-kubeadm-etcd-backup.timer"
 
 
 def _identity(host: Host, config: BackupConfig) -> dict[str, Any] | None:
@@ -76,12 +81,35 @@ def purged(io: BackupIo, params: Mapping[str, Any], effects: bool) -> dict[str, 
     return {"changed": bool(deleted), "misplaced": kept}
 
 
+def _timer_enabled_at(host: Host) -> float | None:
+    """systemd creates this link when the timer is enabled. Unlike the unit's state, its time survives a reboot."""
+    try:
+        return os.lstat(host.real(TIMER_LINK)).st_mtime
+    except OSError:
+        return None
+
+
+def _newest_stored(host: Host, config: BackupConfig, since: float) -> dict[str, Any] | None:
+    """The newest complete set on this host. One from before `since` may belong to an earlier cluster of this name."""
+    backups = [
+        LatestBackup(name.stem, name.taken, by, name.revision)
+        for directory, by in ((config.directory, config.host), (misplaced.RECEIVED, "another host"))
+        for stem, files in files_by_set(host.names(directory), config.owner).items()
+        if is_complete(files) and (name := parse_name(stem)) and name.kind == config.kind and name.taken >= since
+    ]
+    return asdict(max(backups, key=lambda backup: backup.at)) if backups else None
+
+
 def queried(io: BackupIo, params: Mapping[str, Any], _effects: bool) -> dict[str, Any]:
     config = read_config(io.host, params["config"])
     exposed = (backup_encryption.configured(io.host.read_text(params["config"])) or {}).get("unencrypted", {})
+    text = io.host.read_text(status_path(config))
+    status = parse_status(text)
     return {
         "changed": False,
-        "status": json_object(io.host.read_text(status_path(config))) or None,
+        "status": json_object(text) or None,
+        "stored": _newest_stored(io.host, config, status.since) if status else None,
+        "timer_enabled_at": _timer_enabled_at(io.host),
         "misplaced": misplaced.misplaced_archives(io.host, config),
         "unencrypted": [] if config.allow_unencrypted_pki else sorted(exposed.values()),
     }

@@ -12,13 +12,13 @@ from typing import Any
 
 from ..common.next_steps import OR, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.prometheus import Sample, gauge
-from ..common.report_rows import Row
+from ..common.report_rows import Row, names
 from ..site.backup_encryption import ENCRYPT_STEP, EXPOSED
-from .plan import LatestBackup
+from .plan import LatestBackup, parse_latest
 
 # This file is stored in BackupConfig.state_dir.
 FILE = "etcd-backup.json"
-# AHEAD means that the timer is installed but has not run yet.
+# AHEAD means that the host is set up for backups, but has not run one yet.
 TAKEN, SKIPPED, FAILED, AHEAD = "taken", "fresh", "failed", "ahead"
 PREFIX = "quorum_kubeadm_etcd_backup"
 METRICS = "quorum_kubeadm_etcd_backup.prom"
@@ -105,25 +105,62 @@ def format_age(seconds: float) -> str:
     return f"{minutes / 60:.0f} h" if minutes < 2880 else f"{minutes / 1440:.0f} days"
 
 
+@dataclass(frozen=True)
+class BackupReport:
+    """A host's `state: queried` result."""
+
+    status: BackupStatus
+    stored: LatestBackup | None  # newest set on its disk
+    timer_enabled_at: float  # 0 if the timer is disabled
+
+    def is_overdue(self, last: float, now: float) -> bool:
+        """A timer that was enabled long after a manual backup has not missed the runs in between."""
+        return now - max(last, self.timer_enabled_at) > self.status.old_after
+
+
+def _report_in(result: Mapping[str, Any]) -> BackupReport | None:
+    status = parse_status(json.dumps(result.get("status")))
+    stored = parse_latest(json.dumps(result.get("stored")))
+    return BackupReport(status, stored, result.get("timer_enabled_at") or 0.0) if status else None
+
+
 def check_backups(results: Mapping[str, Mapping[str, Any]], now: float) -> list[Row]:
     """Build the verify rows. `results` maps each host to its `state: queried` result, which may be a failure."""
     rows: list[Row] = []
-    statuses: dict[str, BackupStatus] = {}
+    reports: list[BackupReport] = []
     for host, result in results.items():
-        status = parse_status(json.dumps(result.get("status")))
-        if status is None:
+        report = _report_in(result)
+        if report is None:
             found = str(result.get("msg") or "this host has never taken a backup")
             step = NextStep(
                 "check the timer with ", Shell("systemctl list-timers", host), f" on {host}, then run ", BACK_UP_NOW
             )
             rows.append(Row("backups", host, "fail", found, step))
         else:
-            statuses[host] = status
-            rows += _host_rows(host, status, now)
+            reports.append(report)
+            rows += _host_rows(host, report, now)
     rows += _exposure_rows(results)
-    for kind in sorted({status.kind for status in statuses.values()}):
-        rows += _newest_rows([status for status in statuses.values() if status.kind == kind], now)
+    for kind in sorted({report.status.kind for report in reports}):
+        rows += _newest_rows([report for report in reports if report.status.kind == kind], now)
     return rows
+
+
+def last_backup(results: Mapping[str, Mapping[str, Any]], unread: Sequence[str], now: float) -> str:
+    """One line about the newest backup, manual or scheduled. unread: backup hosts that did not respond."""
+    reports = {host: report for host, result in results.items() if (report := _report_in(result))}
+    unread = [*unread, *(host for host in results if host not in reports)]
+    known = [
+        (backup.at, backup.name)
+        for report in reports.values()
+        for backup in (report.status.newest, report.status.taken, report.stored)
+        if backup
+    ]
+    if not reports and unread:
+        return "unknown" if results else "no reachable host is set up for backups"
+    parts = [f"{format_age(now - max(known)[0])} old, {max(known)[1]}" if known else "none found"]
+    parts += [] if any(report.timer_enabled_at for report in reports.values()) else ["no timer is enabled"]
+    parts += [f"could not check {names(unread)}"] if unread else []
+    return "; ".join(parts)
 
 
 def _exposure_rows(results: Mapping[str, Mapping[str, Any]]) -> list[Row]:
@@ -133,8 +170,8 @@ def _exposure_rows(results: Mapping[str, Mapping[str, Any]]) -> list[Row]:
         for host, result in results.items()
         if result.get("misplaced")
     ]
-    names = sorted({name for result in results.values() for name in result.get("unencrypted") or ()})
-    return rows + [Row("backups", name, "warn", f"it receives {EXPOSED}", ENCRYPT_STEP) for name in names]
+    exposed = sorted({name for result in results.values() for name in result.get("unencrypted") or ()})
+    return rows + [Row("backups", name, "warn", f"it receives {EXPOSED}", ENCRYPT_STEP) for name in exposed]
 
 
 def misplaced_text(paths: Sequence[str]) -> str:
@@ -142,7 +179,8 @@ def misplaced_text(paths: Sequence[str]) -> str:
     return f"this etcd machine has a control plane's keys in {paths[0]}{more}"
 
 
-def _host_rows(host: str, status: BackupStatus, now: float) -> list[Row]:
+def _host_rows(host: str, report: BackupReport, now: float) -> list[Row]:
+    status = report.status
     step = NextStep(
         f"check the log on {host}: ",
         Shell("journalctl -u quorum-kubeadm-etcd-backup", host),
@@ -151,21 +189,27 @@ def _host_rows(host: str, status: BackupStatus, now: float) -> list[Row]:
     )
     if status.result == FAILED:
         return [Row("backups", host, "fail", f"failed {format_age(now - status.at)} ago: {status.error}", step)]
-    if now - status.at > status.old_after:
+    if report.is_overdue(status.at, now):
         return [Row("backups", host, "fail", f"its timer has not run for {format_age(now - status.at)}", step)]
     return []
 
 
-def _newest_rows(statuses: Sequence[BackupStatus], now: float) -> list[Row]:
+def _newest_rows(reports: Sequence[BackupReport], now: float) -> list[Row]:
     """One row for the cluster's newest backup. With an external etcd, each control plane has its own PKI backup."""
-    if statuses[0].kind == "pki":
-        return [row for status in statuses for row in _newest_backup([status], status.host, now)]
-    return _newest_backup(statuses, "newest", now)
+    if reports[0].status.kind == "pki":
+        return [row for report in reports for row in _newest_backup([report], report.status.host, now)]
+    return _newest_backup(reports, "newest", now)
 
 
-def _newest_backup(statuses: Sequence[BackupStatus], subject: str, now: float) -> list[Row]:
+def _newest_backup(reports: Sequence[BackupReport], subject: str, now: float) -> list[Row]:
+    statuses = [report.status for report in reports]
+    if not any(status.newest_at for status in statuses):
+        # Only the host that took a manual backup records it. If that host is down, its peers still have the copies.
+        statuses = [replace(report.status, newest=report.stored) for report in reports]
     latest = max(statuses, key=lambda status: status.newest_at)
-    if not latest.newest_at and all(now - status.since < status.old_after for status in statuses):
+    if not latest.newest_at and not any(report.is_overdue(report.status.since, now) for report in reports):
+        if not any(report.timer_enabled_at for report in reports):
+            return [Row("backups", subject, "warn", "none yet, and no timer is enabled", BACK_UP_NOW)]
         step = NextStep(Wait().saying("wait for the timer"), OR, ", or back up now: ", BACK_UP_NOW)
         return [Row("backups", subject, "warn", "none yet, the timer is new", step)]
     if not latest.newest_at:

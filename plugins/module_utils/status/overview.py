@@ -95,7 +95,13 @@ def _api(checked: Sequence[Facts]) -> str:
 
 
 def summarize(
-    hosts: Sequence[HostOverview], nodes: Mapping[str, Facts | None], etcd: Facts, checked: Sequence[Facts], expiry: str
+    hosts: Sequence[HostOverview],
+    nodes: Mapping[str, Facts | None],
+    etcd: Facts,
+    checked: Sequence[Facts],
+    *,
+    expiry: str,
+    backup: str,
 ) -> dict[str, str]:
     """nodes: from node_info. checked: all rows of the diagnosis. expiry: the certificate that expires first."""
     images = (mapping(mapping(mapping(node).get("kubernetes")).get("manifests")) for node in nodes.values())
@@ -105,10 +111,6 @@ def summarize(
     etcd_versions = _versions(str(member.get("version") or "") for member in rows(etcd.get("members")))
     known = [host.ready for host in hosts if host.ready is not None]
     vips = [f"{row['subject']} {row['found']}" for row in _found(checked, "vip")]
-    backups = [
-        row["found"] for row in _found(checked, "backups") if row["subject"] == "newest" or row["status"] == "ok"
-    ]
-    configured = any(mapping(node).get("backups") is not None for node in nodes.values())
     return {
         "Versions": f"Kubernetes {servers}, etcd {etcd_versions}",
         "API": _api(checked),
@@ -116,7 +118,7 @@ def summarize(
         "etcd": _etcd(etcd),
         "VIP": next(iter(vips), "not on a host of this run"),
         "Certificates": expiry or UNKNOWN,
-        "Last backup": next(iter(backups), UNKNOWN if configured else "no reachable host is set up for backups"),
+        "Last backup": backup,
         "Unfinished": "; ".join(entry.found for entry in find_unfinished(nodes)) or "nothing",
     }
 

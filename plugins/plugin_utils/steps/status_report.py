@@ -20,11 +20,14 @@ Results:
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict
 from datetime import datetime, timezone
 from typing import Any
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.status import last_backup
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import counted
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
@@ -64,18 +67,38 @@ def best_etcd_view(nodes: Mapping[str, Any]) -> Mapping[str, Any]:
     return max(views, key=lambda view: (view.get("etcd") or {}).get("healthy_voters", -1), default={})
 
 
+def backup_results(names: Iterable[str], hostvars: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
+    results = {name: result_of(untemplated(hostvars, name), [STATUS_BACKUP]) for name in names}
+    return {name: result for name, result in results.items() if result and not result.get("skipped")}
+
+
+def scheduled_backups(names: Iterable[str], hostvars: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
+    """Manual backups are never overdue, so the rules apply only where a timer is enabled, or should be."""
+    return {
+        name: result
+        for name, result in backup_results(names, hostvars).items()
+        if result.get("timer_enabled_at") or boolean(hostvars[name].get("etcd_backup_enabled", False), strict=False)
+    }
+
+
+def backup_line(layout: Mapping[str, Any], nodes: Mapping[str, Any], hostvars: Mapping[str, Any]) -> str:
+    """With an external etcd, the control planes back up only their PKI, which must not pass for a snapshot."""
+    names = [name for name, settings in layout["backups"].items() if settings["snapshot"]] or list(layout["backups"])
+    unread = [name for name in names if not nodes.get(name)]
+    return last_backup(backup_results((name for name in names if nodes.get(name)), hostvars), unread, time.time())
+
+
 def diagnose(
     options: Mapping[str, Any], hosts: HostResults, task_vars: Mapping[str, Any]
 ) -> tuple[list[dict[str, Any]], list[str]]:
     """All rows, and notes about what was not checked."""
     layout, hostvars, names = options["layout"], task_vars["hostvars"], list(hosts.results)
-    backups = {name: result_of(untemplated(hostvars, name), [STATUS_BACKUP]) for name in names}
     inputs = {
         **options,
         "control_planes": layout["control_planes"],
         "etcd_members": layout["etcd_hosts"],
         "etcd": best_etcd_view(hosts.results),
-        "backups": {name: result for name, result in backups.items() if result and not result.get("skipped")},
+        "backups": scheduled_backups(names, hostvars),
         "certificate_register": STATUS_CERTIFICATES,
         "diagnosis": "full",
     }
@@ -122,7 +145,7 @@ class Step(PlanAction):
             "cluster": options["cluster_name"],
             "time": format_time(time.time()),
             "ok": not any(row["status"] == "fail" for row in rows),
-            "summary": summarize(hosts, nodes, etcd, rows, expiry),
+            "summary": summarize(hosts, nodes, etcd, rows, expiry=expiry, backup=backup_line(layout, nodes, hostvars)),
             "hosts": [asdict(host) for host in hosts],
             "problems": current,
             "notes": notes,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup import misplaced, peers, run, states
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import CONFIG_PATH
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.status import check_backups
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_stamp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import EtcdApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
@@ -162,3 +164,17 @@ def test_verify_warns_about_an_unencrypted_destination(tmp_path: Path, more: dic
     machine.call("registered")
     rows = check_backups({"cp1": machine.call("queried")}, NOW)
     assert any(row.subject == "nas" and "unencrypted" in row.found for row in rows) is warns
+
+
+def test_a_host_reports_its_newest_copy_and_its_timer(tmp_path: Path) -> None:
+    machine = Machine(tmp_path, "e1")
+    machine.call("registered")
+    earlier, copied, partial = (f"etcd-prod-r7-{format_stamp(NOW + offset)}" for offset in (-60, 60, 120))
+    machine.host.write(f"/b/{earlier}.json", "{}")
+    assert (machine.call("queried")["stored"], machine.call("queried")["timer_enabled_at"]) == (None, None)
+    for name in (f"{copied}.json", f"{partial}.db", f"etcd-other-r7-{format_stamp(NOW + 180)}.json"):
+        machine.host.write(f"{misplaced.RECEIVED}/{name}", "{}")
+    machine.host.write(states.TIMER_LINK, "")
+    os.utime(machine.host.real(states.TIMER_LINK), (NOW, NOW))
+    result = machine.call("queried")
+    assert (result["stored"]["name"], result["timer_enabled_at"]) == (copied, NOW)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from dataclasses import replace
+from dataclasses import asdict, replace
 from typing import Any
 
 import pytest
@@ -23,14 +23,18 @@ COPIES = (CopyResult("host cp1"), CopyResult("vault", seconds=2.0))
 TAKEN = BackupResult(LAST.name, LAST.at, 7, 20_000, 9.5, "drill", COPIES)
 TAKER = BackupStatus("cp2", "prod", "etcd", NOW - HOUR, subject.TAKEN, "", LAST, TAKEN, OLD, NOW - 99 * HOUR)
 OTHER = BackupStatus("cp1", "prod", "etcd", NOW - HOUR, subject.SKIPPED, "", LAST, None, OLD, NOW - 99 * HOUR)
+IDLE = replace(OTHER, newest=None, result=subject.AHEAD, since=NOW - HOUR)
 
 
-def seen(*statuses: BackupStatus) -> dict[str, Any]:
-    return {status.host: {"status": json.loads(status.text())} for status in statuses}
+def seen(*statuses: BackupStatus, **more: Any) -> dict[str, Any]:
+    return {
+        status.host: {"status": json.loads(status.text()), "timer_enabled_at": status.since, **more}
+        for status in statuses
+    }
 
 
-def reported(*statuses: BackupStatus) -> list[tuple[str, str]]:
-    return [(row.status, row.found) for row in subject.check_backups(seen(*statuses), NOW)]
+def reported(*statuses: BackupStatus, **more: Any) -> list[tuple[str, str]]:
+    return [(row.status, row.found) for row in subject.check_backups(seen(*statuses, **more), NOW)]
 
 
 def test_status_is_parsed_as_written() -> None:
@@ -80,6 +84,44 @@ def test_new_timer_has_some_time() -> None:
     new = replace(OTHER, newest=None, result=subject.AHEAD, since=NOW - HOUR)
     assert reported(new) == [("warn", "none yet, the timer is new")]
     assert reported(replace(new, since=NOW - 14 * HOUR))[-1] == ("fail", "no backup has ever been taken")
+
+
+def test_a_disabled_timer_is_not_called_new() -> None:
+    assert reported(IDLE, timer_enabled_at=None) == [("warn", "none yet, and no timer is enabled")]
+
+
+def test_a_copy_counts_if_the_host_that_took_it_is_down() -> None:
+    assert reported(IDLE, stored=asdict(LAST)) == [("ok", "60 min old, by cp2")]
+
+
+def test_a_timer_that_follows_manual_backups_has_missed_no_run() -> None:
+    idle = replace(IDLE, at=NOW - 99 * HOUR, since=NOW - 99 * HOUR)
+    assert [status for status, _found in reported(TAKER, idle, timer_enabled_at=NOW - 60)] == ["ok"]
+    for enabled_at in (None, NOW - 20 * HOUR):
+        assert reported(TAKER, idle, timer_enabled_at=enabled_at)[0] == ("fail", "its timer has not run for 4 days")
+
+
+LINE = f"60 min old, {LAST.name}"
+OLDER = replace(OTHER, newest=LatestBackup("older", NOW - 7 * HOUR, "cp3", 5))
+
+
+@pytest.mark.parametrize(
+    ("results", "unread", "line"),
+    [
+        ({}, [], "none found; no timer is enabled"),
+        (seen(IDLE, timer_enabled_at=None), [], "none found; no timer is enabled"),
+        (seen(IDLE), [], "none found"),
+        (seen(IDLE, TAKER, timer_enabled_at=None), [], f"{LINE}; no timer is enabled"),
+        (seen(OLDER, TAKER), [], LINE),
+        (seen(replace(TAKER, taken=replace(TAKEN, copies=(COPIES[0], CopyResult("s3", "no route"))))), [], LINE),
+        (seen(OLDER, stored=asdict(LAST)), ["cp2"], f"{LINE}; could not check cp2"),
+        (seen(IDLE) | {"cp2": {"msg": "failed"}}, [], "none found; could not check cp2"),
+        ({"cp2": {"msg": "failed"}}, [], "unknown"),
+        ({}, ["cp1"], "no reachable host is set up for backups"),
+    ],
+)
+def test_the_last_backup_with_and_without_a_timer(results: dict[str, Any], unread: list[str], line: str) -> None:
+    assert subject.last_backup(results, unread, NOW) == line
 
 
 def test_each_control_plane_of_an_external_etcd_has_a_row() -> None:

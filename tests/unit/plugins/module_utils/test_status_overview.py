@@ -11,8 +11,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview imp
     screen,
     summarize,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import STATUS_BACKUP
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.status_plan import choose_route
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.status_report import best_etcd_view
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.status_report import (
+    backup_line,
+    best_etcd_view,
+    scheduled_backups,
+)
+from tests.unit.plugins.module_utils.test_backup_status import IDLE, TAKER
 from tests.unit.preflight_world import disk, existing
 
 MEMBER = {"name": "cp1", "leader": True, "version": "3.6.16", "db_size": 30 << 20, "db_quota": 2048 << 20}
@@ -37,8 +43,7 @@ def test_the_summary_shows_mixed_versions_the_last_backup_and_unfinished_operati
     world = existing()
     world.node_of("cp3", version="1.37.3")
     world.kubernetes("cp1")["unfinished"] = {"move": ""}
-    rows = [{"check": "backups", "subject": "newest", "status": "fail", "found": "3 days old"}]
-    summary = summarize([], world.nodes, ETCD, rows, "")
+    summary = summarize([], world.nodes, ETCD, [], expiry="", backup="3 days old")
     assert summary["Versions"] == "Kubernetes 1.36.3 (2) and 1.37.3 (1), etcd 3.6.16"
     assert summary["etcd"] == "2 of 3 voters healthy, leader cp1, 30 of 2048 MiB"
     assert summary["Last backup"] == "3 days old"
@@ -47,7 +52,7 @@ def test_the_summary_shows_mixed_versions_the_last_backup_and_unfinished_operati
 
 def test_a_large_cluster_fits_on_a_screen_with_its_dead_host() -> None:
     hosts = [describe_host(f"w{number}", ["worker"], None if number == 700 else {}, {}, {}) for number in range(1000)]
-    summary = summarize(hosts, {"cp1": None}, {}, [], "")
+    summary = summarize(hosts, {"cp1": None}, {}, [], expiry="", backup="")
     status = {"cluster": "prod", "time": "now", "collection_version": "1", "summary": summary}
     lines = screen(status | {"hosts": [asdict(host) for host in hosts]})
     assert len(lines) <= 24
@@ -69,3 +74,20 @@ def test_the_api_is_called_only_where_it_has_just_responded() -> None:
 def test_etcd_is_reported_as_its_majority_sees_it() -> None:
     nodes = {"cp1": {"etcd": {"msg": "refused"}}, "cp2": {"etcd": {"etcd": {"healthy_voters": 0}}}, "w1": None}
     assert best_etcd_view(nodes | {"cp3": {"etcd": {"etcd": ETCD}}}) == {"etcd": ETCD}
+
+
+def test_only_scheduled_backups_can_be_overdue() -> None:
+    hostvars = {
+        "manual": {STATUS_BACKUP: {"timer_enabled_at": None}},
+        "enabled": {STATUS_BACKUP: {"timer_enabled_at": 1.0}},
+        "wanted": {STATUS_BACKUP: {"timer_enabled_at": None}, "etcd_backup_enabled": "true"},
+        "worker": {STATUS_BACKUP: {"skipped": True}, "etcd_backup_enabled": True},
+    }
+    assert list(scheduled_backups(hostvars, hostvars)) == ["enabled", "wanted"]
+
+
+def test_a_pki_backup_does_not_pass_for_a_snapshot() -> None:
+    layout = {"backups": {"cp1": {"snapshot": False}, "e1": {"snapshot": True}, "e2": {"snapshot": True}}}
+    hostvars = {name: {STATUS_BACKUP: {"status": asdict(status)}} for name, status in (("cp1", TAKER), ("e1", IDLE))}
+    nodes = {"cp1": {"backups": {}}, "e1": {"backups": {}}, "e2": None}
+    assert backup_line(layout, nodes, hostvars) == "none found; no timer is enabled; could not check e2"
