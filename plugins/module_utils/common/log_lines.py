@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from .secret_flags import shown_line
+from .secret_text import hide_shapes
 
 LINES, WIDTH = 3, 400
 # The errors of klog, zap, logrus, CoreDNS, HAProxy, systemd and the Go runtime.
@@ -31,5 +31,5 @@ def last_errors(log: str, *, or_last_line: bool = False) -> list[str]:
 
 def shortened(line: str) -> str:
     """Keep both ends of a long line, because Go appends the cause of an error."""
-    line = shown_line(line)
+    line = hide_shapes(line)
     return line if len(line) <= WIDTH else f"{line[: WIDTH // 2]} ... {line[-WIDTH // 2 :]}"

@@ -14,10 +14,11 @@ import zlib
 from collections.abc import Iterable, Iterator, Sequence
 
 from ..common.paths import STATIC_PODS
+from ..common.secret_text import hide_shapes
 from ..common.times import try_parse_time
 from ..host.host import Host
 from .contents import BundlePart, TimeSpan, fit, last_lines
-from .redaction import credentials_in, hide_shapes, value_redactor
+from .redaction import credentials_in, value_redactor
 
 CONFIGURATION = (
     "/etc/cni/net.d/*.conf",
@@ -140,4 +141,4 @@ def collect_host(host: Host, span: TimeSpan, namespaces: Sequence[str], limit: i
     )
     # Cutting first bounds the memory and the time that the patterns take on a host that is already in trouble.
     files = fit({name: last_lines(text, limit) for source in sources for name, text in source if text}, limit)
-    return BundlePart({name: hide_shapes(redactor.text(text)) for name, text in files.items()}, gaps)
+    return BundlePart({name: hide_shapes(redactor.text(text), keep_ids=True) for name, text in files.items()}, gaps)

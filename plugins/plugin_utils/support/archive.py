@@ -14,14 +14,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import likely_secrets, strings_in
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_text import hide_shapes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import new_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview import host_table
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.contents import CUT, BundlePart, encoded, fit
-from ansible_collections.quorum.kubeadm.plugins.module_utils.support.redaction import (
-    credentials_in,
-    hide_shapes,
-    value_redactor,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.support.redaction import credentials_in, value_redactor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.render import render
 
 CLUSTER = "cluster"
@@ -55,7 +52,7 @@ def assemble(
     redactor = value_redactor(secrets)
 
     def redact(text: str) -> str:
-        return hide_shapes(redactor.text(text))
+        return hide_shapes(redactor.text(text), keep_ids=True)
 
     files = {
         safe_path(f"{directory}/{name}"): redact(text) if directory == CLUSTER else redactor.text(text)

@@ -13,13 +13,14 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.log_lines import shortened
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_text import hide_shapes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.cluster_files import collect_cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.contents import CUT, BundlePart, TimeSpan, fit
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.host_files import collect_host, lines_within
-from ansible_collections.quorum.kubeadm.plugins.module_utils.support.redaction import hide_shapes
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import collection_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.support_plan import make_request
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.archive import (
@@ -81,12 +82,25 @@ SHAPED = [
     ("staticPodURLHeader:\n  X-Key:\n  - hunter2\nkind: x", "hunter2"),
     ("    auth_pass hunter2", "hunter2"),
     ("  stats auth admin:hunter2", "hunter2"),
+    ("token hunter.0123456789ghijkl", "hunter"),
+    ("Bearer hunter2", "hunter2"),
+    ("eyJhunter2.payload", "hunter2"),
+    ("https://hunter2:x@registry.test/v2", "hunter2"),
+    ('https://store.test/blob?signature="hunter2"', "hunter2"),
+    ('err="bad flag --token-value=hunter2"', "hunter2"),
+    ('{"secretString":"two words hunter2"}', "hunter2"),
+    ("password=/var/hunter2", "hunter2"),
+    ("password=(a'hunter2", "hunter2"),
+    ("password='a, hunter2'", "hunter2"),
+    ("token=Basic hunter2hunter2", "hunter2"),
 ]
 USEFUL = [
     "- --authorization-mode=Node,RBAC",
     "- --enable-bootstrap-token-auth=true",
     "- --kubelet-client-key=/etc/kubernetes/pki/apiserver-kubelet-client.key",
     "- --tls-private-key-file=/etc/kubernetes/pki/apiserver.key",
+    "- --token-auth-file=/etc/kubernetes/tokens.csv",
+    "- --requestheader-allowed-names=front-proxy-client",
     "authorization:\n  mode: Webhook",
     f"StopContainer for {'0123abcd' * 8} failed",
     "/apis/admissionregistration/v1/validatingadmissionpolicybindings ValidatingAdmissionPolicyBindingListerV1",
@@ -97,12 +111,17 @@ USEFUL = [
 @pytest.mark.parametrize(("text", "secret"), SHAPED)
 def test_a_secret_is_recognized_by_its_shape(text: str, secret: str) -> None:
     assert secret in text
-    assert secret not in hide_shapes(text)
+    assert secret not in hide_shapes(text, keep_ids=True)
+    assert secret not in shortened(text)
+
+
+def test_a_report_also_hides_what_could_be_a_certificate_key() -> None:
+    assert shortened(f"bad key {'5a' * 32}") == "bad key (secret)"
 
 
 @pytest.mark.parametrize("text", USEFUL)
 def test_useful_text_stays(text: str) -> None:
-    assert hide_shapes(text) == text
+    assert hide_shapes(text, keep_ids=True) == text
 
 
 class LoggingHost(Host):
