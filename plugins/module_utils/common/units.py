@@ -1,8 +1,9 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names of systemd units that node_info reports without importing the code behind them."""
+"""Names of systemd units that are needed without importing the code behind them."""
 
 from __future__ import annotations
 
 EVICTION_GUARD = "quorum-kubeadm-eviction-guard"
+DEFRAG_SERVICE = "quorum-kubeadm-defrag.service"

@@ -13,6 +13,7 @@ import time
 from collections.abc import Sequence
 
 from ..common.paths import STATIC_PODS
+from ..common.units import DEFRAG_SERVICE
 from ..errors import KubeadmError
 from ..etcd.health import observe
 from ..etcd.membership_run import MembershipRunner, MembershipTimeouts
@@ -26,7 +27,6 @@ from ..run_lock.lease_holder import LeaseHolder
 from ..run_lock.lock import RunIdentity
 from .run import defragment_if_worthwhile
 
-UNIT = "quorum-kubeadm-defrag.service"
 KUBECONFIG = "/etc/kubernetes/admin.conf"
 READ_SECONDS, CHANGE_SECONDS, STEP_SECONDS = 2.0, 10.0, 300.0
 FILE_FLAGS = {"ca": "etcd-cafile", "cert": "etcd-certfile", "key": "etcd-keyfile"}
@@ -47,7 +47,7 @@ def run(endpoints: Sequence[str]) -> list[str]:
         lambda: observe(urls, read), change, lambda _url: False, MembershipTimeouts(wait=STEP_SECONDS)
     )
     api = {"kubeconfig": KUBECONFIG, "endpoints": list(endpoints), "timeout": 0}
-    lock = LeaseHolder(lambda: open_api(api, dry_run=False), RunIdentity(run_id, UNIT))
+    lock = LeaseHolder(lambda: open_api(api, dry_run=False), RunIdentity(run_id, DEFRAG_SERVICE))
     return defragment_if_worthwhile(runner, lambda: observe(urls, read, hashes=True), lock)
 
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Protocol
 
-from ..errors import RefusedError
+from ..errors import RefusedError, UnreachableError
 from ..etcd.health import Sample
 from ..etcd.maintenance import MaintenancePlan, MaintenanceRequest, plan_maintenance, plan_result, run_plan
 from ..etcd.membership_run import MembershipRunner
@@ -42,7 +42,8 @@ def defragment_if_worthwhile(runner: MembershipRunner, observe: Callable[[], Sam
                 return [f"Skipped, because another run holds the lock: {holder}"]
             # Another control plane may have just finished.
             plan = _plan(observe())
-        except RefusedError as exc:
+        # A member does not respond while the timer of another control plane defragments it.
+        except (RefusedError, UnreachableError) as exc:
             return [f"Skipped: {exc.what}: {exc.found}"]
         after = plan.before
         for step in plan.steps:

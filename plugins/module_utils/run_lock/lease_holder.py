@@ -14,6 +14,7 @@ from typing import Any
 from ..common import polling
 from ..common.keep_alive import KeepAlive
 from ..common.next_steps import NextStep, Rerun
+from ..common.units import DEFRAG_SERVICE
 from ..errors import KubeadmError, RefusedError
 from ..kube.client import KubeApi
 from . import lease as run_lease
@@ -33,9 +34,12 @@ def seconds_since_boot() -> float:
 
 
 def abandoned_by(lease: Mapping[str, Any] | None, run: RunIdentity, now: datetime) -> LockHolder | None:
-    """Return the aborted run whose Lease expired without being released. This host's timer does not count."""
+    """Return the aborted run whose Lease expired without being released.
+
+    This host's timer does not count, and neither does a defragmentation, which leaves nothing to complete.
+    """
     holder = run_lock.lease_holder(lease, EPOCH)
-    if holder is None or run_lock.lease_holder(lease, now):
+    if holder is None or holder.playbook == DEFRAG_SERVICE or run_lock.lease_holder(lease, now):
         return None
     own = (holder.run.partition(":")[0], holder.playbook) == (run.id.partition(":")[0], run.playbook)
     return None if own else holder

@@ -5,13 +5,14 @@ from __future__ import annotations
 import subprocess
 import sys
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import NoReturn
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.run import NOTHING, defragment_if_worthwhile
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import build_program
 from tests.unit.plugins.module_utils.test_etcd_maintenance_plan import Etcd
 
@@ -72,6 +73,14 @@ def test_another_run_comes_first() -> None:
     etcd = Etcd()
     assert "upgrade by alice" in run(etcd, ScriptedLease("upgrade by alice"))[0]
     assert not etcd.done
+
+
+def test_a_silent_local_member_does_not_fail_the_unit() -> None:
+    def silent() -> NoReturn:
+        raise UnreachableError("No etcd endpoint answers", found="timed out")
+
+    lines = defragment_if_worthwhile(replace(Etcd().world(), observe=silent), silent, ScriptedLease())
+    assert lines == ["Skipped: No etcd endpoint answers: timed out"]
 
 
 def test_the_plan_is_made_again_under_the_lock() -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.units import DEFRAG_SERVICE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lease_holder import LeaseHolder
@@ -55,6 +56,16 @@ def test_a_timer_changes_nothing_after_an_interrupted_run() -> None:
         mine.acquire()
     assert "upgrade.yml" in caught.value.found
     assert api.lease == before
+
+
+def test_an_interrupted_defragmentation_blocks_no_other_timer() -> None:
+    api = LeaseApi()
+    run_lease.acquire_or_renew(api, RunIdentity("root@cp3:7:abcd", DEFRAG_SERVICE))
+    mine, _clock = holding(api)
+    assert mine.acquire() is not None
+    api.clock.sleep(120)
+    assert mine.acquire() is None
+    mine.release()
 
 
 def test_an_interrupted_timer_run_continues_only_on_the_same_host() -> None:
