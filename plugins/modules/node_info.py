@@ -279,8 +279,6 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     network = host_net.read_network(host)
     background = network_probes.BackgroundProbes()
     host_queries.query_servers(background, params)
-    if params.get("etcd_disk"):
-        host_queries.query_etcd_disk(background, host)
     running = start_reading_settings(host, background) if params.get("desired") else None
     valid_receipts = receipts.proven(host, PLANNERS) if params["receipts"] else {}
     if params["settled"] not in valid_receipts:
@@ -308,6 +306,9 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     pid, version = units["kubelet.service"].main_pid, node["kubernetes"]["kubelet_version"]
     node["upgrade"] = upgrade_facts(host, pid, version) if params["upgrade"] else None
     node["health"] = health_facts(host, node) if params.get("health") else None
+    # This starts last. While this thread is busy, waiting for the interpreter would count as the disk's latency.
+    if params.get("etcd_disk"):
+        host_queries.query_etcd_disk(background, host)
     answers = background.results()
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
     node["kubernetes"]["busy"] = busy

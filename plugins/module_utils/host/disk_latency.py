@@ -29,8 +29,8 @@ def sync_milliseconds(directory: str, clock: Callable[[], float] = time.monotoni
             # etcd also allocates its log in advance.
             os.posix_fallocate(log.fileno(), 0, WRITES * ENTRY_BYTES)
             while len(durations) < WRITES and sum(durations) < LIMIT_SECONDS:
-                started = clock()
                 log.write(os.urandom(ENTRY_BYTES))
+                started = clock()
                 os.fdatasync(log.fileno())
                 durations.append(clock() - started)
     except OSError:
