@@ -64,5 +64,6 @@
         args:
           request: "{{ __support.request }}"
           api: "{{ __status_plan.api }}"
+          endpoints: "{{ __cluster.api_urls }}"
       delegate_to: "{{ __status_plan.api.host }}"
       run_once: true

@@ -94,10 +94,6 @@ def _config_map(api: KubeApi, name: str) -> str:
     return re.sub(r"(?m)^( *- )name: (.*)\n *value: ", r"\1\2: ", text)
 
 
-def _readiness(api: KubeApi) -> str:
-    return api.raw("GET", "/readyz", query={"verbose": "true"}, retry=False).body.decode("utf-8", "replace")
-
-
 def _secret_values(api: KubeApi, namespace: str) -> Iterator[str]:
     for secret in api.pages(f"/api/v1/namespaces/{quote(namespace, safe='')}/secrets"):
         for key, value in mapping(secret.get("data")).items():
@@ -111,14 +107,22 @@ def collect_cluster(api: KubeApi, span: TimeSpan, namespaces: Sequence[str]) -> 
     part = BundlePart()
     secrets: list[str] = []
     readers: dict[str, Callable[[], str]] = {
-        "readyz.txt": partial(_readiness, api),
-        "events.txt": partial(_events, api, span),
-        **{f"{path.rpartition('/')[2]}.txt": partial(_table, api, path) for path in TABLES},
-        **{f"configmaps/{name}.txt": partial(_config_map, api, name) for name in CONFIG_MAPS},
+        f"{path.rpartition('/')[2]}.txt": partial(_table, api, path) for path in TABLES
     }
     try:
-        for namespace in namespaces:
-            secrets += _secret_values(api, namespace)
+        # This comes first, because an API server without etcd answers nothing else.
+        readiness = api.raw("GET", "/readyz", query={"verbose": "true"}, retry=False)
+        part.files["readyz.txt"] = readiness.body.decode("utf-8", "replace")
+        try:
+            for namespace in namespaces:
+                secrets += _secret_values(api, namespace)
+        except ApiError as exc:
+            if readiness.status != 200:
+                raise
+            part.gaps.append(f"events and ConfigMaps are left out, because the Secrets cannot be read: {exc.found}")
+        else:
+            readers["events.txt"] = partial(_events, api, span)
+            readers |= {f"configmaps/{name}.txt": partial(_config_map, api, name) for name in CONFIG_MAPS}
         for name, read in readers.items():
             try:
                 part.files[name] = read()

@@ -6,6 +6,7 @@
 Options:
     request: The result of `support_plan`.
     api: The `api` result of `status_plan`.
+    endpoints: More URLs of the API. A server without etcd is too slow for the probe of `status`, but can say why.
 
 Results:
     path: The archive on the controller. In check mode it is not written.
@@ -40,7 +41,11 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.collection 
     staged_path,
 )
 
-SPEC: dict[str, Any] = {"request": {"type": "dict", "required": True}, "api": {"type": "dict", "required": True}}
+SPEC: dict[str, Any] = {
+    "request": {"type": "dict", "required": True},
+    "api": {"type": "dict", "required": True},
+    "endpoints": {"type": "list", "elements": "str", "default": []},
+}
 
 
 def host_part(name: str, hostvars: Mapping[str, Any]) -> BundlePart:
@@ -59,7 +64,8 @@ class Step(CollectingStep):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         request, hostvars = options["request"], task_vars["hostvars"]
-        cluster = self._collect_cluster(request, options["api"], task_vars)
+        endpoints = list(dict.fromkeys((*options["api"]["endpoints"], *options["endpoints"])))
+        cluster = self._collect_cluster(request, {**options["api"], "endpoints": endpoints}, task_vars)
         parts = {
             CLUSTER: BundlePart.unpack(cluster["part"]) if "part" in cluster else BundlePart(gaps=[cluster["problem"]])
         }

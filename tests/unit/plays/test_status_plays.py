@@ -25,6 +25,7 @@ def test_a_bundle_with_the_first_control_plane_dead_and_the_api_down(tmp_path: P
         False,
         0,
     )
+    assert len(archive.arguments["endpoints"]) == 4
     assert len(plays.of("support_collect")) == 6
     status = json.loads(report.read_text())["status"]
     assert not status["ok"]

@@ -251,8 +251,19 @@ def test_an_api_that_fails_is_a_gap_in_the_bundle() -> None:
     part, secrets = collect_cluster(
         FakeApi().on("GET *", reply(500, {"message": "etcd is down"})), SPAN, ["kube-system"]
     )
-    assert (part.files, secrets) == ({}, [])
-    assert "etcd is down" in part.gaps[0]
+    assert (list(part.files), secrets) == (["readyz.txt"], [])
+    (gap,) = part.gaps
+    assert "etcd is down" in gap
+
+
+def test_without_the_secrets_only_the_tables_are_collected() -> None:
+    api = FakeApi().on("GET /readyz*", reply(200, {}))
+    api.on("GET /api/v1/namespaces/kube-system/secrets*", reply(500, {"message": "cannot decrypt"}))
+    api.on("GET /api/v1/pods*", reply(200, {"rows": []}))
+    part, _secrets = collect_cluster(api, SPAN, ["kube-system"])
+    assert "pods.txt" in part.files
+    assert not [name for name in part.files if name.startswith(("events", "configmaps"))]
+    assert "cannot decrypt" in part.gaps[0]
 
 
 def test_the_module_reports_a_missing_kubeconfig(tmp_path: Path) -> None:
