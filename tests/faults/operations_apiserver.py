@@ -15,7 +15,6 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
-from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.main import UNIT as DEFRAG_UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
@@ -30,6 +29,7 @@ from tests.faults.diagnosis_faults import ETCDCTL, fill_etcd
 from tests.faults.steps import Passed, StepAction, problem_of, refused
 
 SCHEDULER = "kube-scheduler"
+DEFRAG_UNIT = "quorum-kubeadm-defrag.service"
 USER, VOLUME, QUOTA_MIB = "operations-user", "/var/log/kubernetes/extra", 3072
 ANONYMOUS = {"enabled": True, "conditions": [{"path": path} for path in ANONYMOUS_PATHS]}
 # No other step creates a ReplicationController, so this limit affects none of them.
