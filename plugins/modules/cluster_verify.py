@@ -254,7 +254,8 @@ def read_once(clients: ApiClients, expected: ExpectedCluster, depth: str) -> lis
     """The part of the diagnosis that cannot fail, and so needs no waiting."""
     if depth == causes.ADVISORY:
         return causes.advisory(check_cluster_health(clients.client(), expected))
-    return check_upstream_dns(clients.client()) if depth == causes.FULL else []
+    # The shared client would wait for an unreachable kubelet once at every endpoint.
+    return check_upstream_dns(clients.new_client()) if depth == causes.FULL else []
 
 
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:

@@ -19,8 +19,6 @@ from .checks import SHORT_PATIENCE_SECONDS
 CHECK = "kubelet api"
 MAX_PARALLEL = 6
 GATEWAY_ERRORS = (502, 503, 504)
-# The API server would otherwise try to connect for 30 s.
-TIMEOUT = {"timeout": "5s"}
 
 
 def _row(node: str, error: str) -> Row:
@@ -49,7 +47,7 @@ class KubeletProbe:
         """Any response of the kubelet counts. A denial comes from the API server, and is not the cluster's fault."""
         path = f"/api/v1/nodes/{node}/proxy/healthz"
         try:
-            response = self.connect().raw("GET", path, query=TIMEOUT, accept="*/*", retry=False)
+            response = self.connect().raw("GET", path, accept="*/*", retry=False)
         except UnreachableError as exc:
             return exc.found or exc.what
         if response.status not in GATEWAY_ERRORS:
