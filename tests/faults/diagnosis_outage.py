@@ -48,7 +48,7 @@ def read_bundle(site: Site) -> dict[str, str]:
     folder = Path(site.work, "bundle")
     folder.mkdir()
     save_output("diagnosis-bundle", site.play("playbooks/support_bundle.yml", "-e", f"support_directory={folder}"))
-    files = {}
+    files: dict[str, str] = {}
     for path in folder.iterdir():
         with tarfile.open(path) as archive:
             streams = {member.name.partition("/")[2]: archive.extractfile(member) for member in archive}

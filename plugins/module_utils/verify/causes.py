@@ -117,6 +117,8 @@ LAYERS = (
     Layer("upstream dns"),
     Layer("kubelet api"),
     Layer("add-ons"),
+    # No other failure deletes a Service.
+    Layer("orphaned apis", check="aggregated apis", pattern="ServiceNotFound"),
     Layer("aggregated apis"),
     Layer("add-on proofs"),
     Layer("backups"),

@@ -125,7 +125,7 @@ class Sandbox:
         name, node = pod["metadata"]["name"], pod["spec"].get("nodeName")
         waiting = field_at(_container(pod), "state", "waiting") or {}
         if waiting.get("reason") in PULL_ERRORS:
-            step = missing_image_step(self.image, node)
+            step: str = missing_image_step(self.image, node)
             return Obstacle(f"{node} cannot pull the probe image", step, SHORT_PATIENCE_SECONDS, "warn")
         conditions = [one.get("message") for one in field_at(pod, "status", "conditions") or () if not node]
         reasons = (waiting.get("message"), *conditions, self.warning("Pod", name), waiting.get("reason"))
