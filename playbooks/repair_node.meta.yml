@@ -16,6 +16,8 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.repair_node -i INVENTORY -e nodes=w2
+    unused_options:
+      [addon_gate_seconds, addon_gates_skip, daemon_set_seconds, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds]
     options:
       nodes:
         description: Repair only these machines, separated by commas.

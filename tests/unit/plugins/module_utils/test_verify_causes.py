@@ -36,6 +36,14 @@ CASES = {
         [fail("probe pods", "w1"), NOT_READY, suspect("containerd", "w1")],
         ["fail containerd w1", "fail nodes w1 < containerd (w1)", "fail probe pods w1 < containerd (w1)"],
     ),
+    "a kubelet that exits without its runtime": (
+        [fail("services", "w1", "kubelet is activating"), suspect("containerd", "w1")],
+        ["fail containerd w1", "fail services w1 < containerd (w1)"],
+    ),
+    "an APIService without a Service": (
+        [fail("aggregated apis", "v1.a", "is unavailable (ServiceNotFound)"), fail("scheduling", "kube-scheduler")],
+        ["fail scheduling kube-scheduler", "fail aggregated apis v1.a"],
+    ),
     "a suspect alone": ([suspect("kube-scheduler", "cp1")], ["warn kube-scheduler cp1"]),
     "two suspects": (
         [suspect("disks", "w1"), suspect("kubelet", "w1")],
