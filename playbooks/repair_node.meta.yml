@@ -17,7 +17,8 @@ argument_specs:
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.repair_node -i INVENTORY -e nodes=w2
     unused_options:
-      [addon_gate_seconds, addon_gates_skip, daemon_set_seconds, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds]
+      [addon_gate_seconds, addon_gates_skip, daemon_set_seconds, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds,
+       roll_after_tasks, roll_batches, roll_before_tasks, roll_only, roll_pools]
     options:
       nodes:
         description: Repair only these machines, separated by commas.
