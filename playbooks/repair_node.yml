@@ -4,9 +4,8 @@
 # Changes: Starts stopped services, restarts a hung containerd, kubelet or kube-proxy, turns forwarding back on, releases leaked
 # pod addresses, and writes a broken manifest of the scheduler or controller manager again. On a full disk, it deletes rotated
 # container logs and old journal files.
-#   --check          Print what was found, and its repair
-#   -e nodes=w1,w2   Repair only these machines, separated by commas (all)
-#   -e roll_batch=N  Number or percentage of workers to repair at a time (1)
+#   --check         Print what was found, and its repair
+#   -e nodes=w1,w2  Repair only these machines, separated by commas (all)
 # It also accepts the options of verify.
 # `make docs` generates this comment from repair_node.meta.yml.
 
