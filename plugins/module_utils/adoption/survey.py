@@ -52,7 +52,7 @@ class Survey:
         return {
             **asdict(self),
             "refusals": refusals,
-            "refusal_steps": [step_entries(step) for _, step in self.refusals],
+            "refusal_steps": [step_entries(step) for _rest, step in self.refusals],
         }
 
 
