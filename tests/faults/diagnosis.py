@@ -169,8 +169,8 @@ def section(data: report_rows.Run) -> list[str]:
     cases = dict(enumerate(CASES, 2))
     problems = {row["number"]: row["problem"] for row in data["runs"] if row["number"] in cases}
     score = f"{sum(not problem for problem in problems.values())} of {len(problems)} faults and combinations passed."
-    if missing := [str(number) for number in cases if number not in problems]:
-        score += f" Not run: steps {', '.join(missing)}."
+    if missing := [title(faults) for number, faults in cases.items() if number not in problems]:
+        score += f" Not run: {'; '.join(missing)}."
     return numbered_steps.section(
         "Diagnosis", f"One load balancer, three control planes and two workers. {score}", data
     )
