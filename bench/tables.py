@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -35,10 +36,10 @@ def source_line(data: Run) -> list[str]:
     )
     if "kubernetes" in data:
         text += " Kubernetes {} (upgrades: from {}).".format(*data["kubernetes"])
-    # The numbers of the rows that came from other runs, grouped by run.
+    # The numbers of the rows that came from other runs, grouped by day and machine.
     others: dict[str, list[str]] = {}
     for number, origin in data.get("origins", {}).items():
-        others.setdefault(origin, []).append(number)
+        others.setdefault(re.sub(r" \d\d:\d\d UTC", "", origin), []).append(number)
     parts = [f"Number {', '.join(numbers)}: {origin}" for origin, numbers in others.items()]
     return [line for part in (text, *parts) for line in (part, "")]
 

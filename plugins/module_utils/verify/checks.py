@@ -201,14 +201,17 @@ def _service_row(name: str, node: Mapping[str, Any], unit: str, state: str, *, h
         if has_joined and unit in NODE_UNITS and _is_fresh(node):
             step = NextStep("The machine was reinstalled, so ", replace_or_remove(name))
         return replace(row, next_step=step)
-    step = repair_node(name, f"systemctl start {unit}")
+    # A disabled unit was stopped on purpose, and an etcd member may have been stopped to end a split brain.
+    is_light = unit != "etcd" and node["units"][unit].get("enabled") not in ("disabled", "masked")
+    start = f"systemctl start {unit}"
+    step = repair_node(name, start) if is_light else NextStep(f"On {name}: ", Shell(start, name))
     if state != "inactive":
         step = NextStep(
             "Read ", Shell(f"journalctl -u {unit}", name), f" on {name}, and ", Manual("fix it"), ". ", step
         )
     if unit in LB_UNITS:
         step = NextStep(step, OR, ". If the machine is new or was reinstalled, run ", SITE)
-    return replace(row, next_step=step, repair=LightRepair(START, unit))
+    return replace(row, next_step=step, repair=LightRepair(START, unit) if is_light else None)
 
 
 def _is_fresh(node: Mapping[str, Any]) -> bool:

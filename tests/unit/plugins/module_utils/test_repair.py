@@ -96,6 +96,7 @@ def test_a_finding_of_verify_gets_its_repair(change: dict[str, Any], expected: l
         {},
         health(errors={"kube-proxy": "does not respond: Connection refused"}),
         health(disks={"/var/log": DISK, "/var/lib/etcd": {**FULL, "mount": "/var/lib/etcd"}}),
+        {"units": {"kubelet": {"active": "inactive", "enabled": "disabled"}}},
         crashed("kube-apiserver", "Error: unknown flag: --x"),
         crashed("etcd", "panic: freepages: failed to get all"),
         crashed("kube-scheduler", "leaderelection lost"),
@@ -106,6 +107,11 @@ def test_other_causes_are_left_to_verify(change: dict[str, Any]) -> None:
     result = plan({"cp1": change})
     assert result.members(check_mode=False) == []
     assert "No light repair applies to cp1, lb1, w1, w2" in result.text()
+
+
+def test_a_stopped_external_etcd_member_is_not_started() -> None:
+    snapshot = ClusterSnapshot((Machine("etcd1", ("etcd",)),), datetime.now(UTC), etcd_hosts=("etcd1",))
+    assert planned(plan_repairs(snapshot, RollOptions(), {"etcd1": stopped("etcd")})) == {}
 
 
 def test_load_balancers_go_first_and_only_a_restart_waits_for_its_node() -> None:
