@@ -13,6 +13,7 @@ argument_specs:
       leaked pod addresses, and writes a broken manifest of the scheduler or controller manager again.
       On a full disk, it deletes rotated container logs and old journal files.
     check_mode: Print what was found, and its repair.
+    one_stage: one plan, and then one module call on each machine
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.repair_node -i INVENTORY -e nodes=w2

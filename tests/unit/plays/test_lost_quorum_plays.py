@@ -41,6 +41,8 @@ OTHERS |= {"adopt"}
 OTHERS |= {"move_node"}
 # This also extends an expired CA while the API is down. test_ca_rotation_plan has its refusal without an API.
 OTHERS |= {"rotate_ca"}
+# This stops no member, and starting a kubelet may be what brings the quorum back (test_repair).
+OTHERS |= {"repair_node"}
 # Every other playbook must refuse, so a new one is covered by default.
 MUTATING = {path.stem: SPECIAL.get(path.stem, ((), False)) for path in entry_playbooks() if path.stem not in OTHERS}
 NOBODY = "no API server answers: etcd has no leader"
