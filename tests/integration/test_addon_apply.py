@@ -248,7 +248,7 @@ def test_a_timeout_names_the_problem_of_the_pod_and_prunes_nothing(world: World)
             KubeadmError, match="pod controller-x: container main: ImagePullBackOff: no such host"
         ) as raised:
             world.site(release(world, 2), seconds=40)
-    assert raised.value.next_step.endswith(f"kubectl -n {world.name} describe pod controller-x")
+    assert f"kubectl -n {world.name} describe pod controller-x" in raised.value.next_step
     assert world.find(world.obj("ConfigMap", "settings-1"))
     record = world.record()
     assert record

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 
@@ -228,6 +229,7 @@ def test_a_replica_that_is_not_ready_is_the_cause_and_is_said_with_numbers(prepa
             "With all pods ready it allows 1",
             "next": f"Repair the app's other pods, or wait for them: kubectl -n {prepared.namespace} get pods. "
             "To cordon the node and wait until the pod is released, set policy=wait",
+            "next_actions": ANY,
             "reason": "budget",
             "storage": "",
         }

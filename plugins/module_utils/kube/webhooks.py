@@ -201,7 +201,7 @@ def _read_backend(get: Get, namespace: str, name: str) -> Backend:
     except ApiError as exc:
         if exc.status != 404:
             raise
-        return Backend(namespace, name, 0, {}, exists=False)
+        selector = None
     path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
     # A dual-stack Service lists each pod once for each address family.
     ready = {
@@ -210,7 +210,7 @@ def _read_backend(get: Get, namespace: str, name: str) -> Backend:
         for endpoint in one.get("endpoints") or []
         if (endpoint.get("conditions") or {}).get("ready") is not False
     }
-    return Backend(namespace, name, len(ready), selector)
+    return Backend(namespace, name, len(ready), selector or {}, exists=selector is not None)
 
 
 def _items(get: Get, path: str) -> Sequence[Object]:
