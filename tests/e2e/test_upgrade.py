@@ -25,7 +25,8 @@ UPGRADE = "playbooks/upgrade.yml"
 def workload(site: Site) -> Workload:
     """Two replicas, a Service and a PDB."""
     # A busy host delays answers. A request to a pod that is gone gets none, and still fails.
-    made = Workload(site, request_seconds=OUTAGE_SECONDS)
+    # It can also delay kube-proxy's updates by more than the usual shutdown delay.
+    made = Workload(site, request_seconds=OUTAGE_SECONDS, shutdown_seconds=15)
     made.start(IMAGE)
     return made
 

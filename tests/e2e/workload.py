@@ -48,13 +48,13 @@ while True:
 """
 
 
-def manifests(image: str, budget: int = 1) -> list[dict[str, Any]]:
+def manifests(image: str, budget: int = 1, shutdown_seconds: int = SHUTDOWN_DELAY_SECONDS) -> list[dict[str, Any]]:
     """Return the Deployment, the Service and the PodDisruptionBudget."""
     labels = {"app": NAME}
     container = {
         "name": NAME,
         "image": image,
-        "args": ["netexec", f"--http-port={PORT}", f"--delay-shutdown={SHUTDOWN_DELAY_SECONDS}"],
+        "args": ["netexec", f"--http-port={PORT}", f"--delay-shutdown={shutdown_seconds}"],
         "readinessProbe": {"httpGet": {"path": "/healthz", "port": PORT}, "periodSeconds": 1},
         # Without a request the pod starves on a busy node, which looks like a network failure.
         "resources": {"requests": {"cpu": "50m"}},
@@ -95,11 +95,12 @@ class Workload:
     service: str = NAME
     # The client counts a request as failed after this time.
     request_seconds: float = 2.0
+    shutdown_seconds: int = SHUTDOWN_DELAY_SECONDS
 
     def start(self, image: str, budget: int = 1) -> None:
         """Create the workload and wait until both replicas are available."""
         with self.site.api() as api:
-            for manifest in manifests(image, budget):
+            for manifest in manifests(image, budget, self.shutdown_seconds):
                 api.apply(manifest)
             api.wait_for_deployment("default", NAME)
 
