@@ -15,7 +15,7 @@ import pytest
 from lab import faults, nodes
 from lab.releases import release
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, Watched, members, state, watched
+from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, members, state, watched
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import Workload
 
@@ -55,7 +55,7 @@ def replace_with_host_key_checking(site: Site, known_hosts: Path) -> Run:
 def replaced(site: Site, before: dict[str, str]) -> tuple[Run, Watched, Witness]:
     """Kill the node and replace it with one command, while probing the API and the workload."""
     # The workload client must run on a surviving node.
-    workload = Workload(site, node="cp2")
+    workload = Workload(site, node="cp2", shutdown_seconds=SHUTDOWN_SECONDS)
     workload.start(release(site.version).test_image)
     known_hosts = site.work / "known_hosts"
     known_hosts.unlink(missing_ok=True)

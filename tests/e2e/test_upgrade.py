@@ -11,7 +11,7 @@ import pytest
 
 from lab.releases import release
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, Watched, state, watched
+from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, state, watched
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import NAME, Workload
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -25,8 +25,7 @@ UPGRADE = "playbooks/upgrade.yml"
 def workload(site: Site) -> Workload:
     """Two replicas, a Service and a PDB."""
     # A busy host delays answers. A request to a pod that is gone gets none, and still fails.
-    # It can also delay kube-proxy's updates by more than the usual shutdown delay.
-    made = Workload(site, request_seconds=OUTAGE_SECONDS, shutdown_seconds=15)
+    made = Workload(site, request_seconds=OUTAGE_SECONDS, shutdown_seconds=SHUTDOWN_SECONDS)
     made.start(IMAGE)
     return made
 

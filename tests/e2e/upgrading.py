@@ -30,6 +30,8 @@ ASKED = ("read", "write")
 # End-to-end tests fail if clients get no answer for this long. A control plane takes three times as long to restart, so
 # a missing failover exceeds it. The campaigns check the much shorter targets, which need an idle host.
 OUTAGE_SECONDS = 10.0
+# A busy host can delay kube-proxy's updates by more than the workload's usual shutdown delay.
+SHUTDOWN_SECONDS = 15
 # Seven nodes share two cores, so only two of them work at a time.
 GENTLY = ("--forks", "2", "-e", "verify_pods_at_once=1")
 
