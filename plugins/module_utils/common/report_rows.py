@@ -30,7 +30,7 @@ class Row:
     evidence: tuple[str, ...] = ()
     # Whether this is a failure only if a check that depends on it fails. See verify/causes.py.
     suspect: bool = False
-    # What repair_node does about it. The subject is then a host.
+    # The repair that repair_node applies. The subject is then a host.
     repair: LightRepair | None = None
 
     def result(self) -> dict[str, Any]:

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-import ipaddress
 import time
 
+from ..common.addresses import is_address
 from .file_cache import json_object
 from .host import Host
 
@@ -23,19 +23,11 @@ def _network(host: Host) -> str:
     return str(json_object(host.read_text(f"{CONFIGS}/{names[0]}") or "").get("name") or "") if names else ""
 
 
-def _is_address(name: str) -> bool:
-    try:
-        ipaddress.ip_address(name)
-    except ValueError:
-        return False
-    return True
-
-
 def _old_reservations(host: Host) -> dict[str, str]:
     """The container ID in each file."""
     network, latest = _network(host), (time.time() - MIN_AGE_SECONDS) * 1e9
     folder = f"{RESERVATIONS}/{network}"
-    paths = [f"{folder}/{name}" for name in host.names(folder) if network and _is_address(name)]
+    paths = [f"{folder}/{name}" for name in host.names(folder) if network and is_address(name)]
     old = [path for path in paths if (identity := host.identity(path)) and identity[1] < latest]
     return {path: next(iter((host.read_text(path) or "").split()), "") for path in old}
 

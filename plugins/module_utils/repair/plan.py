@@ -23,7 +23,7 @@ from ..site.maintenance import KUBELET
 from ..verify.checks import HostResults, check_services
 from ..verify.hosts import diagnose_hosts
 
-# What was found, by its repair.
+# The finding that calls for each repair.
 Repairs = dict[LightRepair, str]
 # The hosts that the closing verify reports on.
 VERIFIED_GROUP = "kube_repair_verified"
