@@ -29,6 +29,8 @@ from tests.faults import (
     addons,
     adoption,
     adoption_cluster,
+    adoption_ha,
+    adoption_ha_cluster,
     adoption_kubespray,
     alerts,
     anywhere,
@@ -355,6 +357,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "own_ca": under_own_ca,
     "rotate_ca": cas_rotated,
     "adoption": adopted,
+    "adoption-ha": in_parts(adoption_ha_cluster.MACHINES, 0.0, adoption_ha.rows),
     "adoption-kubespray": adopted_kubespray,
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),
     "networks": in_parts(

@@ -64,7 +64,8 @@ def play(site: Site, playbook: str, *arguments: str) -> Run:
 
 
 def _lines(site: Site, script: str) -> list[str]:
-    return sorted(f"{node}: {line}" for node in MACHINES for line in site.on(node, "sh", "-c", script).splitlines())
+    machines = [name for name in site.cluster.names if name not in site.cluster.groups.get("lb", ())]
+    return sorted(f"{node}: {line}" for node in machines for line in site.on(node, "sh", "-c", script).splitlines())
 
 
 def _state(site: Site) -> dict[str, list[str]]:
@@ -162,7 +163,7 @@ def under_prober(site: Site, endpoint: str, work: Callable[[], str], *, drains: 
     return Failed("; ".join(filter(None, problems)), note) if any(problems) else Passed(note)
 
 
-def _edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> None:
+def edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> None:
     path = site.inventory / "adopted.yml"
     content = yaml.safe_load(path.read_text(encoding="utf-8"))
     change(content["all"])
@@ -171,8 +172,8 @@ def _edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> N
 
 def first_vip(site: Site) -> str:
     """Every control plane is also a load balancer, so that the VIP outlives the first one."""
-    _edit_inventory(site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=VIP_PORT))
-    _edit_inventory(site, lambda every: every["children"].update(kube_lb={"children": {"kube_control_plane": {}}}))
+    edit_inventory(site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=VIP_PORT))
+    edit_inventory(site, lambda every: every["children"].update(kube_lb={"children": {"kube_control_plane": {}}}))
     return problem_of(play(site, "change_endpoint")) or refused(
         play(site, "adopt", "-e", "adopt_rollback=true"), f"is now {site.settings.vip}:{VIP_PORT}"
     )
@@ -188,7 +189,7 @@ def edits_kept(site: Site, planes: Collection[str] = (PLANE, *NEW_PLANES)) -> st
 def grow(site: Site) -> str:
     nodes.up(site.settings, list(NEW_PLANES))
     hosts = {name: {"ansible_host": site.settings.node(name).address} for name in NEW_PLANES}
-    _edit_inventory(site, lambda every: every["children"]["kube_control_plane"]["hosts"].update(hosts))
+    edit_inventory(site, lambda every: every["children"]["kube_control_plane"]["hosts"].update(hosts))
     return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}")) or edits_kept(site)
 
 
@@ -228,7 +229,7 @@ def upgrade(site: Site, version: str) -> str:
     site.version = version
     problem = roll(site, "upgrade", "kubelet", "etcd")
     if not problem:
-        _edit_inventory(site, lambda every: every["vars"].update(kube_version=version))
+        edit_inventory(site, lambda every: every["vars"].update(kube_version=version))
     return problem
 
 
@@ -301,17 +302,17 @@ def rollback_steps(site: Site) -> Steps:
     ]
 
 
-def _version(site: Site, only: Collection[int]) -> str:
-    """A resumed run continues with the version in the inventory."""
+def resumed_version(site: Site, only: Collection[int]) -> str:
+    """The version in the inventory of a resumed run, if there is one."""
     adopted = site.inventory / "adopted.yml"
     if only and 1 not in only and adopted.exists():
         return str(yaml.safe_load(adopted.read_text(encoding="utf-8"))["all"]["vars"]["kube_version"])
-    return adoption_cluster.OLDEST
+    return ""
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
-    site.minutes, site.version = MINUTES, _version(site, only)
+    site.minutes, site.version = MINUTES, resumed_version(site, only) or adoption_cluster.OLDEST
     site.admin = NEW_PLANES[0] if only and min(only) == len(steps(site)) else PLANE
     return numbered_steps.run(site, {1: steps(site), 20: rollback_steps(site)}, only)
 

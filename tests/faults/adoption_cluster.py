@@ -10,6 +10,7 @@ With the oldest version, it also has kubeadm's default etcd and Debian's contain
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -128,16 +129,21 @@ def _has_edited_flag(site: Site) -> bool:
     return EDITED_FLAG in run(exec_argv(site.settings, PLANE, [*command, "-o", "json"]), check=False).stdout
 
 
+def install(site: Site, node: str, extras: Sequence[Path] = ()) -> None:
+    """Install the packages and images of site.version."""
+    version, script = site.version, (Path(__file__).parent / "adoption_node.sh").read_text(encoding="utf-8")
+    site.on(node, "mkdir", "-p", EXTRAS)
+    for path in extras:
+        run(["podman", "cp", path, f"{site.settings.container(node)}:{EXTRAS}/"])
+    shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version} {EXTRAS}", script)
+
+
 def build(site: Site) -> str:
     """Build the cluster with site.version on fresh machines."""
     site.admin, version = PLANE, site.version
-    script = (Path(__file__).parent / "adoption_node.sh").read_text(encoding="utf-8")
     extras = _old_software(site) if version == OLDEST else []
     for node in MACHINES:
-        site.on(node, "mkdir", "-p", EXTRAS)
-        for path in extras:
-            run(["podman", "cp", path, f"{site.settings.container(node)}:{EXTRAS}/"])
-        shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version} {EXTRAS}", script)
+        install(site, node, extras)
     shell(site, WORKER, f"echo KUBELET_EXTRA_ARGS={KUBELET_FLAG} >/etc/default/kubelet")
     init = f"cat >/run/kubeadm.yaml; kubeadm init --config /run/kubeadm.yaml --skip-token-print {PREFLIGHT}"
     shell(site, PLANE, init, yaml.safe_dump_all(init_documents(version)))

@@ -17,6 +17,7 @@ from lab.debian import SUITES
 from tests.faults import (
     addons,
     adoption,
+    adoption_ha,
     adoption_kubespray,
     diagnosis,
     endpoint,
@@ -45,6 +46,7 @@ RESULTS = RESULTS_DIR / "faults"
 LONG = (
     "addons",
     "adoption",
+    "adoption-ha",
     "alerts",
     "conformance",
     "diagnosis",
@@ -480,6 +482,7 @@ SECTIONS: dict[str, Section] = {
     "own_ca": own_ca.section,
     "rotate_ca": rotate_ca.section,
     "adoption": adoption.section,
+    "adoption-ha": adoption_ha.section,
     "adoption-kubespray": adoption_kubespray.section,
     "move": move.section,
     "networks": report_networks.networks,

@@ -67,6 +67,7 @@ SUBJECTS = {
     "own_ca": "A new cluster under a company's intermediate CAs",
     "rotate_ca": "All CAs and the service account key rotated, rolled back, extended, and replaced after a leak",
     "adoption": "Adoption of a cluster that was built by hand",
+    "adoption-ha": "Adoption of a hand-built HA cluster with encryption and an audit log",
     "adoption-kubespray": "Adoption of an imitation of kubespray's layout",
     "move": "`move_node` on workers and control planes, with and without the old address",
     "networks": "flannel and Cilium with IPv4, IPv6 and dual-stack; migration",
