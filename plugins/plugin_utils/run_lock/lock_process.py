@@ -185,10 +185,10 @@ class LockProcess:
         if not self._job.has_credentials():
             self._confirmed = requested_at
             return
-        # After an API outage, take the Lease afresh, because a restored database may contain an older one.
-        decision = run_lease.acquire_or_renew(
-            self._open_client(), self._run, self._token if self._level == LEASE else 0
-        )
+        # After an API outage, take the Lease afresh, because a restored database may contain an older one or none.
+        # The lock files announce an outage, which can be so short that no renewal fails.
+        is_uninterrupted = self._level == LEASE and not run_state.has_lock_files(self._job.state)
+        decision = run_lease.acquire_or_renew(self._open_client(), self._run, self._token if is_uninterrupted else 0)
         if decision.body is None:
             found = f"it is held by {decision.holder}" if decision.holder else "its Lease was taken or deleted"
             if decision.holder and not self._token:
@@ -196,7 +196,7 @@ class LockProcess:
                     decision.holder, f"{run_lease.LEASE_TEXT}, {self._job.cluster}", WAIT_FOR_RUN
                 )
             raise run_lock.lost_error(self._job.cluster, found)
-        if self._level != LEASE:
+        if self._level != LEASE or decision.outcome != run_lock.RENEWED:
             run_state.forget_lock_files(self._job.state)
         self._level, self._token = LEASE, decision.token
         self._confirmed, self._next = requested_at, requested_at + run_lock.RENEW_SECONDS

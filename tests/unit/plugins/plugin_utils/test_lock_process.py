@@ -285,6 +285,31 @@ def test_lock_files_replace_the_api_and_then_the_lease_is_acquired_again(world: 
     assert not run_state.has_lock_files(str(world.state)), "from now on only the Lease counts"
 
 
+def test_a_restore_between_two_renewals_does_not_lose_the_lock(world: Controller) -> None:
+    world.begin()
+    keeper = world.keeper()
+    keeper.acquire()
+    run_state.note_lock_files(str(world.state))
+    keeper.renew()
+    world.api.lease = None
+    keeper.renew()
+    assert run_lease.acquire_or_renew(world.api, BOB).outcome == "refused"
+    world.api.lease = None
+    with pytest.raises(RefusedError, match="taken or deleted"):
+        keeper.renew()
+
+
+def test_a_run_that_takes_the_lease_of_a_restored_cluster_first_keeps_it(world: Controller) -> None:
+    world.begin()
+    keeper = world.keeper()
+    keeper.acquire()
+    run_state.note_lock_files(str(world.state))
+    world.api.lease = None
+    run_lease.acquire_or_renew(world.api, BOB)
+    with pytest.raises(RefusedError, match="lost the cluster lock"):
+        keeper.renew()
+
+
 def test_the_end_releases_the_lease_and_stops_remaining_processes(world: Controller) -> None:
     world.begin()
     keeper = world.keeper()
