@@ -29,9 +29,11 @@ WATCHED_SECONDS = 10.0
 IDLE_SHARE = 0.3
 HEARTBEAT_SECONDS = 30
 TAIL_LINES = 60
+ERROR_LINES = 20
 REASON_LENGTH = 300
 SUMMARY = re.compile(r"^=+ short test summary info =+$", re.MULTILINE)
 NAMED = re.compile(r"^(?:FAILED|ERROR) \S.*$", re.MULTILINE)
+ERROR_LINE = re.compile(r"^E {3}.*\S.*$", re.MULTILINE)
 SKIPPED = re.compile(r"^SKIPPED \[\d+\] (.*)$", re.MULTILINE)
 CLOSING = re.compile(r"^=*\s*((?:\d+ \w+(?:, )?)+ in [\d.]+s.*?)\s*=*$", re.MULTILINE)
 
@@ -74,6 +76,10 @@ class Run:
         named = [line[:REASON_LENGTH] for line in NAMED.findall(summary[-1])] if summary else []
         # A part that timed out has no summary, or only the summary of a nested pytest run.
         return named if named and not self.why else [*named, f"FAILED {self.why or f'exit {self.status}'}"]
+
+    def errors(self) -> list[str]:
+        """Return the end of pytest's explanations. A CI service may keep only the end of the output."""
+        return [] if self.ok else [line[:REASON_LENGTH] for line in ERROR_LINE.findall(self.text())[-ERROR_LINES:]]
 
     def skipped(self) -> list[str]:
         """Return the skipped tests, with their reasons, from pytest's summary."""
@@ -266,6 +272,15 @@ def processors(before: tuple[int, ...], after: tuple[int, ...]) -> str:
     return f"CPU {100 * (every - sum(spent[3:5])) / every:.0f} % busy, {100 * spent[7] / every:.0f} % stolen"
 
 
+def print_failures(runs: list[Run]) -> None:
+    for run in runs:
+        if run.errors():
+            print(f"\nLast errors of {run.part.id}:", *run.errors(), sep="\n  ")
+    bad = [f"  {run.part.id}  {line}" for run in runs for line in run.failures()]
+    if bad:
+        print("\nFailed:", *bad, sep="\n")
+
+
 def report(runs: list[Run], wall: float, spent: str = "", by_hand: Sequence[Part] = ()) -> bool:
     """Print the timings, the tests that did not run, the failures and the totals.
 
@@ -292,9 +307,7 @@ def report(runs: list[Run], wall: float, spent: str = "", by_hand: Sequence[Part
     omitted += [f"  {part.id}  {part.by_hand} (python3 -m tests.run --only {part.id})" for part in by_hand]
     if omitted:
         print("\nNot run:", *omitted, sep="\n")
-    bad = [f"  {run.part.id}  {line}" for run in runs for line in run.failures()]
-    if bad:
-        print("\nFailed:", *bad, sep="\n")
+    print_failures(runs)
     counts = [run.counts() for run in runs if run.part.lane != SETUP or not run.ok]
     failed = sum(count[1] for count in counts)
     print(f"\n{sum(count[0] for count in counts)} passed, {failed} failed", flush=True)

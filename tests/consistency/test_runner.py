@@ -76,6 +76,7 @@ def test_the_end_names_every_test_that_failed_with_its_reason(
     _gate, ok = outcome(real, script("bad", "print('ERROR no summary'); exit(3)"), script("after", "", "bad"))
     assert not ok
     last = capsys.readouterr().out.splitlines()
+    assert "  E   AssertionError: the reason" in last[last.index("Last errors of unit:real:") :]
     end = last[last.index("Failed:") :]
     assert "  unit:after  FAILED not run: unit:bad failed" in end[1:5]
     assert "  unit:bad  FAILED exit 3" in end[1:5]

@@ -67,7 +67,10 @@ class Kubelet(threading.Thread):
 
     def run(self) -> None:
         while True:
-            have = {path.stem: path.read_text() for path in MANIFESTS.glob("[!.]*.yaml")}
+            have = {}
+            for path in MANIFESTS.glob("[!.]*.yaml"):
+                with contextlib.suppress(FileNotFoundError):
+                    have[path.stem] = path.read_text()
             for name in [name for name in self.running if name not in have]:
                 self.running[name].terminate()
                 self.running.pop(name).wait()

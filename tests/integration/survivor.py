@@ -143,6 +143,10 @@ class Survivor:
     def playbook(self, *words: str, kill_at: str = "") -> dict[str, Any]:
         return {"argv": self.argv("recover_quorum", "lost_nodes=cp2,cp3", *words), "kill_at": kill_at}
 
+    def explain(self, answer: dict[str, Any]) -> str:
+        """The servers' logs and a command's output, as one string. pytest would abbreviate any other value."""
+        return "\n".join([*(f"--- {name}\n{log}" for name, log in self.logs.items()), answer["said"]])
+
     def run(self, *commands: dict[str, Any]) -> list[dict[str, Any]]:
         """Run the commands and return the output of each, followed by the contents of etcd."""
         order = {

@@ -56,7 +56,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(lost: tuple[S
     )
     assert wrong["code"] != 0
     assert "but what would be lost now is" in wrong["said"]
-    assert done["code"] == 0, (done["said"], survivor.logs)
+    assert done["code"] == 0, survivor.explain(done)
     assert re.search(r"ansible-playbook quorum\.kubeadm\.replace_node -i \S+ -e nodes=cp2", done["said"]), done["said"][
         -3000:
     ]
@@ -85,7 +85,7 @@ def test_repeatedly_interrupted_run_is_finished(lost: tuple[Survivor, EtcdWriter
         *(survivor.playbook(*words, kill_at=point) for point in points), survivor.playbook(*words)
     )
     assert [one["code"] for one in killed] == [-9] * len(points), [one["said"][-2000:] for one in killed]
-    assert done["code"] == 0, (done["said"], survivor.logs)
+    assert done["code"] == 0, survivor.explain(done)
     require_everything(writer, ledger, members)
     assert files["said"].count("member-removed-") == 1
     assert files["said"].count(".yaml") == 4

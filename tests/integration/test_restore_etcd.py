@@ -72,7 +72,7 @@ def test_confirmation_is_required_and_a_second_run_changes_nothing(alone: Surviv
     assert looked["code"] == 0, looked["said"]
     assert "NOTHING WAS CHANGED" in looked["said"]
     assert re.search(r"cp1 .*changed=0 ", looked["said"])
-    assert done["code"] == 0, (done["said"], alone.logs)
+    assert done["code"] == 0, alone.explain(done)
     assert f"ansible-playbook quorum.kubeadm.replace_node -i {alone.inventory} -e nodes=cp2" in done["said"]
     assert again["code"] == 0, again["said"]
     assert "There is nothing to do" in again["said"]
@@ -95,7 +95,7 @@ def test_repeatedly_interrupted_run_is_finished(alone: Survivor) -> None:
     )
     assert looked["code"] == 0, looked["said"]
     assert [one["code"] for one in killed] == [-9] * len(points), [one["said"][-2000:] for one in killed]
-    assert done["code"] == 0, (done["said"], alone.logs)
+    assert done["code"] == 0, alone.explain(done)
     require_restored(found, members, files)
 
 
