@@ -2,7 +2,7 @@
 short_description: Take over a cluster that was built with kubeadm
 description: >-
   Derives the inventory from a running kubeadm cluster, takes a verified backup, and takes over the nodes one at a time.
-  containerd and the kubelet restart, but no container does. A setting that the inventory cannot express is refused.
+  containerd and the kubelet restart, but no container does. The cluster keeps its settings.
 argument_specs:
   adopt:
     short_description: Options of the adopt playbook
@@ -11,7 +11,7 @@ argument_specs:
     changes: >-
       adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
       kubelet-config.
-    check_mode: Print the findings, the inventory, the differences, and the path to a highly available cluster.
+    check_mode: Run every check, and print the inventory, the differences, and the path to a highly available cluster.
     notes: If the run is interrupted, run the same command again to resume.
     imports: [verify]
     examples: ansible-playbook quorum.kubeadm.adopt -i INVENTORY --check

@@ -1,9 +1,9 @@
 ---
 # Derives the inventory from a running kubeadm cluster, takes a verified backup, and takes over the nodes one at a time.
-# containerd and the kubelet restart, but no container does. A setting that the inventory cannot express is refused.
+# containerd and the kubelet restart, but no container does. The cluster keeps its settings.
 # Changes: adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
 # kubelet-config.
-#   --check                 Print the findings, the inventory, the differences, and the path to a highly available cluster
+#   --check                 Run every check, and print the inventory, the differences, and the path to a highly available cluster
 #   -e adopt_rollback=true  Restore the files and ConfigMaps from before the adoption (false)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from adopt.meta.yml.
@@ -48,6 +48,11 @@
           reloaded: true
       register: __adopt
       run_once: true
+
+    - name: Plan | Load the variables that check mode has not written
+      ansible.builtin.include_vars:
+        file: "{{ __adopt.previews[inventory_hostname] }}"
+      when: inventory_hostname in __adopt.previews | default({})
 
     - name: Plan | Group the nodes
       ansible.builtin.import_tasks: tasks/schedule.yml
@@ -194,6 +199,13 @@
         ca_pem: "{{ __kube_preflight_plan.plan.ca_pem }}"
         endpoints: "{{ __cluster.api_urls if kube_api_via == 'localhost' else [] }}"
       no_log: true
+
+    - name: Cluster | Delete the CA keys that kubeadm has uploaded
+      quorum.kubeadm.certificate_key:
+        state: absent
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+      delegate_to: "{{ kube_api_via }}"
 
 - name: Cluster | Finish the adoption
   hosts: "{{ groups['kube_adopt_nodes'] | default([]) }}"

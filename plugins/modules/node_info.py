@@ -157,6 +157,7 @@ node:
       C(stopped_pods) (C(components) whose manifests are moved aside, the C(cause), and its C(operation)),
       C(ca_rotation) (C(started) and C(stage) of an unfinished one),
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
+      C(endpoint_addresses) (what a control plane resolves the endpoint's name to),
       C(node_name) by its kubelet's certificate, C(etcd_start) (C(without_data), whether the member then V(refuses),
       V(bootstraps) or V(rejoins), C(has_log), and C(pending_flags) of its manifest; null without a member),
       C(node_ip) and C(node_ip_overridden) of the kubelet, C(kubelet_edits) (manual changes to its service's files),
@@ -279,6 +280,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     network = host_net.read_network(host)
     background = network_probes.BackgroundProbes()
     host_queries.query_servers(background, params)
+    host_queries.query_endpoint(background, host)
     running = start_reading_settings(host, background) if params.get("desired") else None
     valid_receipts = receipts.proven(host, PLANNERS) if params["receipts"] else {}
     if params["settled"] not in valid_receipts:
@@ -311,6 +313,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         host_queries.query_etcd_disk(background, host)
     answers = background.results()
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
+    node["kubernetes"]["endpoint_addresses"] = answers.get("endpoint", [])
     node["kubernetes"]["busy"] = busy
     asked = {"etcd": answers.get("etcd"), "arp": answers.get("arp"), "vrrp": answers.get("vrrp", [])}
     node["etcd_sync_ms"] = answers.get("disk")

@@ -92,6 +92,7 @@ def _describe_cluster(survey: Survey, plane: Mapping[str, Any], stored: Mapping[
     survey.cluster = {
         "nodes": plane["nodes"],
         "pod_networks": plane["pod_networks"],
+        "endpoint_addresses": plane.get("endpoint_addresses", []),
         "advertise_address": flag(api, "advertise-address"),
         "bind_port": int(flag(api, "secure-port") or 6443),
         "is_stored": OWN_FLAG in extra_args(now, API),

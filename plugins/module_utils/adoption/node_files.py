@@ -25,6 +25,7 @@ from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS
 from ..host.kubernetes import PROGRAMS, manifest_image, node_name, parse_version, read_versions, yaml_scalar
 from ..host.manifest_flags import flag
+from ..host.network_probes import resolve
 from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
@@ -33,6 +34,7 @@ from ..kube.node import read_node
 from ..kubeadm.config import API_VERSION
 from ..kubeadm.static_pods import API, ETCD
 from ..reset.owned import KUBELET_CONF, PKI
+from ..site.host_queries import endpoint_name
 from . import kubespray, layout, record
 from .survey import NOT_A_NODE
 
@@ -190,6 +192,7 @@ def _read_control_plane(host: Host, node: str, stored: Mapping[str, Any], api: K
         "certificate_names": sorted(names_of(host.read_text(f"{PKI}/apiserver.crt") or "")),
         "nodes": {one["metadata"]["name"]: _node(one) for one in api.list(node_path())},
         "pod_networks": _pod_networks(api),
+        "endpoint_addresses": resolve(name) if (name := endpoint_name(host)) else [],
     }
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common.addresses import first
+from ..common.addresses import first, split
 from ..common.findings import Finding, fatal
 from ..common.host_keys import host_key_step
 from ..common.input_types import as_dict, as_list
@@ -23,6 +23,7 @@ from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Surve
 
 CHECK = "adoption"
 ADOPT, ROLLBACK, NOTHING = "adopt", "rollback", "nothing"
+TOOLS = ("kubernetes", "kubelet", "kubeadm")
 Variables = Mapping[str, Any]
 
 
@@ -62,10 +63,19 @@ class AdoptionPlan:
     missing: Sequence[str] = ()
 
 
+def _node_ip(listed: str, advertised: str) -> str:
+    """A cloud provider lists all of a Node's addresses, or none. kube_node_ip takes one of each IP family."""
+    by_family: dict[bool, str] = {}
+    for address in sorted(split(listed), key=lambda address: address != advertised):
+        by_family.setdefault(":" in address, address)
+    return ",".join(by_family.values()) or advertised
+
+
 def host_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
     survey = request.surveys[name]
     node = request.seed.cluster.get("nodes", {}).get(survey.node, {})
-    variables = {"kube_node_ip": node["address"]} if node.get("address") else {}
+    address = _node_ip(node.get("address", ""), survey.cluster.get("advertise_address", ""))
+    variables: dict[str, Any] = {"kube_node_ip": address} if address else {}
     if survey.is_control_plane and node:
         variables["kube_control_plane_schedulable"] = not node["is_tainted"]
     return {**variables, **survey.host_variables}
@@ -170,13 +180,27 @@ def _check_versions(request: AdoptionRequest) -> Iterator[Finding]:
             "", CHECK, found, "Upgrade an older cluster with kubeadm first. For a newer one, update the collection"
         )
     for name, survey in request.nodes.items():
-        tools = ("kubernetes", "kubelet", "kubeadm")
         others = [
-            f"{tool} {survey.versions[tool]}" for tool in tools if survey.versions.get(tool) not in (running, "", None)
+            f"{tool} {survey.versions[tool]}" for tool in TOOLS if survey.versions.get(tool) not in (running, "", None)
         ]
         if others:
             found = f"it has {' and '.join(others)}, but the cluster runs {running}"
-            yield fatal(name, CHECK, found, f"Finish the upgrade with kubeadm, so that every node has {running}")
+            yield fatal(name, CHECK, found, _align_step(request, running))
+
+
+def _align_step(request: AdoptionRequest, running: str) -> str:
+    """A package update may have installed a newer version than the control plane runs. Never advise a downgrade."""
+    installed = (survey.versions.get(tool) for survey in request.nodes.values() for tool in TOOLS)
+    newest = max(filter(None, (known_version(version or "") for version in installed)), default=None)
+    if newest is None or newest == known_version(running):
+        return f"Finish the upgrade with kubeadm, so that every node has {running}"
+    return NextStep(
+        Manual(f"Install kubeadm {newest} on every node"),
+        ", and run ",
+        Shell(f"kubeadm upgrade apply v{newest}", request.seed.node),
+        f" on {request.seed.node}, then ",
+        Manual(f"kubeadm upgrade node on the others. Last, upgrade the remaining kubelets to {newest}"),
+    )
 
 
 def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
@@ -208,7 +232,7 @@ def _missing(request: AdoptionRequest) -> list[str]:
     for name, survey in request.nodes.items():
         group = PLANES if survey.is_control_plane else WORKERS
         missing += [] if name in request.groups.get(group, ()) else [group]
-        missing += [one for one in derived_variables(request, name) if one not in request.given.get(name, {})]
+        missing += missing_variables(request, name)
     return list(dict.fromkeys(missing))
 
 
@@ -263,15 +287,20 @@ def inventory_of(request: AdoptionRequest, addresses: Mapping[str, str]) -> dict
     return {"all": {"vars": dict(request.seed.cluster_variables), "children": children}}
 
 
+def missing_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
+    """What the host would get from the inventory file that adopt writes."""
+    given = request.given.get(name, {})
+    return {variable: value for variable, value in derived_variables(request, name).items() if variable not in given}
+
+
 def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence[str] = ()) -> OperationPlan:
     """Check mode stops after preflight. The inventory may lack the groups of the roles, so the plan has them too."""
     nodes, planes = list(request.nodes), request.control_planes
-    is_described = plan.action != NOTHING and not plan.missing
     groups: dict[str, Sequence[str]] = {
         WORKERS: [name for name in nodes if name not in planes],
         PLANES: planes,
-        "kube_adopt_locked": nodes if is_described else [],
-        "kube_adopt_checked": nodes if is_described and plan.action == ADOPT else [],
+        "kube_adopt_locked": nodes if plan.action != NOTHING else [],
+        "kube_adopt_checked": nodes if plan.action == ADOPT else [],
     }
     check_mode_groups = list(groups)
     if plan.action == ADOPT:

@@ -13,6 +13,7 @@ from ..common.urls import split_endpoint
 from ..common.version import Version, known_version, parse_version
 from ..releases.version_skew import upgrade_path
 from ..releases.versions import DEFAULT_VERSION, release_for, supported
+from ..site.endpoint_host import endpoint_host
 from .plan import ROLLBACK, AdoptionPlan, AdoptionRequest
 
 QUORUM = 3
@@ -32,9 +33,11 @@ ON_THE_CLUSTER = (
 
 
 def _has_own_endpoint(request: AdoptionRequest) -> bool:
-    """Whether clients depend on one control plane's address."""
-    addresses = {request.surveys[name].cluster.get("advertise_address") for name in request.control_planes}
-    return split_endpoint(request.seed.cluster["endpoint"])[0] in addresses
+    """Whether clients depend on one control plane's name or address."""
+    planes = {name: request.surveys[name].cluster for name in request.control_planes}
+    addresses = {name: cluster.get("advertise_address", "") for name, cluster in planes.items()}
+    resolved = [address for cluster in planes.values() for address in cluster.get("endpoint_addresses", ())]
+    return bool(endpoint_host(split_endpoint(request.seed.cluster["endpoint"])[0], addresses, resolved))
 
 
 def found_lines(request: AdoptionRequest) -> Iterator[str]:
@@ -140,4 +143,5 @@ def step_lines(request: AdoptionRequest, plan: AdoptionPlan) -> Iterator[str]:
         return
     yield f"Plan: save every node's files, back up etcd and the PKI on {request.control_planes[0]},"
     yield f"      take over {nodes}, and store the configuration."
+    yield "      The Secret kubeadm-certs, in which kubeadm may have left the CA keys, is deleted."
     yield "      containerd and the kubelet restart. Containers keep running."

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.addresses import LOOPBACKS, first
-from ..common.next_steps import CONTROLLER, Manual, NextStep, Shell
+from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import comparable_name
@@ -129,11 +129,8 @@ def _certificate_names(
 
 
 def _kube_proxy(survey: Survey, cluster: Mapping[str, Any], data: Mapping[str, Any], pod_cidr: str) -> Document:
-    if mapping(cluster.get("proxy")).get("disabled"):
+    if mapping(cluster.get("proxy")).get("disabled") or not data:
         return {"kube_proxy": False}
-    if not data:
-        found = "kube-proxy is not installed, but kubeadm would install it at the next upgrade"
-        survey.refuse(found, NextStep("Set proxy.disabled to true in the ClusterConfiguration: ", EDIT))
     server = yaml_scalar(str(data.get("kubeconfig.conf", "")), "server") or ""
     if split_endpoint(server.removeprefix("https://"))[0] in LOCAL:
         survey.differs(f"kube-proxy {LOCAL_PROXY}", "change_endpoint")
@@ -157,14 +154,6 @@ def survey_stored(survey: Survey, stored: Mapping[str, Any], plane: Mapping[str,
     cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
     networking = mapping(cluster.get("networking"))
     _check_fields(survey, cluster)
-    if not networking.get("podSubnet"):
-        step = NextStep(
-            "Set networking.podSubnet to the pod network's range (",
-            EDIT,
-            "), and ",
-            Manual("regenerate the manifests with kubeadm"),
-        )
-        survey.refuse("the cluster has no podSubnet, but kube_pod_cidr cannot be empty", step)
     bind_port = survey.cluster["bind_port"]
     address, port = split_endpoint(str(cluster.get("controlPlaneEndpoint") or ""))
     variables: Document = {

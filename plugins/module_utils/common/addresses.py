@@ -10,12 +10,15 @@ server, etcd and the load balancers use the IP family of the first value.
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Iterable
 from typing import Any, Union
 
 Address = Union[ipaddress.IPv4Address, ipaddress.IPv6Address]
 Network = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
 LOOPBACKS = ("127.0.0.1", "::1")
+# Resolver errors for an unknown name or an unresponsive name server, from glibc, musl and macOS.
+UNRESOLVED = re.compile("not known|name resolution|No address associated with hostname|Name does not resolve")
 
 
 def split(value: Any) -> list[str]:

@@ -9,6 +9,7 @@ must match the whole string in ASCII, which rules out newlines and control chara
 
 from __future__ import annotations
 
+import ipaddress
 import re
 from collections.abc import Mapping
 from typing import Any, Callable
@@ -35,7 +36,8 @@ IN_FILE_NAME = re.compile(r"[\w@+=,.~ \u0300-\u036f-]")
 NAME_MAX = 255
 NOT_IN_DIRECTORY = '$`;|<>"*?{}'
 # Unlike a mistyped IP address, a DNS name neither starts with two numbers nor ends with one.
-NAME_WITH_DOMAIN = re.compile(r"(?!\d+\.\d+\.).*\.[^.\d][^.]*")
+NOT_AN_ADDRESS = re.compile(r"(?!\d+\.\d+\.)(?:.*\.)?[^.\d][^.]*")
+NETWORKS = re.compile(r"[0-9A-Fa-f:.]+/\d{1,3}(?:, ?[0-9A-Fa-f:.]+/\d{1,3})?", re.ASCII)
 REPOSITORY = re.compile(
     r"[a-z0-9](?:[a-z0-9.-]{0,250}[a-z0-9])?(?::\d{1,5})?(?:/[a-z0-9]+(?:[._-]+[a-z0-9]+){0,20}){0,10}", re.ASCII
 )
@@ -178,6 +180,16 @@ def networks(value: Any) -> list[addresses.Network]:
     return _one_or_both(value, addresses.parse_network, allowed)
 
 
+def running_networks(value: Any) -> list[addresses.Network]:
+    """Like networks, in any spelling that kubeadm accepts, including host bits."""
+    parts = addresses.split(value) if isinstance(value, str) and NETWORKS.fullmatch(value) else []
+    try:
+        masked = ",".join(str(ipaddress.ip_network(part, strict=False)) for part in parts)
+    except ValueError:
+        masked = ""
+    return networks(masked or value)
+
+
 def ipv4_network(value: Any) -> addresses.Network:
     """An IPv4 network in CIDR notation."""
     found = networks(value)
@@ -188,7 +200,7 @@ def ipv4_network(value: Any) -> addresses.Network:
 
 def address_or_name(value: Any) -> addresses.Address | str:
     """One IP address or DNS name. A malformed address such as 192.0.2 or 192.0.2.1o does not count as a name."""
-    if isinstance(value, str) and DNS.fullmatch(value) and NAME_WITH_DOMAIN.fullmatch(value):
+    if isinstance(value, str) and DNS.fullmatch(value) and NOT_AN_ADDRESS.fullmatch(value):
         return value
     try:
         found = _reachable(value if isinstance(value, str) else "")

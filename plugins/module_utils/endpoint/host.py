@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import socket
 import ssl
 import stat
 import time
@@ -27,6 +26,7 @@ from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.kubeconfig_text import server_of, with_server
 from ..host.kubernetes import parse_kubeconfig, read_endpoint_change
+from ..host.network_probes import resolve
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_change import RECORD
@@ -61,13 +61,6 @@ def served_names(address: str, port: int) -> frozenset[str]:
         return x509.names_of(handshake(address, port, None, PROBE_SECONDS))
     except (OSError, NoCertificateError, KubeadmError):
         return frozenset()
-
-
-def resolve(name: str) -> list[str]:
-    try:
-        return sorted({str(entry[4][0]) for entry in socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)})
-    except (OSError, UnicodeError):
-        return []
 
 
 class EndpointHost:

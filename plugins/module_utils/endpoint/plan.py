@@ -78,7 +78,8 @@ class _Work:
 
     @property
     def retired(self) -> list[str]:
-        return retired_addresses(self.change, [machine.address for machine in self.facts.with_role(CONTROL_PLANE)])
+        planes = self.facts.with_role(CONTROL_PLANE)
+        return retired_addresses(self.change, [own for machine in planes for own in (machine.address, machine.name)])
 
     @property
     def kept_names(self) -> list[str]:

@@ -29,7 +29,7 @@ def hosts_of(change: EndpointChange) -> tuple[list[str], list[str]]:
 def retired_addresses(change: EndpointChange, own_addresses: Collection[str]) -> list[str]:
     """The addresses that stop working when the previous endpoint is retired, each as HOST or HOST:PORT.
 
-    own_addresses: those of the control planes. An API server keeps serving at its own address.
+    own_addresses: the addresses and node names of the control planes. kubeadm puts both in every API certificate.
     """
     kept, dropped = hosts_of(change)
     found = [host for host in dropped if host not in own_addresses]

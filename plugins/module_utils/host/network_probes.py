@@ -55,6 +55,13 @@ class BackgroundProbes:
         return dict(self._results)
 
 
+def resolve(name: str) -> list[str]:
+    try:
+        return sorted({str(entry[4][0]) for entry in socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)})
+    except (OSError, UnicodeError):
+        return []
+
+
 def probe_api(url: str, timeout: float = API_TIMEOUT) -> dict[str, Any]:
     """GET /readyz without credentials. The certificate is not verified, so the response must not be trusted."""
     from ..common.http_client import probe  # noqa: PLC0415 - slow to import and rarely needed

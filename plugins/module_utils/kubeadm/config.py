@@ -132,7 +132,7 @@ def _text(value: Any) -> str:
 
 def cluster_dns(service_cidr: str) -> str:
     """kubeadm gives the DNS Service the tenth address of the first service network."""
-    return str(ipaddress.ip_network(first(service_cidr))[10])
+    return str(ipaddress.ip_network(first(service_cidr), strict=False)[10])
 
 
 def _volume(name: str, path: str, *, read_only: bool, kind: str) -> dict[str, Any]:

@@ -21,6 +21,7 @@ from ..etcd.quorum import Cluster, check_restart
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..kube import eviction_guard
 from ..kube.drain_findings import blocked
+from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.identity import check_identity
 from .order import RollOptions
 from .snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER, ClusterSnapshot, Machine
@@ -186,7 +187,9 @@ def check_downtime(
     roles: Collection[str] = tuple(REDUNDANT),
 ) -> Iterator[Finding]:
     """Report machines that the API cannot do without. noun: the operation. roles: those that the operation stops."""
-    reported = {""}
+    reported, holder = {""}, snapshot.endpoint_host
+    if CONTROL_PLANE in roles and holder in stopping and len(snapshot.names(CONTROL_PLANE)) > 1:
+        yield _gap(holder, f"it is the endpoint {snapshot.vip}, so", noun, MOVE_ENDPOINT, allowed=allowed)
     for role in roles:
         needed, title = REDUNDANT[role]
         names = snapshot.names(role)
@@ -195,14 +198,14 @@ def check_downtime(
             continue
         reported.add(affected)
         count = f"one {title}" if len(names) == 1 else f"{len(names)} {title}s"
-        found = f"with only {count}, the API is unavailable during the {noun}"
-        if allowed:
-            yield warning(affected, "gap", found, "Nothing: allow_downtime accepts it")
-        else:
-            step = NextStep(
-                f"Add {title}s until there are {needed}", OR, ", or accept the downtime: ", Rerun(allow_downtime=True)
-            )
-            yield fatal(affected, "gap", found, step)
+        yield _gap(affected, f"with only {count},", noun, f"Add {title}s until there are {needed}", allowed=allowed)
+
+
+def _gap(hosts: str, reason: str, noun: str, remedy: str, *, allowed: bool) -> Finding:
+    found = f"{reason} the API is unavailable during the {noun}"
+    if allowed:
+        return warning(hosts, "gap", found, "Nothing: allow_downtime accepts it")
+    return fatal(hosts, "gap", found, NextStep(remedy, OR, ", or accept the downtime: ", Rerun(allow_downtime=True)))
 
 
 def check_evictions(

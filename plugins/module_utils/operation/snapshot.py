@@ -14,6 +14,7 @@ from typing import Any, Generic, TypeVar, cast
 from ..common.findings import Finding
 from ..common.host_choice import best_host
 from ..etcd.quorum import Cluster
+from ..site.endpoint_host import endpoint_host, resolved_on
 from ..site.facts import NodeInfo, parse_node_info
 from ..site.maintenance import MACHINE, Maintenance, Topology, plan_maintenance
 
@@ -144,6 +145,7 @@ class ClusterSnapshot(Generic[MachineT_co]):
     balancers: tuple[LoadBalancer, ...] = ()
     workloads: WorkloadStatus = field(default_factory=WorkloadStatus)
     vip: str = ""
+    control_plane_addresses: Mapping[str, str] = field(default_factory=dict)
 
     def extended(self, extend: Callable[[Machine], ExtendedT]) -> ClusterSnapshot[ExtendedT]:
         """The same cluster, with an operation's own facts added to each machine."""
@@ -171,6 +173,13 @@ class ClusterSnapshot(Generic[MachineT_co]):
     def etcd_leader(self) -> str:
         """Empty if no member has reported one."""
         return next((member.name for member in self.etcd.members if member.leader), "")
+
+    @property
+    def endpoint_host(self) -> str:
+        """The control plane whose name or address is the API endpoint, or ""."""
+        planes = [] if self.having(BALANCER) else self.having(CONTROL_PLANE)
+        addresses = {machine.name: self.control_plane_addresses.get(machine.name, "") for machine in planes}
+        return endpoint_host(self.vip, addresses, resolved_on(machine.facts for machine in planes))
 
     def having(self, role: str) -> list[MachineT_co]:
         return [machine for machine in self.machines if role in machine.roles]

@@ -57,6 +57,12 @@ def duplicate_addresses(context: PreflightContext) -> Iterator[Finding]:
             )
 
 
+def _clone_severity(context: PreflightContext, hosts: list[str]) -> str:
+    """Clones that are already separate nodes work. One machine under two names does not."""
+    nodes = [name for name in hosts if context.is_joined(name) and context.nodes[name].kubernetes.node_name == name]
+    return WARNING if nodes == hosts else FATAL
+
+
 def duplicate_machine_ids(context: PreflightContext) -> Iterator[Finding]:
     """The kubelet, DHCP servers and pod networks identify a host by its machine-id."""
     for hosts, value in _shared({host.name: node.machine_id for host, node in context.hosts_with_facts()}):
@@ -64,7 +70,7 @@ def duplicate_machine_ids(context: PreflightContext) -> Iterator[Finding]:
         # systemd-machine-id-setup would copy the old ID from D-Bus's file.
         command = "rm -f /etc/machine-id /var/lib/dbus/machine-id && systemd-machine-id-setup"
         step = NextStep("If they are different machines, regenerate the ID: ", Shell(f"{command}"))
-        yield fatal(hosts[-1], "duplicate-machine-id", found, step)
+        yield Finding(hosts[-1], "duplicate-machine-id", _clone_severity(context, hosts), found, step)
 
 
 def duplicate_products(context: PreflightContext) -> Iterator[Finding]:
@@ -82,7 +88,7 @@ def duplicate_products(context: PreflightContext) -> Iterator[Finding]:
         boots = {context.nodes[name].boot_id for name in hosts}
         if len(boots) > 1 or boots == {""}:
             found = f"{_together(hosts)} have the same product_uuid {value}"
-            level = WARNING if "" in boots else FATAL
+            level = WARNING if "" in boots else _clone_severity(context, hosts)
             yield Finding(hosts[-1], "duplicate-product-uuid", level, found, "Give each virtual machine a unique UUID")
 
 

@@ -14,7 +14,7 @@ from ..common.kubelet_settings import merge
 from ..site.etcd_plan import NEW_MEMBER
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, HostInputs, SiteInputs
-from ..site.plan import SitePlan
+from ..site.plan import EXISTING, SitePlan
 
 
 @dataclass(frozen=True)
@@ -48,6 +48,16 @@ class PreflightContext:
     def severity(self, host: str) -> str:
         """Fatal only for new machines. Stopping the run would not help a host that is already in the cluster."""
         return FATAL if self.is_new(host) else WARNING
+
+    @property
+    def is_established(self) -> bool:
+        """Whether the cluster already has its settings, because it runs or is restored from a backup."""
+        return self.plan.state == EXISTING or bool(self.inputs.rules.restores)
+
+    @property
+    def cluster_severity(self) -> str:
+        """For a setting that cannot be changed later. Another check compares it with the running cluster."""
+        return WARNING if self.is_established else FATAL
 
     def is_joined(self, host: str) -> bool:
         """Whether the host is already a node."""

@@ -5,38 +5,46 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
+from ..common.addresses import UNRESOLVED
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, RemoveHost, SetVariable
 from ..common.unchecked import mapping
 from ..common.urls import host_port
 from ..host.operations import OLD_ENDPOINT
+from ..site.endpoint_host import MOVE_ENDPOINT, endpoint_host, resolved_on
 from ..site.facts import endpoint_change, endpoint_of
-from ..site.inputs import CONTROL_PLANE, LB, SiteInputs
+from ..site.inputs import CONTROL_PLANE, LB
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import NEW
 from .context import Check, PreflightContext
 
-# Resolver errors for an unknown name or an unresponsive name server.
-UNRESOLVED = re.compile(r"Name or service not known|name resolution|No address associated with hostname")
 
+def own_endpoint(context: PreflightContext) -> str:
+    """The control plane whose name or address is the API endpoint, otherwise "".
 
-def own_endpoint(inputs: SiteInputs) -> str:
-    """The name of the only control plane if its address is the API endpoint, otherwise ""."""
-    control_planes = inputs.members(CONTROL_PLANE)
-    alone = len(control_planes) == 1 and not inputs.names(LB) and inputs.vip is not None
-    return control_planes[0].name if alone and control_planes[0].node_ip == str(inputs.vip) else ""
+    It must be the only one, unless the running cluster already has several.
+    """
+    inputs = context.inputs
+    addresses = {host.name: host.node_ip for host in inputs.members(CONTROL_PLANE)}
+    staying = [name for name in addresses if not context.plan.joins(name) or inputs.rules.restores]
+    may_have_others = context.is_established and (len(staying) > 1 or inputs.vip is None)
+    if inputs.names(LB) or (len(addresses) > 1 and not may_have_others):
+        return ""
+    return endpoint_host(inputs.vip_host, addresses, resolved_on(context.nodes.values()))
 
 
 def single_machine(context: PreflightContext) -> Iterator[Finding]:
-    name, inputs = own_endpoint(context.inputs), context.inputs
-    if name and inputs.api_port != inputs.bind_port:
+    name, inputs = own_endpoint(context), context.inputs
+    if name and inputs.api_port != inputs.bind_port and not context.plan.vip_responds:
         found = f"kube_api_port is {inputs.api_port}, but the API server listens on {inputs.bind_port}"
         step = "Set both to the same port: without a load balancer, clients connect directly to the API server"
         yield fatal(name, "endpoint", found, step)
-    elif name and context.plan.joins(name):
+    elif name and len(inputs.names(CONTROL_PLANE)) > 1:
+        found = f"the endpoint {inputs.vip_host} is this host, so the other control planes cannot stand in for it"
+        yield warning(name, "endpoint", found, MOVE_ENDPOINT)
+    elif name and inputs.vip and context.plan.joins(name):
         found = f"the cluster endpoint is this host's address {inputs.vip}, so no other control plane can join yet"
         step = NextStep(
             "No action needed if one control plane is enough",

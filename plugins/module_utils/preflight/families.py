@@ -9,12 +9,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from ..common.addresses import Network, family_name, parse_address
-from ..common.findings import Finding, fatal, warning
+from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.next_steps import OR, Manual, NextStep, SetVariable
 from ..pod_network.settings import CALICO
 from .context import Check, PreflightContext
 
 SHOWN = 5
+KEEP = "No action needed: the running cluster has this value, and it cannot be changed"
 
 
 @dataclass(frozen=True)
@@ -47,6 +48,16 @@ def _primary_families(context: PreflightContext) -> Iterator[tuple[str, int]]:
     yield from ((f"{name} {address}", parse_address(address).version) for name, address in addresses)
 
 
+def spelling(context: PreflightContext) -> Iterator[Finding]:
+    for finding in context.inputs.misspelled:
+        found = f"{finding.found}, which has host bits or an unusual spelling"
+        yield warning("", "network", found, KEEP) if context.is_established else finding
+
+
+def _fixed_setting(context: PreflightContext, check: str, found: str, step: str) -> Finding:
+    return Finding("", check, context.cluster_severity, found, KEEP if context.is_established else step)
+
+
 def first_family(context: PreflightContext) -> Iterator[Finding]:
     """An API server refuses to start if its address and the primary service CIDR are in different IP families."""
     vip, members = context.inputs.vip, list(_primary_families(context))
@@ -56,7 +67,9 @@ def first_family(context: PreflightContext) -> Iterator[Finding]:
         family, other = family_name(primary), family_name(10 - primary)
         found = f"{other} is mixed with the {family} VIP {vip or ''}: {', '.join(others[:SHOWN])}".replace("  ", " ")
         step = f"Use {family} for the VIP, nodes, pods and services. For dual-stack, list {family} first everywhere"
-        yield fatal("", "family", found, step)
+        hosts = [host for host in context.inputs.hosts.values() if f"{host.name} {host.node_ip}" in others]
+        is_new = context.inputs.rules.changes_endpoint or any(context.is_new(host.name) for host in hosts)
+        yield fatal("", "family", found, step) if is_new else _fixed_setting(context, "family", found, step)
 
 
 def both_families(context: PreflightContext) -> Iterator[Finding]:
@@ -65,8 +78,8 @@ def both_families(context: PreflightContext) -> Iterator[Finding]:
     unserved = [network for network in context.inputs.service_networks if network.version not in pods]
     if pods and unserved and len(context.inputs.service_networks) > 1:
         found = f"kube_service_cidr has {unserved[0]}, but kube_pod_cidr has no {family_name(unserved[0].version)}"
-        yield fatal(
-            "",
+        yield _fixed_setting(
+            context,
             "family",
             f"{found} network",
             NextStep(
@@ -82,9 +95,9 @@ def both_families(context: PreflightContext) -> Iterator[Finding]:
         if host.is_kubernetes and host.node_ip and not host.second_ip:
             found = f"the pod network is dual-stack, but kube_node_ip is only {host.node_ip}"
             second = _second_address(context, host.name, host.node_ip) or "ADDRESS"
-            yield fatal(
-                host.name, "family", found, NextStep(SetVariable("kube_node_ip", f"{host.node_ip},{second}", host.name))
-            )
+            step = NextStep(SetVariable("kube_node_ip", f"{host.node_ip},{second}", host.name))
+            level = FATAL if context.is_new(host.name) else context.cluster_severity
+            yield Finding(host.name, "family", level, found, step)
 
 
 def _second_address(context: PreflightContext, name: str, address: str) -> str:
@@ -138,10 +151,13 @@ def _pod_network_size(context: PreflightContext, pods: Network) -> Iterator[Find
     fits = 0 if pods.prefixlen > min(by_kubeadm, prefix) else 2 ** (prefix - pods.prefixlen)
     if fits < count:
         found = f"kube_pod_cidr {pods} has room for {fits} nodes (a /{prefix} each), but the inventory has {count}"
-        yield fatal("", "network-size", found, _room_step(context, pods, count))
+        # A pod network with its own allocator, such as Calico or Cilium, ignores the nodes' subnets.
+        joining = context.inputs.cni != "none" and any(map(context.plan.joins, context.inputs.hosts))
+        level = FATAL if joining else context.cluster_severity
+        yield Finding("", "network-size", level, found, _room_step(context, pods, count))
     if by_kubeadm - pods.prefixlen > LARGEST_DIFFERENCE:
         found = f"kube_pod_cidr {pods} contains more than 65,536 /{by_kubeadm} subnets, which is too many for kubeadm"
-        yield fatal("", "network-size", found, "Use a smaller pod CIDR or larger per-node subnets")
+        yield _fixed_setting(context, "network-size", found, "Use a smaller pod CIDR or larger per-node subnets")
 
 
 def _pod_addresses(pods: Network, prefix: int) -> int:
@@ -192,7 +208,7 @@ def service_network_size(context: PreflightContext) -> Iterator[Finding]:
         allowed = f"/{sizes.largest_services} to /{sizes.smallest_services}"
         if not sizes.largest_services <= services.prefixlen <= sizes.smallest_services:
             found = f"kube_service_cidr is {services}, but API servers accept only {allowed}"
-            yield fatal("", "network-size", found, f"Use a prefix length from {allowed}")
+            yield _fixed_setting(context, "network-size", found, f"Use a prefix length from {allowed}")
 
 
 def default_routes(context: PreflightContext) -> Iterator[Finding]:
@@ -228,6 +244,7 @@ def advertised_routes(context: PreflightContext) -> Iterator[Finding]:
 
 
 CHECKS: tuple[Check, ...] = (
+    spelling,
     first_family,
     both_families,
     calico,

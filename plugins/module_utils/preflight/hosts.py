@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..common.findings import WARNING, Finding, fatal, warning
+from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable, Shell, Wait
 from ..host.facts import FAMILIES
 from ..site import host_rules
@@ -44,6 +44,11 @@ def _is_supported(node: NodeInfo) -> bool:
     return not node.os_id or node.os_version in versions or node.os_version.split(".")[0] in versions
 
 
+def _node_severity(context: PreflightContext, host: HostInputs) -> str:
+    """A node proves that Kubernetes runs on it."""
+    return WARNING if context.is_joined(host.name) else FATAL
+
+
 def system(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
         if node.os_id and node.os_family not in FAMILIES.values():
@@ -53,7 +58,8 @@ def system(context: PreflightContext) -> Iterator[Finding]:
             step = NextStep(
                 f"Use {SUPPORTED_SYSTEMS_TEXT}", OR, ", or ", SetVariable("kube_preflight_allow_unsupported_os", True)
             )
-            yield fatal(host.name, "os", f"{node.os_id} {node.os_version} is not supported", step)
+            found = f"{node.os_id} {node.os_version} is not supported"
+            yield Finding(host.name, "os", _node_severity(context, host), found, step)
         if node.arch and node.arch not in ARCHITECTURES:
             yield fatal(
                 host.name, "arch", f"the {node.arch} architecture is not supported", f"Use {' or '.join(ARCHITECTURES)}"
@@ -94,9 +100,10 @@ def kernel(context: PreflightContext) -> Iterator[Finding]:
         missing_settings = _cgroup_v1_settings(context, host.name) if node.cgroup == "v1" else []
         if missing_settings:
             step = f"Boot with systemd.unified_cgroup_hierarchy=1, or set {', '.join(missing_settings)}"
-            yield fatal(
+            yield Finding(
                 host.name,
                 "cgroup",
+                _node_severity(context, host),
                 "the host uses cgroup v1, on which kubelet 1.35 and newer do not start by default",
                 step,
             )

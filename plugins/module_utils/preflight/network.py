@@ -15,6 +15,7 @@ from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Sh
 from ..common.urls import host_port
 from ..load_balancer.endpoint_change import SWITCHING
 from ..load_balancer.vip import interface_for, vrid
+from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.facts import NodeInfo, endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB
 from ..site.node_address import has_moved, joined_addresses, lost_addresses
@@ -22,13 +23,14 @@ from .context import Check, PreflightContext
 from .endpoint import own_endpoint
 
 ADDRESSES_SHOWN = 4
+CILIUM_POOL = "kube_cni_cilium_pod_cidr"
 ANY_ADDRESS = ("0.0.0.0", "::", "*", *LOOPBACKS)  # noqa: S104 - compared with, not bound to
 
 
 def _cluster_networks(context: PreflightContext) -> list[tuple[str, Network]]:
     found = {"kube_pod_cidr": context.inputs.pod_networks, "kube_service_cidr": context.inputs.service_networks}
     pools = {host.firewall.pods for host in context.inputs.hosts.values()} - {""}
-    found["kube_cni_cilium_pod_cidr"] = tuple(parse_network(pool) for pool in pools)
+    found[CILIUM_POOL] = tuple(parse_network(pool) for pool in pools)
     return [(name, network) for name, networks in found.items() for network in networks]
 
 
@@ -38,17 +40,35 @@ def overlaps(context: PreflightContext) -> Iterator[Finding]:
     for (one, first), (other, second) in combinations(networks, 2):
         if overlap(first, second):
             found = f"{one} {first} and {other} {second} overlap"
-            yield fatal("", "overlap", found, "Choose networks that do not overlap")
+            is_accepted = context.is_established and CILIUM_POOL not in (one, other)
+            yield _overlap("", found, "Choose networks that do not overlap", is_accepted=is_accepted)
     for name, network in networks:
-        if context.inputs.vip and context.inputs.vip in network:
-            yield fatal(
-                "", "overlap", f"kube_vip {context.inputs.vip} is in {name} {network}", f"Choose a different {name}"
-            )
-        for host in context.inputs.hosts.values():
-            own = (_node_overlap(one, context.nodes.get(host.name), network) for one in (host.node_ip, host.second_ip))
-            found = next(filter(None, own), "")
-            if found:
-                yield fatal(host.name, "overlap", f"{found} overlaps {name} {network}", f"Choose a different {name}")
+        yield from _overlapping_addresses(context, name, network)
+
+
+def _overlapping_addresses(context: PreflightContext, name: str, network: Network) -> Iterator[Finding]:
+    """If the cluster's machines are already in the network, a new machine or VIP may be there too."""
+    inputs, step, inside = context.inputs, f"Choose a different {name}", {}
+    for host in inputs.hosts.values():
+        own = (_node_overlap(one, context.nodes.get(host.name), network) for one in (host.node_ip, host.second_ip))
+        if found := next(filter(None, own), ""):
+            inside[host.name] = f"{found} overlaps {name} {network}"
+    is_established = context.is_established and name != CILIUM_POOL
+    nodes = [host for host in inside if inputs.hosts[host].is_kubernetes]
+    is_shared = is_established and any(inputs.rules.restores or not context.is_new(host) for host in nodes)
+    for host_name, found in inside.items():
+        # Hosts with the same text share a row of the report.
+        text = f"its network overlaps {name} {network}" if is_shared else found
+        yield _overlap(host_name, text, step, is_accepted=is_shared)
+    if inputs.vip and inputs.vip in network:
+        is_accepted = is_shared or (is_established and not inputs.rules.changes_endpoint)
+        yield _overlap("", f"kube_vip {inputs.vip} is in {name} {network}", step, is_accepted=is_accepted)
+
+
+def _overlap(host: str, found: str, step: str, *, is_accepted: bool) -> Finding:
+    if is_accepted:
+        return warning(host, "overlap", found, "Make sure that no pod or Service gets an address that is in use")
+    return fatal(host, "overlap", found, step)
 
 
 def _node_overlap(address: str, node: NodeInfo | None, network: Network) -> str:
@@ -83,15 +103,18 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
         if not host.node_ip:
             continue
-        if host.node_ip == str(context.inputs.vip) and host.name != own_endpoint(context.inputs):
+        if host.node_ip == str(context.inputs.vip) and host.name != own_endpoint(context):
             step: str = SetVariable("kube_vip").saying(
                 "Choose an unused address for kube_vip. Only a single control plane without kube_lb can use its "
                 "node address"
             )
             if context.is_joined(host.name):
-                step = (
+                step = NextStep(
                     "Remove the other hosts from kube_control_plane and kube_lb: this endpoint allows only one "
-                    "control plane"
+                    "control plane",
+                    OR,
+                    ". ",
+                    MOVE_ENDPOINT,
                 )
             yield fatal(host.name, "node-ip", f"its address {host.node_ip} is the VIP", step)
             continue
@@ -118,7 +141,7 @@ def _addresses_like(address: str, node: NodeInfo) -> list[str]:
 
 
 def load_balancers(context: PreflightContext) -> Iterator[Finding]:
-    if own_endpoint(context.inputs):
+    if own_endpoint(context):
         return
     names, served = context.inputs.names(LB), context.plan.vip_responds or context.inputs.rules.allow_no_lb
     if not names and not served:
@@ -254,6 +277,7 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
     # change_endpoint can resume only after a lost cluster is restored, and the workers may use either endpoint.
     recorded = {(end.vip, end.port) for end in (change.previous, change.target)} if change else set()
     is_recorded = (str(inputs.vip), inputs.api_port) in recorded and change is not None and change.stage == SWITCHING
+    direct = {(host.node_ip, inputs.bind_port) for host in inputs.members(CONTROL_PLANE)}
     for host, node in () if inputs.rules.changes_endpoint else context.kubernetes_hosts():
         server = node.kubernetes.kubelet_server
         if not context.is_joined(host.name) or not server or inputs.vip is None:
@@ -263,7 +287,13 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
         if CONTROL_PLANE in host.groups:
             allowed |= {(name, inputs.bind_port) for name in (host.node_ip, *LOOPBACKS, "localhost")}
             allowed |= {(name, inputs.bind_port) for name in joined_addresses(node)[:1]}
-        if is_address(address) and (address, port) not in allowed and not (is_recorded and (address, port) in recorded):
+        elif address in LOOPBACKS:
+            # running_cluster.local_proxies reports this.
+            continue
+        if (address, port) in direct - allowed and context.plan.vip_responds:
+            found = f"its kubelet bypasses the endpoint, and depends on the API server at {host_port(address, port)}"
+            yield warning(host.name, "endpoint", found, NextStep("Switch it over: ", Playbook("change_endpoint")))
+        elif is_address(address) and (address, port) not in allowed | (recorded if is_recorded else set()):
             others = [(name, number) for name, number in sorted(allowed) if is_address(name) and name not in LOOPBACKS]
             configured = " or ".join(host_port(name, number) for name, number in others)
             found = f"its kubelet uses the API server at {host_port(address, port)}, but the inventory has {configured}"

@@ -28,6 +28,7 @@ from . import proxies as preflight_proxies
 from . import running_cluster as preflight_running_cluster
 from . import software as preflight_software
 from .addons import addon_ports, check_addons
+from .adoption import check_health
 from .calico import check_calico
 from .context import PreflightContext
 from .forecast import after_removal
@@ -102,6 +103,7 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     context, addons = PreflightContext(inputs, nodes, plan), raw_inputs.get("addons") or {}
     others += check_calico(context, raw_inputs.get("pod_network") or {})
     others += check_addons(addons, context)
+    others += check_health(context) if raw_inputs.get("adopting") else ()
     if plan.state == NEW:
         joining = (host.name for host, _node in context.kubernetes_hosts())
         others += check_cloud_provider({name: raw_inputs["hosts"][name] for name in joining}, addons)

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from ..common.findings import Finding, fatal, warning
+from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.host_keys import host_key_step
-from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, Rerun, SetVariable
+from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
 from ..etcd.split_brain import split_findings
+from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.facts import NodeInfo
 from ..site.identity import CHECK, check_identity
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
@@ -276,6 +277,24 @@ def _same_groups(request: RemovalRequest, machine: MachineToRemove, host: HostSt
         yield fatal(host.name, "input", found, AddHost(host.name).saying(f"Add {host.name} to {groups}"))
 
 
+def _endpoint(request: RemovalRequest) -> Iterator[Finding]:
+    """The only control plane has its own check."""
+    cluster = request.cluster
+    for machine in request.machines if request.staying(CONTROL_PLANE) else ():
+        if machine.name != cluster.endpoint_host:
+            continue
+        found = "it is the API endpoint, through which nodes reach the cluster and join it"
+        if machine.name in cluster.live_apis:
+            yield fatal(machine.name, "endpoint", found, NextStep(MOVE_ENDPOINT, ", ", AGAIN))
+        else:
+            remove = Playbook("remove_node", nodes=machine.name).saying("remove this one")
+            redirect = Manual("Point the endpoint's name or address at another control plane")
+            level = FATAL if request.replacement else WARNING
+            yield Finding(
+                machine.name, "endpoint", level, found, NextStep(redirect, ", and ", remove, ". ", MOVE_ENDPOINT)
+            )
+
+
 CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _names,
     _replacement,
@@ -283,6 +302,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _identities,
     _api_via,
     _control_planes,
+    _endpoint,
     _load_balancers,
     _split_brain,
     _etcd,

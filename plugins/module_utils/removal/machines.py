@@ -122,6 +122,8 @@ class ClusterFacts:
     # The load balancer that holds the VIP, or "" if it is not one of those that responded.
     vip_holder: str = ""
     vip_responds: bool = False
+    # The control plane whose name or address is the API endpoint, or "".
+    endpoint_host: str = ""
 
     @property
     def has_external_etcd(self) -> bool:

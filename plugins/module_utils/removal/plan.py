@@ -14,6 +14,7 @@ from ..etcd.membership_plan import MembershipPlan
 from ..kube.drain_findings import blocked
 from ..kube.workloads import takes_pods
 from ..site import evidence
+from ..site.endpoint_host import endpoint_host, resolved_on
 from ..site.facts import NodeInfo, parse_node_info
 from ..site.inputs import CONTROL_PLANE, LB
 from .checks import check
@@ -173,6 +174,8 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
     order = sorted(hosts, key=lambda name: (name in inputs.names, name))
     facts = [host.facts for name in order if (host := hosts[name]).facts]
     holders = [name for name in order if _has_address(hosts[name].facts, inputs.vip) and LB in hosts[name].roles]
+    planes = () if inputs.groups.get(LB) else inputs.groups.get(CONTROL_PLANE, ())
+    addresses = {name: inputs.addresses.get(name, "") for name in planes}
     return ClusterFacts(
         hosts=hosts,
         nodes=_nodes(inputs.cluster),
@@ -181,6 +184,7 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
         live_balancers=frozenset(name for name, result in inputs.balancers.items() if result.get("servers")),
         vip_holder=holders[0] if holders else "",
         vip_responds=inputs.vip_responds,
+        endpoint_host=endpoint_host(inputs.vip, addresses, resolved_on(facts)),
     )
 
 

@@ -122,6 +122,8 @@ class KubernetesFacts:
     etcd_initial: str = ""
     etcd_servers: tuple[str, ...] = ()
     probes: tuple[ApiProbe, ...] = ()
+    # What a control plane resolves the endpoint's name to.
+    endpoint_addresses: tuple[str, ...] = ()
     # The record of an unfinished change_endpoint.
     endpoint_change: Mapping[str, Any] = field(default_factory=dict)
 
@@ -286,6 +288,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         etcd_data=read.text(raw.get("etcd_data")) or "absent",
         etcd_initial=read.text(raw.get("etcd_initial")),
         etcd_servers=tuple(map(read.text, read.items(raw.get("etcd_servers")))),
+        endpoint_addresses=tuple(map(read.text, read.items(raw.get("endpoint_addresses")))),
         probes=_probes(read.mapping(raw.get("api"))),
         endpoint_change=read.mapping(raw.get("endpoint_change")),
     )

@@ -10,13 +10,17 @@ import os
 from functools import partial
 from typing import Any
 
+from ..common.addresses import is_address
+from ..common.urls import split_endpoint
 from ..errors import InputError
 from ..host import network as host_net
 from ..host import network_probes as host_probe
 from ..host.host import Host
+from ..host.kubernetes import yaml_scalar
 
 # A node or an external etcd member has one of these files.
 IN_SERVICE = ("/etc/kubernetes/kubelet.conf", "/etc/etcd/etcd.env")
+ADMIN_CONF = "/etc/kubernetes/admin.conf"
 ETCD_DATA = "/var/lib/etcd"
 DISK_TIMEOUT = 3.0
 
@@ -50,6 +54,17 @@ def query_servers(background: host_probe.BackgroundProbes, params: dict[str, Any
         no_response = {"msg": "the etcd on this host did not respond in time"}
         query = partial(probe_etcd, *host_probe.ETCD_FILES)
         background.start("etcd", query, no_response, 3 * host_probe.ETCD_TIMEOUT)
+
+
+def endpoint_name(host: Host) -> str:
+    """The DNS name in a control plane's admin.conf, or ""."""
+    name = split_endpoint((yaml_scalar(host.read_text(ADMIN_CONF) or "", "server") or "").removeprefix("https://"))[0]
+    return "" if is_address(name) else name
+
+
+def query_endpoint(background: host_probe.BackgroundProbes, host: Host) -> None:
+    if name := endpoint_name(host):
+        background.start("endpoint", partial(host_probe.resolve, name), [], 4 * host_probe.API_TIMEOUT)
 
 
 def query_etcd_disk(background: host_probe.BackgroundProbes, host: Host) -> None:

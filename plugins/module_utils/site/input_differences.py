@@ -64,6 +64,8 @@ def _networking(settings: ControlPlaneSettings, key: str) -> tuple[str, str]:
 def pod_cidr(settings: ControlPlaneSettings) -> Iterator[str]:
     desired, stored = _networking(settings, "podSubnet")
     running = _kubeadm_flag(settings, MANAGER, "cluster-cidr") or stored
+    if desired and not running and _networking(settings, "serviceSubnet")[1]:
+        yield f"kube_pod_cidr is {desired}, but the running cluster has none"
     yield from _differs("kube_pod_cidr", desired, running, values.same_networks)
 
 

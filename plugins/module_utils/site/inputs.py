@@ -116,6 +116,8 @@ class SiteInputs:
     # In a run without control planes: the cluster's stored settings and the desired ones.
     stored: ControlPlaneSettings | None = None
     vip_host: str = ""  # the VIP, or the name in its place
+    # Networks in a spelling that only a running cluster may have.
+    misspelled: tuple[Finding, ...] = ()
 
     @property
     def etcd_remove(self) -> list[str]:
@@ -136,8 +138,8 @@ CLUSTER: dict[str, tuple[read.Reader, Any]] = {
     "kube_vip_interface": (read.optional(read.text(read.INTERFACE, "an interface's name, at most 15 characters")), ""),
     "kube_api_port": (read.port, 6443),
     "kube_api_bind_port": (read.port, 6443),
-    "kube_pod_cidr": (read.networks, ()),
-    "kube_service_cidr": (read.networks, ()),
+    "kube_pod_cidr": (read.running_networks, ()),
+    "kube_service_cidr": (read.running_networks, ()),
     "kube_dns_domain": (read.text(read.DNS, "a domain name of lower-case letters, digits, - and ."), ""),
     "kube_cluster_name": (read.text(read.CLUSTER_NAME, "at most 63 letters, digits and ._-"), ""),
     "kube_image_repository": (read.text(read.REPOSITORY, "an image repository like registry.k8s.io"), ""),
@@ -261,8 +263,10 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
     hosts = raw.get("hosts") or {}
     empty = {name for name in REQUIRED if (raw.get("cluster") or {}).get(name) in (None, "")}
     given = {name: value for name, value in (raw.get("cluster") or {}).items() if name not in empty}
+    # Without podSubnet, kubeadm leaves the pods' addresses to a pod network that the user installs.
+    optional = {"kube_pod_cidr"} if given.get("kube_cni") == "none" else set()
     for name in REQUIRED:
-        if name in empty:
+        if name in empty - optional:
             findings.append(
                 fatal("", "input", f"{name} is not set", NextStep(SetVariable(name), " in the inventory for all hosts"))
             )
@@ -271,6 +275,9 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
     findings += _different_values(hosts, given)
     findings += variable_names.find_unreadable(hosts)
     findings += variable_names.find_unknown(hosts)
+    misspelled: list[Finding] = []
+    strict = {name: (read.networks, ()) for name in ("kube_pod_cidr", "kube_service_cidr") if cluster[name]}
+    _read_all("", given, strict, misspelled)
     inputs = SiteInputs(
         hosts={str(name): _host(str(name), values, findings) for name, values in hosts.items()},
         version=cluster["kube_version"],
@@ -296,5 +303,6 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
         ),
         monitors=tuple(raw.get("monitors") or ()),
         stored=parse_settings(raw.get("settings") or {}),
+        misspelled=tuple(misspelled),
     )
     return inputs, findings

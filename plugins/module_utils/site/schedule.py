@@ -51,6 +51,8 @@ class SiteSchedule:
             for group in groups:
                 self._hosts.setdefault(group.removeprefix(PREFIX), set()).add(name)
         self._cluster_nodes = set(layout["nodes"])
+        # A running cluster has no start during which the images could load.
+        self._images_early = request.images_early or not self._in(INIT)
 
     def groups(self) -> dict[str, list[str]]:
         """The groups of each host, in the order in which the plays take the hosts."""
@@ -77,7 +79,7 @@ class SiteSchedule:
             "load_balancer": present.intersection(layout["load_balancers"]),
             "check_vip" if layout["load_balancers"] else "check_endpoint": new_nodes,
             "restore": first if request.restores else set(),
-            "start": first if request.images_early else self._in(BEGIN),
+            "start": first if self._images_early else self._in(BEGIN),
             "stale_node": joining if request.restores else set(),
             "backups": configured.intersection(request.with_backups),
             "renewal_timer": configured.intersection(request.with_renewal_timer),
@@ -153,6 +155,6 @@ class SiteSchedule:
             "site/prepare_lb": name in self._layout["load_balancers"],
             "site/prepare_etcd": name in self._layout["etcd_machines"],
             "site/prepare_node": name in self._cluster_nodes,
-            "software/load_images": name in self._hosts.get(BEGIN if self._request.images_early else INIT, ()),
+            "software/load_images": name in self._hosts.get(BEGIN if self._images_early else INIT, ()),
         }
         return [tasks for tasks, is_needed in needs.items() if is_needed]

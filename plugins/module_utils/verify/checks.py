@@ -12,11 +12,25 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
+from urllib.parse import urlsplit
 
+from ..common.addresses import LOOPBACKS, UNRESOLVED
 from ..common.host_keys import host_key_step
 from ..common.light_repair import START, LightRepair
 from ..common.lost_machine import replace_or_remove
-from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, Shell, Wait, join_steps, read_step
+from ..common.next_steps import (
+    CONTROLLER,
+    OR,
+    AddHost,
+    Manual,
+    NextStep,
+    Playbook,
+    SetVariable,
+    Shell,
+    Wait,
+    join_steps,
+    read_step,
+)
 from ..common.report_rows import Row, names
 from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS, QUOTA_PREFIX
@@ -134,14 +148,22 @@ def check_api_servers(servers: Sequence[ReadyzResponse], vip: ReadyzResponse | N
             ", /var/log/pods",
         )
         rows.append(_api_row(server, server.found, step))
-    if vip is not None:
-        fine = any(server.status == 200 for server in servers)
+    fine = any(server.status == 200 for server in servers)
+    if vip is not None and fine and vip.status != 200 and _is_only_for_nodes(vip):
+        step = NextStep("To test it from a node, ", SetVariable("kube_api_via"), " to a control plane")
+        rows.append(Row("api", vip.subject, "warn", f"{vip.url} was not tested from here: {vip.found}", step))
+    elif vip is not None:
         found = (
             f"the VIP does not work, but the API servers do: {vip.found}" if fine and vip.status != 200 else vip.found
         )
         step = "Check haproxy and keepalived on the load balancers" if fine else "Check the API servers first"
         rows.append(_api_row(vip, found, step))
     return rows
+
+
+def _is_only_for_nodes(vip: ReadyzResponse) -> bool:
+    """A name from the nodes' /etc/hosts, or a proxy on each node. Nodes that cannot use it are not Ready."""
+    return bool(UNRESOLVED.search(vip.found)) or urlsplit(vip.url).hostname in (*LOOPBACKS, "localhost")
 
 
 def _api_row(response: ReadyzResponse, found: str, step: str) -> Row:
@@ -237,7 +259,8 @@ def check_vip(hosts: HostResults, vip: str) -> list[Row]:
         if address.get("address") == vip
     }
     found = " and ".join(f"{name} ({interface})" for name, interface in sorted(holders.items()))
-    if len(holders) == 1:
+    # kube-vip in BGP mode and a proxy on the loopback address put it on every node.
+    if len(holders) == 1 or set(holders.values()) == {"lo"}:
         return [Row("vip", vip, "ok", f"on {found}")]
     if holders:
         step = "Both are VRRP masters: check that VRRP (IP protocol 112) passes between them, and keepalived's log"

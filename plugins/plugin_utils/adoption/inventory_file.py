@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import os
 import re
+import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import yaml
+from ansible import constants
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import write_file
@@ -50,6 +52,15 @@ def location(sources: Sequence[str]) -> Path:
 def with_file(sources: Sequence[str], path: Path) -> list[str]:
     """The inventory sources with which Ansible reads the file."""
     return list(sources) if {str(path), str(path.parent)} & set(sources) else [str(path), *sources]
+
+
+def write_preview(variables: Mapping[str, Any]) -> str:
+    """Write variables to Ansible's private directory, which it deletes when it exits. Returns the file's path."""
+    with tempfile.NamedTemporaryFile(
+        "w", dir=constants.DEFAULT_LOCAL_TMP, suffix=".yml", delete=False, encoding="utf-8"
+    ) as stream:
+        stream.write(render(variables))
+    return stream.name
 
 
 def write(path: Path, text: str, missing: Sequence[str]) -> bool:

@@ -75,6 +75,7 @@ class Inspection:
                 webhooks=webhook_findings(cluster.get("blocking_webhooks") or ()),
             ),
             vip=first(self.vip) if self.vip else "",
+            control_plane_addresses={name: endpoint_of(url)[0] for name, url in self.api_urls.items()},
         )
 
     def _machine(self, name: str, node: ApiNode | None) -> Machine:

@@ -14,6 +14,7 @@ Options:
 Results:
     action: `adopt`, `rollback` or `nothing`.
     members: The nodes in order, each with `name` and the `groups` of the later plays.
+    previews: In check mode, a temporary file by host with the variables that `adopted.yml` would add.
 """
 
 from __future__ import annotations
@@ -32,6 +33,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.plan impor
     AdoptionRequest,
     derived_variables,
     inventory_of,
+    missing_variables,
     operation_plan,
     plan_adoption,
 )
@@ -107,8 +109,11 @@ class Step(OperationStep):
         text, path = inventory_file.render(inventory_of(request, addresses)), inventory_file.location(sources)
         lines = [] if options["reloaded"] else report_lines(request, plan, text, sources)
         result = {**self.present(operation_plan(request, plan, lines), task_vars), "action": plan.action}
-        if plan.refusals or not plan.missing or self._task.check_mode:
+        if plan.refusals or not plan.missing:
             return result
+        if self._task.check_mode:
+            missing = {name: missing_variables(request, name) for name in request.nodes if options["reloaded"]}
+            return {**result, "previews": {name: inventory_file.write_preview(own) for name, own in missing.items()}}
         if not options["reloaded"]:
             return {**result, "changed": inventory_file.write(path, text, plan.missing)}
         raise RefusedError(

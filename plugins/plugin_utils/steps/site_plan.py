@@ -15,7 +15,8 @@ Options:
     rules: Thresholds and exceptions. The defaults are those of the `kube_preflight` role.
     quiet: Print the findings only if one is fatal.
     report_only: Return the findings and the plan without printing them, and do not fail if a finding is fatal.
-    adopting: Check hosts that another tool has set up like any others, and print nothing unless a finding is fatal.
+    adopting: Check hosts that another tool has set up like any others, require a healthy control plane, and print no
+        plan.
 
 Results:
     plan: The plan.
@@ -77,6 +78,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubespray
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.adoption import lasting_warnings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.context import PreflightContext
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.fixed_settings import describe_fixed_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
@@ -350,8 +352,11 @@ class Step(StepAction):
         plan = self._operation_plan(
             preflight, summary(known["pod_network"]), {**role_values.get(preflight.plan.seed, {}), **cluster}
         )
-        # adopt has printed its own plan, which includes what site would warn about.
-        if not options["report_only"] and not options["adopting"] and (preflight.fatal or not options["quiet"]):
+        # adopt has printed its own plan.
+        if options["adopting"]:
+            shown = OperationPlan(preflight.fatal or lasting_warnings(preflight.findings))
+            show_plan(self.messages, shown, len(preflight.plan.hosts))
+        elif not options["report_only"] and (preflight.fatal or not options["quiet"]):
             show_plan(self.messages, plan, len(preflight.plan.hosts))
         if not pipelining:
             self.messages.warning(NO_PIPELINING)

@@ -81,7 +81,11 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import with_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
+    ClosingRun,
+    excuse_unfinished,
+    excuse_unmanaged,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
     certificates_of,
     failure_reason,
@@ -245,6 +249,8 @@ class Step(PlanAction):
             rows = excuse_unfinished(rows, run, find_unfinished(results))
         rows += check_unfinished(results, task_vars)
         rows += judge_certificates(options, task_vars["ansible_play_hosts_all"], task_vars["hostvars"])
+        if options["diagnosis"] != causes.FULL:
+            rows = excuse_unmanaged(rows, _playbook(task_vars), has_balancers=bool(options["balancers"]))
         rows = causes.causes_first(rows)
         notes += causes.untested(rows)
         seconds = {**(options["cluster"].get("seconds") or {}), **(options["addons"].get("seconds") or {})}

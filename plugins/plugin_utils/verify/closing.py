@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""At the end of another playbook, what an unfinished operation has left behind is only a warning. Pure."""
+"""At the end of another playbook, a failure that it cannot have caused is only a warning. Pure."""
 
 from __future__ import annotations
 
@@ -19,6 +19,8 @@ STRICT = ("verify", "upgrade", "drill")
 OUT_OF_SERVICE = (paths.MARKER, paths.MOVE_RECORD)
 # A join deletes these only at its end.
 JOIN_SECRETS = ("tokens", "kubeadm-certs")
+# adopt changes none of these, and the playbooks that repair them need an adopted cluster.
+LEFT_BY_ADOPT = ("certificates", "serving-certificates", "backups", "add-ons")
 
 
 @dataclass(frozen=True)
@@ -60,3 +62,15 @@ def excuse_unfinished(
         else dict(row)
         for row in rows
     ]
+
+
+def excuse_unmanaged(rows: Sequence[Result], playbook: str, *, has_balancers: bool) -> list[dict[str, Any]]:
+    """An external load balancer may admit only the nodes, whose readiness shows whether it works."""
+
+    def is_excused(row: Result) -> bool:
+        is_endpoint = row["check"] == "api" and "the VIP does not work" in row["found"]
+        if is_endpoint and not has_balancers:
+            return playbook not in ("verify", "drill")
+        return playbook == "adopt" and row["check"] in LEFT_BY_ADOPT
+
+    return [{**row, "status": "warn"} if row["status"] == "fail" and is_excused(row) else dict(row) for row in rows]

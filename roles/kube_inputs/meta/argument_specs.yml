@@ -84,7 +84,9 @@ argument_specs:
         type: bool
         default: false
       kube_pod_cidr:
-        description: Pod CIDR. It must not overlap the other networks. For dual-stack, give two, such as V(10.244.0.0/16,fd00:10:244::/56).
+        description:
+          - Pod CIDR. It must not overlap the other networks. For dual-stack, give two, such as V(10.244.0.0/16,fd00:10:244::/56).
+          - If C(kube_cni) is V(none), it may be empty. Your pod network then assigns addresses from its own ranges.
         type: str
         default: 10.244.0.0/16
       kube_service_cidr:

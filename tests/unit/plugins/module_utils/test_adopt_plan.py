@@ -189,3 +189,27 @@ def test_the_inventory_file_is_written_once_and_never_replaced(tmp_path: Path) -
     assert [inventory_file.write(path, "a", ["kube_vip"]) for _run in range(2)] == [True, False]
     with pytest.raises(RefusedError, match="lacks kube_vip"):
         inventory_file.write(path, "b", ["kube_vip"])
+
+
+def test_newer_packages_are_never_downgraded() -> None:
+    plane, worker = nodes()
+    worker.versions |= {"kubelet": "1.36.4", "kubeadm": "1.36.4"}
+    (refusal,) = subject.plan_adoption(request(plane, worker)).refusals
+    assert "kubeadm upgrade apply v1.36.4" in refusal.next_step
+
+
+@pytest.mark.parametrize(
+    ("listed", "node_ip"), [("10.9.0.1,10.0.0.21", "10.0.0.21"), ("10.0.0.21,fd00::21,fd00::9", "10.0.0.21,fd00::21")]
+)
+def test_a_node_keeps_one_address_of_each_family(listed: str, node_ip: str) -> None:
+    plane, worker = nodes()
+    plane.nodes["cp1"]["address"] = listed
+    assert subject.host_variables(request(plane, worker), "cp1")["kube_node_ip"] == node_ip
+    assert refusals(request(plane, worker)) == ""
+
+
+@pytest.mark.parametrize(("resolved", "needs_vip"), [("10.0.0.21", True), ("10.0.0.100", False)])
+def test_the_path_has_a_vip_if_the_name_leads_to_a_control_plane(resolved: str, needs_vip: bool) -> None:
+    plane, worker = nodes()
+    plane.cluster["controlPlaneEndpoint"], plane.plane["endpoint_addresses"] = "k8scp:6443", [resolved]
+    assert ("change_endpoint" in "\n".join(report.path_lines(request(plane, worker), ["hosts"]))) == needs_vip

@@ -201,3 +201,11 @@ def test_the_load_balancers_keep_both_endpoints_whichever_the_inventory_has() ->
 def test_a_damaged_record_is_reported() -> None:
     with pytest.raises(InputError, match="cannot be read"):
         latest_change([{"text": "{"}])
+
+
+@pytest.mark.parametrize("stage", [SWITCHED, RETIRING])
+def test_a_control_plane_keeps_its_node_name_which_kubeadm_always_adds(stage: str) -> None:
+    change = {"change": EndpointChange(AFTER, Endpoint("cp1", 6443, "cp1:6443"), stage, 2).as_dict()}
+    facts = switched(**dict.fromkeys(ROLES, change))
+    made = plan(edited(facts, cp1={"certificate_names": [NEW_VIP, "cp1"]}), retire=True)
+    assert (made.values["dropped_names"], made.groups["certificate"], made.values["last_record"]) == ([], [], {})

@@ -198,3 +198,11 @@ def test_check_mode_schedules_only_the_plays_that_read() -> None:
 
 def test_an_empty_table_is_not_printed() -> None:
     assert OperationPlan(lines=["Nothing to do.", PlanTable(["HOST", "STEP"], [])]).text() == "Nothing to do."
+
+
+def test_the_control_plane_that_is_the_endpoint_cannot_stop_without_downtime() -> None:
+    found = inspection(NEW, vip="cp1.example.com")
+    found = replace(found, roles={name: roles for name, roles in found.roles.items() if "load_balancer" not in roles})
+    assert ("cp1", "gap") in checks(roll(found, PLANES))
+    assert ("cp1", "gap") in checks(roll(found, PLANES, allow_downtime=True), "warning")
+    assert ("cp1", "gap") not in checks(roll(found, ("cp2",)))

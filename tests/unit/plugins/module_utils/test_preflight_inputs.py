@@ -270,7 +270,7 @@ def test_amounts(text: str, total: int, expected: int) -> None:
 
 def test_every_wrong_input_is_told_at_once() -> None:
     world = World()
-    world.cluster |= {"kube_version": "v1", "kube_vip": "x", "kube_pod_cidr": "y", "kube_api_port": "z"}
+    world.cluster |= {"kube_version": "v1", "kube_vip": "x y", "kube_pod_cidr": "y", "kube_api_port": "z"}
     world.hosts["w1"]["kube_node_labels"] = "q"
     assert len(world.findings("input")) == 5
 

@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import plan_removal
 from tests.unit.removal_world import Removal, fatal, parts
 
 FIVE = ("cp1", "cp2", "cp3", "cp4", "cp5")
@@ -299,3 +302,16 @@ def test_a_machine_that_is_another_one_is_refused_once() -> None:
     (found,) = fatal(by_files.ask("w1"))
     assert "this machine is the node w9" in found
     assert fatal(Removal(known_as={"w1": "w1"}).ask("w1")) == []
+
+
+@pytest.mark.parametrize(
+    ("state", "replacement", "level"), [("alive", "", "fatal"), ("lost", "cp1", "fatal"), ("dead", "", "warning")]
+)
+def test_the_control_plane_that_is_the_endpoint(state: str, replacement: str, level: str) -> None:
+    made = world(state, "cp1", planes=FIVE[:4], balancers=(), leader="cp2")
+
+    def levels(name: str) -> list[str]:
+        inputs = replace(made.inputs([name]), vip=made.address("cp1"), replacement=replacement and name)
+        return [finding.level for finding in plan_removal(inputs).findings if finding.check == "endpoint"]
+
+    assert (levels("cp1"), levels("cp3")) == ([level], [])

@@ -151,3 +151,9 @@ def test_the_eviction_guard_is_installed_on_control_planes_until_a_receipt_prove
     found = schedule(world)
     assert hosts_of(found, "eviction_guard") == {"cp2"}
     assert not found.inputs("cp2")["restarts"]
+
+
+def test_a_running_cluster_is_not_started() -> None:
+    found = schedule(existing())
+    assert not any("kube_site_start" in groups for groups in found.groups().values())
+    assert found.inputs("w1")["preparations"] == ["site/prepare_node", "software/load_images"]

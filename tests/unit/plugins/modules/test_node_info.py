@@ -27,7 +27,7 @@ KEYS = {
 KUBERNETES = {
     "proxied_pods",
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
-    "front_proxy_ca_pem",
+    "front_proxy_ca_pem", "endpoint_addresses",
     "bootstrap_conf", "manifests", "marker", "endpoint_change", "etcd_data", "etcd_initial", "etcd_start",
     "etcd_servers", "pods_dir", "ca_rotation", "unfinished", "stopped_pods", "api", "busy",
     "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet",

@@ -6,7 +6,12 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ReadyzResponse, check_api_servers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
+    ClosingRun,
+    excuse_unfinished,
+    excuse_unmanaged,
+)
 
 HOSTS = ("cp1", "cp2", "cp3", "w1")
 OLD = Row("nodes", "w1", "fail", "runs v1.35.4, expected v1.36.3")
@@ -45,3 +50,28 @@ def test_a_record_excuses_its_host_only_if_the_operation_takes_it_out_of_service
     assert failures([DOWN], ClosingRun("remove_node", HOSTS), cp1="renewal") == [DOWN]
     assert failures([DOWN], ClosingRun("remove_node", HOSTS), cp2="ca-rotation") == [DOWN]
     assert failures([DOWN], ClosingRun("renew_certificates", HOSTS), cp2="renewal") == [DOWN]
+
+
+@pytest.mark.parametrize(
+    ("playbook", "has_balancers", "statuses"),
+    [
+        ("adopt", False, ["warn", "warn", "fail"]),
+        ("upgrade", False, ["warn", "fail", "fail"]),
+        ("site", True, ["fail", "fail", "fail"]),
+        ("drill", False, ["fail", "fail", "fail"]),
+    ],
+)
+def test_what_a_playbook_does_not_manage_is_a_warning(playbook: str, has_balancers: bool, statuses: list[str]) -> None:
+    ready, silent = ReadyzResponse("cp1", "https://cp1", 200, ""), ReadyzResponse("VIP", "https://lb", 0, "timed out")
+    rows = [check_api_servers([ready], silent)[-1], Row("certificates", "cp1", "fail", "expires in 3 days"), DOWN]
+    excused = excuse_unmanaged([row.result() for row in rows], playbook, has_balancers=has_balancers)
+    assert [row["status"] for row in excused] == statuses
+
+
+@pytest.mark.parametrize(
+    ("url", "error"), [("https://k8scp:6443", "Name or service not known"), ("https://127.0.0.1:8443", "refused")]
+)
+@pytest.mark.parametrize(("own_status", "status"), [(200, "warn"), (0, "fail")])
+def test_an_endpoint_may_work_only_on_the_nodes(url: str, error: str, own_status: int, status: str) -> None:
+    servers = [ReadyzResponse("cp1", "https://cp1", own_status, "")]
+    assert check_api_servers(servers, ReadyzResponse("VIP", url, 0, error))[-1].status == status

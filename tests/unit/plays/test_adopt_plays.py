@@ -1,0 +1,24 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The wiring of adopt."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.unit.plays.test_validate_first_plays import changes, hand_built
+
+
+def test_the_first_check_runs_preflight_with_the_inventory_that_it_does_not_write(tmp_path: Path) -> None:
+    plays = hand_built(tmp_path)
+    derived = {"kube_vip": plays.world.cluster["kube_vip"], "kube_pod_cidr": "10.0.0.0/16", "kube_cni": "none"}
+    plays.variables["kube_vip"] = None
+    for name in ("cp1", "cp2", "cp3"):
+        survey = plays.answers["adopt_info"][name]["survey"]
+        survey["cluster"]["advertise_address"] = plays.world.hosts[name]["ansible_host"]
+        survey["cluster_variables"] = derived
+    assert plays.play("adopt", "--check") == 0, plays.output[-3000:]
+    assert "10.0.0.100 is in kube_pod_cidr" in plays.output
+    assert changes(plays) == []
+    assert not (tmp_path / "adopted.yml").exists()
