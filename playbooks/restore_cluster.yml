@@ -172,6 +172,7 @@
             etcd_ca: "{{ not __cluster.external_etcd }}"
             retired_keys: "{{ __restore.plan.retired_keys }}"
             extended_cas: "{{ __restore.plan.extended_cas }}"
+            paths: "{{ etcd_backup_pki_paths | default([]) | quorum.kubeadm.as_list }}"
       always:
         - name: Restore | Delete the copy of the PKI archive
           ansible.builtin.file:

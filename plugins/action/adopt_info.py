@@ -8,14 +8,25 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+
+MODULE = "quorum.kubeadm.adopt_info"
 
 
 class ActionModule(CollectionAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        executed = self._execute_module(module_name="quorum.kubeadm.adopt_info", task_vars=task_vars)
+        executed = self._execute_module(module_name=MODULE, task_vars=task_vars)
         if "files" not in executed:
             return result | executed | {"failed": True}
-        return result | {"changed": False, "survey": survey_host(plain(executed["files"])).as_dict()}
+
+        def render(documents: list[dict[str, Any]]) -> dict[str, str]:
+            arguments = {"config": documents}
+            rendered = self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars)
+            if "manifests" not in rendered:
+                raise CommandError("kubeadm's dry run failed", found=str(rendered.get("msg")))
+            return dict(plain(rendered["manifests"]))
+
+        return result | {"changed": False, "survey": survey_host(plain(executed["files"]), render).as_dict()}

@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.stacked_flags import stacked_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, encode
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host_files import pack
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 
@@ -35,6 +36,7 @@ def control_plane_components(values: Mapping[str, Any], running: Mapping[str, st
         "directories": [*({"path": path, "mode": "0700"} for path in ([ROOT, *folders] if folders else [])), *pki],
         "volumes": built.volumes,
         "file_flags": built.file_flags,
+        "host_files": pack(built.host_files),
     }
 
 

@@ -33,4 +33,5 @@ RETURN:
     description:
       - C(files), which may be secret, and C(directories) for M(quorum.kubeadm.host_config).
       - C(volumes) by component and C(file_flags) of the API server, for P(quorum.kubeadm.init_documents#filter).
+      - C(host_files), which may be secret, for C(files_b64) of M(quorum.kubeadm.kubeadm).
     type: dict

@@ -16,6 +16,11 @@ description:
   - Reads the kubelet, containerd, the static pod manifests and kubeadm's ConfigMaps. Changes nothing.
   - Compares the manifests with a dry run of kubeadm, so that manual edits are found too.
   - The files are evaluated on the controller and may contain secrets, so set C(no_log) on the task.
+options:
+  config:
+    description: Instead of reading the node, return the manifests that kubeadm would write from these documents.
+    type: list
+    elements: dict
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
 """
@@ -49,9 +54,11 @@ KUBEADM_SECONDS = scaled(60.0)
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec={"config": {"type": "list", "elements": "dict"}}, supports_check_mode=True)
     generate = partial(StaticPodHost().generate_manifests, program(Host(), "kubeadm"), timeout=KUBEADM_SECONDS)
     try:
+        if module.params["config"]:
+            module.exit_json(changed=False, manifests=generate(module.params["config"]))
         files = read_node_files(Host(), partial(connect, Host()), generate)
     except KubeadmError as exc:
         module.fail_json(**exc.result())

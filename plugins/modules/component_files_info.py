@@ -14,6 +14,7 @@ description:
   - Returns the files in C(/etc/kubernetes/component-files) and the default audit policy. A control plane that joins
     needs them, because it starts from the cluster's stored configuration and not from the inventory.
   - Also returns the CA's chain and the former CAs, if the cluster has them, because kubeadm does not copy those.
+  - Also returns the additional static pods, and the files that any static pod mounts.
   - The files may contain secrets. Set C(no_log) on the task.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -34,6 +35,10 @@ files:
   description: The content in base64, by path.
   returned: success
   type: dict
+host_files:
+  description: The additional static pods and the mounted files, for C(files_b64) of M(quorum.kubeadm.kubeadm).
+  returned: success
+  type: str
 """
 
 from ansible.module_utils.basic import AnsibleModule
@@ -42,6 +47,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import encode, read_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.config import AUDIT_POLICY
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host_files import pack, read_host_files
 
 
 def collect(host: Host) -> dict[str, str]:
@@ -51,7 +57,7 @@ def collect(host: Host) -> dict[str, str]:
 
 def main() -> None:
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    module.exit_json(changed=False, files=collect(Host()))
+    module.exit_json(changed=False, files=collect(Host()), host_files=pack(read_host_files(Host())))
 
 
 if __name__ == "__main__":

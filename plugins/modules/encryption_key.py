@@ -113,6 +113,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load_yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 
 
 def parse_source(source_b64: str) -> dict[str, str]:
@@ -163,6 +165,8 @@ def require_droppable(config: EncryptionConfig, params: dict[str, Any]) -> list[
 
 def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     path = params["path"]
+    if params["state"] == "queried":
+        encryption_host.require_in_use(path, StaticPodHost().manifests().get(API, ""))
     config = encryption_host.read_config(path)
     before, kept = config.keys, ""
     if params["state"] == "present":

@@ -37,6 +37,7 @@ options:
         UpgradeConfiguration. V(upgrade_addons) upgrades CoreDNS and kube-proxy.
       - V(api_server) regenerates the API server manifest if its etcd endpoints differ from the configuration, and waits
         until the API server is ready with the new ones.
+      - V(files) only writes O(files_b64) and the patches in O(config), and does not run kubeadm.
       - V(etcd_ca) creates C(/etc/kubernetes/pki/etcd/ca.crt) and its key, or writes O(ca_cert) and O(ca_key).
       - V(etcd_certs) creates the etcd server and peer certificates, C(healthcheck-client) and C(apiserver-etcd-client).
         A certificate that lacks a required name is regenerated.
@@ -53,6 +54,7 @@ options:
       - upgrade_node
       - upgrade_addons
       - api_server
+      - files
       - etcd_ca
       - etcd_certs
   config:
@@ -60,6 +62,13 @@ options:
     type: list
     elements: dict
     required: true
+  files_b64:
+    description:
+      - Files for the static pods, which V(init), V(join) and V(files) write first. Each entry is an opaque text from
+        M(quorum.kubeadm.component_files_info) or P(quorum.kubeadm.control_plane_components#filter).
+    type: list
+    elements: str
+    default: []
   token:
     description: Bootstrap token for V(join). For V(init), the only token that kubeadm creates, valid for 15 minutes.
     type: str
@@ -155,6 +164,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.etcd_certif
     plan_etcd_certificates,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host_files import (
+    own_identity,
+    unpack,
+    write_host_files,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet import KubeletService
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet_bootstrap import prompt_bootstrap
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
@@ -169,6 +183,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
 KUBERNETES_ACTIONS = tuple(COMMANDS)
+WRITES_MANIFESTS = ("init", "join", "api_server")
 CA_FILE = "/etc/kubernetes/pki/ca.crt"
 
 
@@ -187,8 +202,8 @@ def run(module: AnsibleModule) -> dict[str, object]:
 
 def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, object]:
     started = time.monotonic()
-    result = run_etcd_action(module, host) if module.params["action"] in ACTIONS else run_node_action(module, host)
-    plan, steps, output = result
+    runners = {**dict.fromkeys(ACTIONS, run_etcd_action), "files": run_files_action}
+    plan, steps, output = runners.get(module.params["action"], run_node_action)(module, host)
     return {
         "changed": bool(steps),
         "steps": steps,
@@ -204,6 +219,20 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, object]:
     }
 
 
+def write_files(module: AnsibleModule, host: KubeadmHost) -> list[str]:
+    """The files come first, because a patch may refer to a value in one of them."""
+    documents, effects = module.params["config"], not module.check_mode
+    files = [file for packed in module.params.get("files_b64") or () for file in unpack(packed)]
+    steps = write_host_files(host, files, own_identity(documents), effects=effects)
+    if documents and (effects or not steps) and StaticPodHost().patches(documents).store(effects=effects):
+        steps.append("store the patches of the static pods")
+    return steps
+
+
+def run_files_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPlan, list[str], list[str]]:
+    return KubeadmPlan("files", ()), write_files(module, host), []
+
+
 def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPlan, list[str], list[str]]:
     """Returns the plan, its steps and kubeadm's output."""
     params = module.params
@@ -212,6 +241,7 @@ def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
         documents = StaticPodHost().with_inherited_flags(documents)
     plan = with_certificate_phases(host, plan_kubeadm(host, params["action"], documents), documents)
     executed: KubeadmPlan = replace(plan, commands=()) if module.check_mode else plan
+    steps = write_files(module, host) if executed.commands and plan.action in WRITES_MANIFESTS else []
     token = params["token"] or (unused_token() if params["action"] == "init" else "")
     secrets = KubeadmSecrets(token, params["certificate_key"] or "")
     joins = bool(executed.commands) and plan.action == "join"
@@ -230,7 +260,7 @@ def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
         output = run_plan(host, executed, documents, secrets, params["timeout"], before_command=complete_certificate)
     if params["action"] == "api_server" and not module.check_mode:
         wait_for_new_etcd(host, params["config"], params["timeout"])
-    steps = [command.purpose for command in plan.commands]
+    steps += [command.purpose for command in plan.commands]
     if plan.action in ("init", "join"):
         steps += guard_member(host, StaticPodHost(), effects=not module.check_mode).steps()
     return plan, steps, output
@@ -248,7 +278,8 @@ def run_etcd_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPl
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "action": {"type": "str", "required": True, "choices": [*KUBERNETES_ACTIONS, *ACTIONS]},
+            "action": {"type": "str", "required": True, "choices": [*KUBERNETES_ACTIONS, "files", *ACTIONS]},
+            "files_b64": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "config": {"type": "list", "elements": "dict", "required": True},
             "token": {"type": "str", "no_log": True},
             "certificate_key": {"type": "str", "no_log": True},

@@ -38,6 +38,11 @@ options:
     description: Certificates that replace expired CAs of the archive, by path such as C(pki/ca.crt). Their keys stay.
     type: dict
     default: {}
+  paths:
+    description: Other files to restore if the archive has them, by absolute path. Directories are ignored.
+    type: list
+    elements: str
+    default: []
   wait_seconds:
     description: Seconds to wait for another operation on this host.
     type: float
@@ -79,10 +84,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_specs import check_path
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host_files import write_host_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import (
     ENCRYPTION_CONFIG,
     KEY_PAIRS,
     check_archive,
+    listed_files,
     missing_files,
     read_archive,
     with_retired_keys,
@@ -99,10 +106,11 @@ def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     files = with_retired_keys(archived, params["retired_keys"], path)
     check_archive(files, host, path, etcd_ca=params["etcd_ca"])
     names = missing_files(files, host)
+    others = write_host_files(host, listed_files(path, params.get("paths") or ()), (), effects=effects)
     if effects:
         write_files(files, host, names)
     ca = fingerprint(files[KEY_PAIRS[0][0]].encode())
-    return {"changed": bool(names), "written": names, "ca": ca, "encryption": ENCRYPTION_CONFIG in files}
+    return {"changed": bool(names or others), "written": names, "ca": ca, "encryption": ENCRYPTION_CONFIG in files}
 
 
 def main() -> None:
@@ -112,6 +120,7 @@ def main() -> None:
             "etcd_ca": {"type": "bool", "default": True},
             "retired_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
             "extended_cas": {"type": "dict", "default": {}},
+            "paths": {"type": "list", "elements": "str", "default": []},
             "wait_seconds": {"type": "float", "default": 60.0},
         },
         supports_check_mode=True,

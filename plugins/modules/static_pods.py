@@ -116,6 +116,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain import append_chain, read_chain
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
+from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host import take_over
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
@@ -187,8 +188,10 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     # A call that was interrupted at the very end has left only its marker.
     resumed = bool(pods.saved_manifests()) or (read_marker(host) or {}).get("action") == ACTION
     generated = pods.generate_manifests(params["kubeadm"], params["config"], KUBEADM_SECONDS)
-    desired = with_member_flags(generated, {**pods.saved_manifests(), **current})
-    given = params.get("files")
+    known = {**pods.saved_manifests(), **current}
+    desired = with_member_flags(generated, known)
+    copied = take_over(Host(), known.get(API, ""), desired.get(API, ""), effects=not module.check_mode)
+    given, patches = params.get("files"), pods.patches(params["config"])
     files = ComponentFileUpdate(
         Host(), None if given is None else decode({one["path"]: one["secret_b64"] for one in given})
     )
@@ -210,17 +213,18 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
         with marked(partial(write_marker, host, ACTION, time.time()), partial(remove_marker, host)):
             runner.run(plan, while_stopped, files.restore)
         seconds = runner.seconds
+    patches.store(effects=not module.check_mode)
     components = plan.start
     return {
         "changed": bool(components or guard.after),
-        "steps": guard.steps() + files.steps() + plan.steps(),
+        "steps": guard.steps() + copied + files.steps() + plan.steps(),
         "components": list(components),
         "touches_etcd": plan.touches_etcd,
         "resumed": resumed,
         "seconds": seconds,
         "diff": {
-            "before": guard.before + "".join(current.get(name, "") for name in components),
-            "after": guard.after + "".join(plan.manifests[name] for name in components),
+            "before": patches.hide(guard.before + "".join(current.get(name, "") for name in components)),
+            "after": patches.hide(guard.after + "".join(plan.manifests[name] for name in components)),
         },
     }
 

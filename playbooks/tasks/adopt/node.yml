@@ -41,6 +41,19 @@
           - path: /etc/kubernetes/audit/policy.yaml
             mode: "0600"
             content: "{{ lookup('ansible.builtin.template', playbook_dir ~ '/../roles/kube_control_plane/templates/audit-policy.yaml.j2') }}"
+      when: not __adopt_survey.survey.cluster.has_audit_policy | default(false)
+
+    - name: adopt | node | Load the control plane settings
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: inputs
+        rolespec_validate: false
+
+    - name: adopt | node | Store the patches that the manifests have
+      quorum.kubeadm.kubeadm:
+        action: files
+        config: "{{ __kube_control_plane_init_documents }}"
+      when: kube_control_plane_patches | default({}) is truthy
 
     - name: adopt | node | Keep etcd from starting without its data, without a restart
       quorum.kubeadm.etcd_guard:

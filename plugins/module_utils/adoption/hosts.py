@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import posixpath
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -20,22 +19,12 @@ from ..releases.versions import RELEASES, ComponentVersions
 from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
 from . import kubespray
+from .manifest_proof import Render, prove_manifests
 from .node_files import image_tag
 from .services import survey_containerd, survey_kubelet
-from .static_pods import survey_static_pods
+from .static_pods import survey_other_pods, survey_static_pods
 from .stored import LOCAL, LOCAL_PROXY, document_of, survey_stored
 from .survey import MANAGED, MIGRATE, NOT_A_NODE, Survey
-
-KUBE_VIP = "kube-vip"
-
-
-def _check_static_pods(survey: Survey, paths: list[str]) -> None:
-    for path in paths:
-        if posixpath.splitext(posixpath.basename(path))[0] == KUBE_VIP and path.endswith((".yaml", ".yml")):
-            survey.differs(f"{path} stays as it is, and new control planes do not get it", "copy it by hand")
-        else:
-            found = f"the kubelet runs {path} as a static pod, which no variable describes"
-            survey.refuse(found, "Move a backup copy out of the directory. Run anything else as a DaemonSet or service")
 
 
 def _pin_older_etcd(survey: Survey, running: Version, wanted: Version) -> bool:
@@ -96,11 +85,14 @@ def _describe_cluster(survey: Survey, plane: Mapping[str, Any], stored: Mapping[
         "advertise_address": flag(api, "advertise-address"),
         "bind_port": int(flag(api, "secure-port") or 6443),
         "is_stored": OWN_FLAG in extra_args(now, API),
+        "has_audit_policy": plane.get("has_audit_policy", False),
     }
     survey.cluster["endpoint"] = _endpoint(survey, stored["kubeadm-config"])
 
 
-def _survey_control_plane(survey: Survey, files: Mapping[str, Any], release: ComponentVersions) -> None:
+def _survey_control_plane(
+    survey: Survey, files: Mapping[str, Any], release: ComponentVersions, render: Render | None
+) -> None:
     plane, stored = files["control_plane"], files["found"]["stored"]
     cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
     if not cluster or not stored["kubelet-config"]:
@@ -118,7 +110,9 @@ def _survey_control_plane(survey: Survey, files: Mapping[str, Any], release: Com
     survey_stored(survey, stored, plane)
     _survey_etcd(survey, plane["running"][ETCD], release)
     if plane["plain"]:
-        survey_static_pods(survey, plane, cluster)
+        printed = survey_static_pods(survey, plane, cluster)
+        if render and not survey.refusals:
+            prove_manifests(survey, plane["running"], cluster, printed, render)
         _survey_serving_certificates(survey.cluster_variables)
         if files["found"].get(kubespray.NAME):
             kubespray.carry_scheduler_config(survey.cluster_variables, files["found"])
@@ -138,11 +132,12 @@ def _irreversible(survey: Survey, files: Mapping[str, Any]) -> Iterator[str]:
         yield f"the saved copy of {files['missing_copies'][0]} is missing"
     if plane and _endpoint(survey, plane["stored_now"]) != survey.cluster["endpoint"]:
         yield f"the endpoint was {survey.cluster['endpoint']} and is now {_endpoint(survey, plane['stored_now'])}"
-    if plane and flag(plane["running"][API], "encryption-provider-config"):
-        yield "encryption at rest was enabled"
+    # Earlier releases adopted no encrypted cluster, so their records lack this entry.
+    if plane and flag(plane["running"][API], "encryption-provider-config") != found.get("encryption_config", ""):
+        yield "encryption at rest was enabled, or its configuration was moved"
 
 
-def _survey_node(survey: Survey, files: Mapping[str, Any]) -> None:
+def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None) -> None:
     found = files["found"]
     if survey.is_control_plane:
         _describe_cluster(survey, files["control_plane"], found["stored"])
@@ -155,7 +150,7 @@ def _survey_node(survey: Survey, files: Mapping[str, Any]) -> None:
         files = kubespray.as_kubeadm(survey, files)
         found = files["found"]
     survey_kubelet(survey, found)
-    _check_static_pods(survey, files["static_pods"])
+    survey_other_pods(survey, files["static_pods"])
     if not survey.is_control_plane and split_endpoint(found["server"].removeprefix("https://"))[0] in LOCAL:
         survey.differs(f"the kubelet {LOCAL_PROXY}", "change_endpoint")
     version = known_version(survey.versions.get("kubernetes") or survey.versions["kubelet"])
@@ -164,11 +159,11 @@ def _survey_node(survey: Survey, files: Mapping[str, Any]) -> None:
     if release:
         survey_containerd(survey, found, release)
     if release and survey.is_control_plane:
-        _survey_control_plane(survey, files, release)
+        _survey_control_plane(survey, files, release, render)
 
 
-def survey_host(files: Mapping[str, Any]) -> Survey:
-    """files: the result of node_files.read_node_files."""
+def survey_host(files: Mapping[str, Any], render: Render | None = None) -> Survey:
+    """files: the result of node_files.read_node_files. render: runs kubeadm there, to prove the derived variables."""
     survey = Survey(files["state"], files.get("node", ""), files.get("is_control_plane", False), files["tool"])
     survey.versions = dict(files.get("versions", {}))
     if any(tool.has_own_kubelet and tool.name == survey.tool for tool in TOOLS):
@@ -181,5 +176,5 @@ def survey_host(files: Mapping[str, Any]) -> Survey:
         step = NextStep("Repair the API first", OR, ". If certificates have expired: ", Playbook("renew_certificates"))
         survey.refuse(f"it cannot read the cluster's configuration: {files['problem']}", step)
     elif survey.state != NOT_A_NODE:
-        _survey_node(survey, files)
+        _survey_node(survey, files, render)
     return survey

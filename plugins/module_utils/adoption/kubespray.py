@@ -127,6 +127,7 @@ def as_kubeadm(survey: Survey, files: Mapping[str, Any]) -> Document:
         survey.differs(f"{path} stays, and knows only today's control planes", "delete it after change_endpoint")
     if plane:
         plane["running"] = {name: _with_pki(text) for name, text in plane["running"].items()}
+        plane["named_files"] = list(map(_with_pki, plane.get("named_files", ())))
         survey.differs(f"the static pods read their certificates from {SSL}", "rolling_restart")
         stored = found["stored"]["kubeadm-config"]
         cluster = document_of(stored.get("ClusterConfiguration"))

@@ -31,7 +31,8 @@ from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
 from ..kube.kubeconfig import load_yaml
 from ..kube.node import read_node
-from ..kubeadm.config import API_VERSION
+from ..kubeadm.config import API_VERSION, AUDIT_POLICY
+from ..kubeadm.mounted_files import named_files, used_sockets
 from ..kubeadm.static_pods import API, ETCD
 from ..reset.owned import KUBELET_CONF, PKI
 from ..site.host_queries import endpoint_name
@@ -102,6 +103,7 @@ def read_found(host: Host, api: KubeApi) -> Document:
         "containerd": _read_containerd(host),
         "stored": _read_stored(api, is_control_plane=is_control_plane(host)),
         "hostname": os.uname().nodename,
+        "encryption_config": flag(host.read_text(f"{MANIFESTS}/{API}.yaml") or "", "encryption-provider-config"),
         "has_swap": bool(read_hardware(host)["swap"]),
         "server": _server(host),
     }
@@ -187,6 +189,9 @@ def _read_control_plane(host: Host, node: str, stored: Mapping[str, Any], api: K
     return {
         "running": running,
         "plain": plain,
+        "named_files": sorted({path for text in running.values() for path in named_files(host, text)}),
+        "sockets": used_sockets(host, running[API]),
+        "has_audit_policy": host.exists(AUDIT_POLICY),
         "stored_now": _read_stored(api, is_control_plane=False)["kubeadm-config"],
         "missing_keys": [path for path in CA_KEYS if not host.exists(path)],
         "certificate_names": sorted(names_of(host.read_text(f"{PKI}/apiserver.crt") or "")),

@@ -16,6 +16,7 @@ from ..common.input_types import as_dict, as_list
 from ..common.lost_machine import leave_out
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, RemoveHost, Shell
 from ..common.version import known_version
+from ..kubeadm.patches import VARIABLE as PATCHES
 from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
 from ..site.scope import BALANCERS, PLANES, WORKERS
@@ -78,6 +79,9 @@ def host_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
     variables: dict[str, Any] = {"kube_node_ip": address} if address else {}
     if survey.is_control_plane and node:
         variables["kube_control_plane_schedulable"] = not node["is_tainted"]
+    own = survey.cluster_variables.get(PATCHES, {})
+    if survey.cluster_variables and own != request.seed.cluster_variables.get(PATCHES, {}):
+        variables[PATCHES] = own
     return {**variables, **survey.host_variables}
 
 
@@ -208,7 +212,7 @@ def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
     for name in request.control_planes:
         survey = request.surveys[name]
         own, address = survey.cluster_variables, first(host_variables(request, name).get("kube_node_ip", ""))
-        for variable in sorted(key for key in {*seed, *own} if own and seed.get(key) != own.get(key)):
+        for variable in sorted(key for key in {*seed, *own} - {PATCHES} if own and seed.get(key) != own.get(key)):
             found = f"it needs another {variable} than {request.seed.node}, but all control planes share one value"
             yield fatal(name, CHECK, found, "Give the control planes the same manifests and certificate names")
         if own and address != survey.cluster["advertise_address"]:

@@ -27,6 +27,7 @@ from ..host.host import Host
 from ..host.kubelet_dropins import LOGIND
 from ..host.kubernetes import BUNDLE_STATE, read_versions
 from ..host.software_origin import ADOPTION, KUBELET_UNIT, UNFINISHED_ADOPTION
+from ..kubeadm import patches
 from ..kubeadm.config import AUDIT_POLICY
 from ..reset import owned
 from ..software.bundle_files import CONTAINERD
@@ -49,10 +50,10 @@ FILES = (
     *(BACKUP_TIMER, BACKUP_TIMER.replace(".timer", ".service")),
     *(owned.UNIT_FILES[owned.EVICTION_GUARD], owned.EVICTION_GUARD_PROGRAM),
     *(owned.UNIT_FILES[owned.STATIC_PODS], owned.STATIC_PODS_PROGRAM),
-    *(AUDIT_POLICY, BUNDLE_STATE, *BINARIES),
+    *(AUDIT_POLICY, patches.KEPT_FILE, BUNDLE_STATE, *BINARIES),
 )
 # A rollback also removes the files that the collection has added to these directories.
-TREES = ("/etc/containerd", ownership.CNI_BIN, "/var/lib/kubelet/config.d", ownership.RECEIPTS)
+TREES = ("/etc/containerd", ownership.CNI_BIN, "/var/lib/kubelet/config.d", ownership.RECEIPTS, patches.DIRECTORY)
 SET_ASIDE = ".rolled-back"
 
 

@@ -22,14 +22,12 @@ ENABLE_AUDIT = NextStep(
     ", then ",
     Playbook("rolling_restart").saying("rolling_restart"),
 )
+MANAGE_KEYS = "optional: let the collection manage the key"
 ON_EVERY_NODE = (
     ("the services of the kubelet and containerd are configured by another tool", "adopt"),
     ("sysctls, kernel modules and CNI plugins are not managed", "adopt"),
 )
-ON_THE_CLUSTER = (
-    ("Secrets are not encrypted at rest", "enable_encryption"),
-    ("the pod network stays as it is (kube_cni: none)", "upgrade it as before"),
-)
+ON_THE_CLUSTER = (("the pod network stays as it is (kube_cni: none)", "upgrade it as before"),)
 
 
 def _has_own_endpoint(request: AdoptionRequest) -> bool:
@@ -38,6 +36,10 @@ def _has_own_endpoint(request: AdoptionRequest) -> bool:
     addresses = {name: cluster.get("advertise_address", "") for name, cluster in planes.items()}
     resolved = [address for cluster in planes.values() for address in cluster.get("endpoint_addresses", ())]
     return bool(endpoint_host(split_endpoint(request.seed.cluster["endpoint"])[0], addresses, resolved))
+
+
+def _is_encrypted(request: AdoptionRequest) -> bool:
+    return "encryption-provider-config" in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {})
 
 
 def found_lines(request: AdoptionRequest) -> Iterator[str]:
@@ -62,6 +64,10 @@ def difference_lines(request: AdoptionRequest) -> Iterator[str]:
             rows.setdefault((found, resolved_by), []).append(name)
     if "audit-policy-file" not in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {}):
         rows["there is no audit log", ENABLE_AUDIT] = []
+    if _is_encrypted(request):
+        rows["the encryption configuration stays, and backups and new control planes get it", MANAGE_KEYS] = []
+    else:
+        rows["Secrets are not encrypted at rest", "enable_encryption"] = []
     rows |= {row: [] for row in ON_THE_CLUSTER}
     yield "Differences from a cluster that site builds, and what resolves them:"
     for (found, resolved_by), names in rows.items():
@@ -94,7 +100,12 @@ def _later_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
         if playbook in needed:
             yield text, Playbook(playbook)
     yield from _upgrade_steps(request)
-    yield "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true", Playbook("enable_encryption")
+    if _is_encrypted(request):
+        text = "Optional, not for KMS: let the collection manage the encryption key. First see docs/encryption.md"
+        yield text, Playbook("rotate_encryption_key")
+    else:
+        text = "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true"
+        yield text, Playbook("enable_encryption")
 
 
 def _upgrade_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:

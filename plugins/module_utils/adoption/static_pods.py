@@ -3,40 +3,38 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derive inventory variables from the running static pod manifests. Pure.
 
-Whatever a manifest has beyond kubeadm's defaults was configured or edited by hand. Both count the same.
+Whatever a manifest has beyond kubeadm's defaults was configured or edited by hand. Both count the same. Flags and plain
+volumes have variables, and everything else becomes a patch.
 """
 
 from __future__ import annotations
 
-import json
-from collections import Counter
-from collections.abc import Mapping
+import posixpath
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.flag_values import REPEATED, render_flags
-from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
-from ..common.secret_flags import shown_value
-from ..common.unchecked import items, mapping, rows
-from ..drift.manifests import ENV, FLAG_VARIABLES, VOLUME, settings_of
+from ..common.next_steps import NextStep, SetVariable, Shell
+from ..common.unchecked import mapping, rows
+from ..drift.manifests import FLAG_VARIABLES, VOLUME, flag_values, settings_of
+from ..encryption.kubeadm_edits import FLAG as ENCRYPTION_FLAG
 from ..errors import InputError
 from ..etcd.stacked_flags import stacked_flags
-from ..host.kubeadm_files import COMPONENTS, MANIFESTS, first_container
+from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..kube.kubeconfig import load_yaml
-from ..kubeadm import components
-from ..kubeadm.config import AUDIT_POLICY, WATCH_GRACE
+from ..kubeadm import components, patches
+from ..kubeadm.config import WATCH_GRACE
+from ..kubeadm.mounted_files import BACKUP_COPY, flag_file
 from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
+from .pod_patches import WILDCARDS, HostValues, main_container, pod_patch
 from .survey import MIGRATE, Survey, non_empty
 
+# The settings, by component and name, whose change at the next restart the plan prints.
+Printed = set[tuple[str, str]]
 # kubeadm omits the first flag if the second one is set.
 REPLACED_BY = {"--authorization-mode": "--authorization-config"}
-# KubeOne sets these for etcdctl. etcd itself ignores them.
-ETCDCTL = f"{ENV}ETCDCTL_"
-# KubeOne gives the controller manager this variable. The file is in a directory that Go reads anyway.
-SYSTEM_CAS = {"name": "SSL_CERT_FILE", "value": "/etc/ssl/certs/ca-certificates.crt"}
-SYSTEM_CAS_VOLUME = f"{VOLUME}/etc/ssl/certs"
-# kubeadm derives this from --bind-address, except for the API server.
-PROBE_HOST = "Probe.httpGet.host"
 # kubeadm mounts the directory that this flag names.
 FLEX_FLAG, FLEX_DIRECTORY = "--flex-volume-plugin-dir", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec"
 # etcd's flags that have a dedicated variable, with the variable's unit. 0 stands for text.
@@ -48,160 +46,215 @@ ETCD_TUNING = {
     "auto-compaction-mode": ("etcd_compaction_mode", 0),
     "auto-compaction-retention": ("etcd_compaction_retention", 0),
 }
+# The playbooks find a member, its data and its certificates by these.
+ETCD_IDENTITY = ("--name", "--data-dir", "--cert-file", "--key-file", "--peer-cert-file", "--peer-key-file")
+ARCHIVED, ALWAYS_ARCHIVED = "etcd_backup_pki_paths", ("/etc/kubernetes/pki", "/etc/kubernetes/encryption")
 
 
 def _path(component: str) -> str:
     return f"{MANIFESTS}/{component}.yaml"
 
 
-def _settings(component: str, manifest: str) -> dict[str, str]:
-    settings = settings_of(component, manifest)
-    settings.pop(VOLUME + settings.get(FLEX_FLAG, FLEX_DIRECTORY), None)
-    return settings
+@dataclass
+class Manifest:
+    """A component's pod and its settings by name."""
+
+    component: str
+    pod: Mapping[str, Any]
+    settings: dict[str, str]
+
+    @classmethod
+    def parse(cls, component: str, text: str) -> Manifest:
+        return cls(component, mapping(load_yaml(text)), settings_of(component, text))
+
+    @property
+    def container(self) -> Mapping[str, Any]:
+        return main_container(self.component, self.pod)
+
+    @property
+    def flex_directory(self) -> str:
+        return self.settings.get(FLEX_FLAG, FLEX_DIRECTORY)
 
 
-def _flag_problem(name: str, value: str, count: int) -> tuple[str, str] | None:
-    if name == "encryption-provider-config":
-        return "adopt cannot take over encryption keys", f"Decrypt the Secrets and remove the flag. Or: {MIGRATE}"
-    if name == "audit-policy-file" and value == AUDIT_POLICY:
-        return (
-            "this collection writes its own policy to that path",
-            "Move the policy, and change the flag and its volume",
-        )
-    if shown_value(name, value) != value:
-        return (
-            "its value may be secret, so adopt does not copy it",
-            "Remove the flag, and set it in the inventory later",
-        )
-    if count > 1 and name not in REPEATED:
-        return "it is given more than once", "Merge the values into one flag"
-    return None
+@dataclass
+class CarriedFlags:
+    # For the component's variable, by name without dashes.
+    shared: dict[str, Any] = field(default_factory=dict)
+    # For patches, as whole words.
+    appended: list[str] = field(default_factory=list)
+    # etcd's dedicated variables.
+    tuning: dict[str, Any] = field(default_factory=dict)
 
 
-def _flags(survey: Survey, component: str, pod: Mapping[str, Any], changed: Mapping[str, str]) -> dict[str, Any]:
-    container = first_container(dict(pod))
-    counts = Counter(str(word).partition("=")[0] for key in ("command", "args") for word in items(container.get(key)))
-    flags: dict[str, Any] = {}
-    for word, value in changed.items():
-        name = word.lstrip("-")
-        problem = _flag_problem(name, value, counts[word])
-        if problem:
-            survey.refuse(f"{_path(component)} has {word}: {problem[0]}", problem[1])
-        else:
-            flags[name] = value.split(" ") if counts[word] > 1 else value
-    return flags
-
-
-def _volumes(survey: Survey, component: str, pod: Mapping[str, Any], paths: list[str]) -> list[dict[str, Any]]:
-    sources = {one.get("name"): mapping(one.get("hostPath")) for one in rows(mapping(pod.get("spec")).get("volumes"))}
-    volumes = []
-    for mount in (one for one in rows(first_container(dict(pod)).get("volumeMounts")) if one["mountPath"] in paths):
-        name, source = mount["name"], sources.get(mount["name"], {})
-        if component == ETCD or not source or set(mount) - {"name", "mountPath", "readOnly"}:
-            found = f"{_path(component)} mounts {mount['mountPath']} in a way that no variable expresses"
-            survey.refuse(found, "Use a plain hostPath volume, or for etcd remove it")
-            continue
-        volumes.append(
-            {
-                "name": f"adopted-{name}" if name in components.OWNED_VOLUMES else name,
-                "hostPath": source.get("path"),
-                "mountPath": mount["mountPath"],
-                "readOnly": bool(mount.get("readOnly")),
-                **({"pathType": source["type"]} if source.get("type") else {}),
-            }
-        )
-    return volumes
-
-
-def _refuse_others(survey: Survey, component: str, running: Mapping[str, str], plain: Mapping[str, str]) -> None:
-    is_rebound = component != API and running.get("--bind-address") != plain.get("--bind-address")
-    has_system_cas = running.get(SYSTEM_CAS_VOLUME) == plain.get(SYSTEM_CAS_VOLUME)
-    for name in sorted(name for name in {*running, *plain} if not (is_rebound and name.endswith(PROBE_HOST))):
-        if has_system_cas and running.get(name) == json.dumps(SYSTEM_CAS, sort_keys=True):
-            survey.differs(f"{component} has {name}, which names the system's CAs", "rolling_restart removes it")
-        elif component == ETCD and name.startswith(ETCDCTL):
-            survey.differs(f"etcd's manifest has {name}, which only kubectl exec uses", "rolling_restart removes it")
-        elif name not in running and REPLACED_BY.get(name) not in running:
-            found = f"{_path(component)} lacks kubeadm's {name}, and no variable removes it"
-            dry_run = Shell(f"kubeadm init phase {_phase(component)} --dry-run")
-            survey.refuse(found, NextStep(Manual("Add it again"), ". To see its value: ", dry_run))
-        elif running.get(name) != plain.get(name) and not name.startswith(("-", VOLUME)):
-            found = f"{_path(component)} has a custom {name}, which no variable sets"
-            survey.refuse(found, "Revert it to kubeadm's default, because the next upgrade would discard it")
-
-
-def _phase(component: str) -> str:
-    return "etcd local" if component == ETCD else "control-plane all"
-
-
-def _etcd_variables(survey: Survey, flags: dict[str, Any]) -> dict[str, Any]:
-    """Move the tuning flags out of `flags`, and check the others as the role would."""
-    variables: dict[str, Any] = {}
-    for name in sorted(set(flags) & set(ETCD_TUNING)):
-        (variable, unit), value = ETCD_TUNING[name], flags.pop(name)
-        if unit and not (value.isdigit() and int(value) % unit == 0):
-            survey.refuse(f"etcd's --{name}={value} does not fit {variable}", f"Set it to a multiple of {unit}")
-        else:
-            variables[variable] = int(value) // unit if unit else value
-    for name in sorted(flags):
-        try:
-            stacked_flags({}, {name: flags[name]})
-        except InputError as exc:
-            survey.refuse(f"{_path(ETCD)} has a custom --{name}: {exc.found}", "Revert it to kubeadm's default")
-    return variables
-
-
-def _check_stored(survey: Survey, component: str, running: Mapping[str, str], stored: Mapping[str, Any]) -> None:
-    for name in (name for name in extra_args(stored, component) if f"--{name}" not in running):
-        found = f"kubeadm-config gives {component} the flag --{name}, but its manifest does not have it"
-        survey.refuse(
-            found,
-            NextStep(
-                "Add it to the manifest",
-                OR,
-                ", or remove it: ",
-                Shell("kubectl -n kube-system edit cm kubeadm-config", CONTROLLER),
-            ),
-        )
-
-
-def _note_defaults(survey: Survey, component: str, running: Mapping[str, str]) -> None:
-    defaults = {"profiling": "false", **({OWN_FLAG: WATCH_GRACE} if component == API else {})}
-    missing = [f"--{name}={value}" for name, value in defaults.items() if f"--{name}" not in running]
-    if missing and component != ETCD:
-        survey.differs(f"{component} runs without {' and '.join(missing)}", "rolling_restart")
-
-
-def _validate(survey: Survey, variables: Mapping[str, Any]) -> None:
+def _fits_variable(component: str, name: str, value: str) -> bool:
     try:
-        components.build({"volumes": variables.get(components.VOLUMES)})
-        for name in FLAG_VARIABLES.values():
-            render_flags(name, variables.get(name, {}))
-    except InputError as exc:
-        survey.refuse(f"{exc.where} cannot express the manifests: {exc.found}", "Change this in the manifest")
+        render_flags("", {name: value})
+        return component != ETCD or stacked_flags({}, {name: value}) == {name: value}
+    except InputError:
+        return False
 
 
-def survey_static_pods(survey: Survey, manifests: Mapping[str, Any], stored: Mapping[str, Any]) -> None:
+def _etcd_tuning(flags: Mapping[str, str]) -> dict[str, Any]:
+    """The values of the dedicated variables, by flag, if they give exactly that flag."""
+    values: dict[str, Any] = {}
+    for name, (_variable, unit) in ETCD_TUNING.items():
+        if name in flags and (not unit or (flags[name].isdigit() and int(flags[name]) % unit == 0)):
+            values[name] = int(flags[name]) // unit if unit else flags[name]
+    try:
+        given = stacked_flags({ETCD_TUNING[name][0].removeprefix("etcd_"): values[name] for name in values}, {})
+    except InputError:
+        return {}
+    return {name: value for name, value in values.items() if given.get(name) == flags[name]}
+
+
+def _flags(survey: Survey, running: Manifest, plain: Manifest, values: HostValues) -> CarriedFlags:
+    component, carried = running.component, CarriedFlags()
+    changed = {word: value for word, value in running.settings.items() if value != plain.settings.get(word)}
+    if "--bind-address" in plain.settings and "--bind-address" not in running.settings:
+        carried.shared["bind-address"] = WILDCARDS[0]
+    tuning = _etcd_tuning({word[2:]: value for word, value in changed.items()}) if component == ETCD else {}
+    for word, given in flag_values(component, running.container).items():
+        name, default = word[2:], plain.settings.get(word)
+        if word not in changed:
+            continue
+        public = [values.of(component, word, value) for value in given]
+        is_shared = public == given and word.startswith("--") and (len(given) == 1 or name in REPEATED)
+        if component == ETCD and word in ETCD_IDENTITY:
+            survey.refuse(f"{_path(ETCD)} has {word}={given[0]}, but the playbooks need {default}", MIGRATE)
+        elif name in tuning:
+            carried.tuning[ETCD_TUNING[name][0]] = tuning[name]
+        elif is_shared and all(_fits_variable(component, name, value) for value in given):
+            carried.shared[name] = given if len(given) > 1 else given[0]
+        elif len(given) > 1 and default not in (None, given[0]):
+            step = "Write it once: with all entries if it takes a list, and otherwise with its last value"
+            survey.refuse(f"{_path(component)} has {word}: it is given more than once", step)
+        else:
+            carried.appended += [f"{word}={value}" for value, own in zip(public, given) if own != default]
+    return carried
+
+
+def _volumes(running: Manifest, plain: Manifest) -> Iterator[dict[str, Any]]:
+    """The additional mounts that kubeadm's extraVolumes can express."""
+    volumes = rows(mapping(running.pod.get("spec")).get("volumes"))
+    sources = {volume.get("name"): mapping(volume.get("hostPath")) for volume in volumes}
+    mounts = rows(running.container.get("volumeMounts"))
+    names = [mount["name"] for mount in mounts]
+    for mount in mounts if running.component != ETCD else ():
+        name, path, source = mount["name"], mount["mountPath"], sources.get(mount["name"], {})
+        is_custom = VOLUME + path in running.settings and VOLUME + path not in plain.settings
+        is_plain = source and names.count(name) == 1 and set(mount) <= {"name", "mountPath", "readOnly"}
+        if not (is_custom and is_plain) or path == running.flex_directory:
+            continue
+        volume = {
+            "name": f"adopted-{name}" if name in components.OWNED_VOLUMES else name,
+            "hostPath": source.get("path"),
+            "mountPath": path,
+            "readOnly": bool(mount.get("readOnly")),
+            **non_empty({"pathType": source.get("type")}),
+        }
+        try:
+            components.build({"volumes": {running.component: [volume]}})
+        except InputError:
+            continue
+        yield volume
+
+
+def _check_missing(survey: Survey, running: Manifest, plain: Manifest) -> None:
+    component = running.component
+    if running.settings["command"] != plain.settings["command"]:
+        step = f"Let the command be {component} with its flags, and move anything else to an init container"
+        survey.refuse(f"{_path(component)} does not run {component} as kubeadm does", step)
+        return
+    for name in sorted(name for name in plain.settings if name.startswith("-") and name not in running.settings):
+        if name != "--bind-address" and REPLACED_BY.get(name) not in running.settings:
+            step = NextStep(
+                "Add the flag with the component's default value, which is in effect now. To look it up: ",
+                Shell(f"kubectl -n kube-system exec {component}-{survey.node} -- {component} --help"),
+            )
+            survey.refuse(f"{_path(component)} lacks kubeadm's {name}, which every upgrade would add", step)
+
+
+def _note_changes(survey: Survey, running: Manifest, plain: Manifest, *, is_ipv6: bool) -> list[str]:
+    """Print what the next restart changes, and return the names of those settings."""
+    component, settings = running.component, running.settings
+    added = {"--profiling": "false", **({f"--{OWN_FLAG}": WATCH_GRACE} if component == API else {})}
+    added = {name: value for name, value in added.items() if name not in settings and component != ETCD}
+    if added:
+        words = " and ".join(f"{name}={value}" for name, value in added.items())
+        survey.differs(f"{component} runs without {words}", "rolling_restart")
+    mounts = [name for name in plain.settings if name.startswith(VOLUME) and name not in settings]
+    mounts = [VOLUME + running.flex_directory if name == VOLUME + FLEX_DIRECTORY else name for name in mounts]
+    changes = {name: f"does not mount {name.removeprefix(VOLUME)}" for name in mounts if name not in settings}
+    if settings.get("image") != plain.settings.get("image"):
+        changes["image"] = f"runs {settings.get('image')} instead of {plain.settings.get('image')}"
+    for text in changes.values():
+        survey.differs(f"{component} {text}", "rolling_restart")
+    metrics = "--listen-metrics-urls"
+    if is_ipv6 and metrics in settings and settings[metrics] == plain.settings.get(metrics):
+        survey.differs("etcd serves its metrics on ::1 instead of 127.0.0.1", "rolling_restart")
+        return [*changes, metrics, *(name for name in settings if name.endswith("Probe.httpGet.host"))]
+    return [*added, *changes]
+
+
+def _note_stored(survey: Survey, running: Manifest, stored: Mapping[str, Any]) -> None:
+    for name in (name for name in extra_args(stored, running.component) if f"--{name}" not in running.settings):
+        found = f"{running.component} runs without --{name}, so the flag is removed from kubeadm-config too"
+        survey.differs(found, "adopt")
+
+
+def _survey_files(survey: Survey, manifests: Mapping[str, Any]) -> None:
+    """Backups need the files without which a restored control plane cannot start."""
+    api = manifests["running"].get(API, "")
+    named = {flag_file(api, ENCRYPTION_FLAG), flag_file(api, "audit-policy-file"), *manifests.get("named_files", ())}
+    if files := sorted(named - {""}):
+        survey.cluster_variables[ARCHIVED] = [*ALWAYS_ARCHIVED, *files]
+    for path in manifests.get("sockets", ()):
+        found = f"the API server uses the socket {path}, which only a static pod would bring to a new control plane"
+        survey.differs(found, "install its plugin there before the join")
+
+
+def survey_other_pods(survey: Survey, paths: Sequence[str]) -> None:
+    """paths: the files in the kubelet's directory, apart from kubeadm's manifests."""
+    for path in paths:
+        if BACKUP_COPY.fullmatch(posixpath.basename(path)):
+            step = "Check that the original has the settings that you want, and move the copy out of the directory"
+            survey.refuse(f"the kubelet reads {path} too, and may run it instead of the original", step)
+        elif survey.is_control_plane:
+            found = (
+                f"{path} stays. A new control plane gets it and its files with its own name and address, "
+                "but with the same interface names, priority and backends"
+            )
+            survey.differs(found, f"to change those, set {components.HOST_FILES}")
+        else:
+            survey.differs(f"{path} stays, and new workers do not get it", "copy it by hand")
+
+
+def survey_static_pods(survey: Survey, manifests: Mapping[str, Any], stored: Mapping[str, Any]) -> Printed:
     """manifests: `running` and kubeadm's `plain` ones, by component. stored: the ClusterConfiguration."""
-    variables: dict[str, Any] = {}
-    volumes = {}
+    variables, printed = survey.cluster_variables, set()
+    values = HostValues(survey.node, survey.cluster["advertise_address"])
+    is_ipv6 = ":" in variables["kube_service_cidr"].partition(",")[0]
+    volumes, entries = {}, {}
     for component in COMPONENTS:
         try:
-            text = manifests["running"][component]
-            running, pod = _settings(component, text), load_yaml(text)
+            running = Manifest.parse(component, manifests["running"][component])
         except (KeyError, ValueError):
             survey.refuse(f"{_path(component)} is missing or is not a valid pod", "Repair the manifest")
             continue
-        plain = _settings(component, manifests["plain"][component])
-        changed = {name: value for name, value in running.items() if value != plain.get(name)}
-        flags = _flags(survey, component, pod, {name: value for name, value in changed.items() if name[0] == "-"})
-        paths = [name.removeprefix(VOLUME) for name in changed if name.startswith(VOLUME)]
-        volumes[component] = _volumes(survey, component, pod, paths)
-        variables |= _etcd_variables(survey, flags) if component == ETCD else {}
-        variables |= non_empty({FLAG_VARIABLES[component]: flags})
-        _refuse_others(survey, component, running, plain)
-        _check_stored(survey, component, running, stored)
-        _note_defaults(survey, component, running)
-    variables |= non_empty({components.VOLUMES: non_empty(volumes)})
-    _validate(survey, variables)
-    survey.cluster_variables |= variables
+        plain = Manifest.parse(component, manifests["plain"][component])
+        flags = _flags(survey, running, plain, values)
+        volumes[component] = list(_volumes(running, plain))
+        mounted = [running.flex_directory, *(volume["mountPath"] for volume in volumes[component])]
+        patch = pod_patch(component, (running.pod, plain.pod), flags.shared, mounted, values)
+        entries[component] = [*([patch] if patch else []), *map(patches.added_flag, flags.appended)]
+        variables |= flags.tuning | non_empty({FLAG_VARIABLES[component]: flags.shared})
+        _check_missing(survey, running, plain)
+        _note_stored(survey, running, stored)
+        printed |= {(component, name) for name in _note_changes(survey, running, plain, is_ipv6=is_ipv6)}
+    variables |= non_empty({components.VOLUMES: non_empty(volumes), patches.VARIABLE: non_empty(entries)})
+    if values.kept:
+        found = f"{', '.join(values.kept)} may be secret, so the inventory only refers to the running value"
+        edit = SetVariable(patches.VARIABLE).saying(f"to change it, edit {patches.VARIABLE}")
+        survey.differs(found, edit)
+    _survey_files(survey, manifests)
+    return printed

@@ -30,7 +30,7 @@ CARRIED = (
     "apiVersion", "kind", "kubernetesVersion", "clusterName", "controlPlaneEndpoint", "imageRepository",
     "encryptionAlgorithm", "networking.", "dns.disabled", "proxy.disabled", "etcd.local.imageTag",
     "etcd.local.extraArgs", "etcd.local.extraEnvs", "apiServer.certSANs", "apiServer.timeoutForControlPlane",
-    *(f"{part}.extra{kind}" for part in SECTIONS.values() for kind in ("Args", "Volumes")),
+    *(f"{part}.extra{kind}" for part in SECTIONS.values() for kind in ("Args", "Envs", "Volumes")),
 )  # fmt: skip
 # The fields that must have kubeadm's default.
 FIXED = {
@@ -40,6 +40,10 @@ FIXED = {
     "certificateValidityPeriod": "8760h0m0s",
 }
 UNSET: tuple[Any, ...] = (None, "", "0s", {}, [])
+# kubeadm omits these fields, or writes null, unless they are set. So an empty value turns a default off.
+MEANINGFUL_EMPTY = frozenset({
+    "resolvConf", "enforceNodeAllocatable", "evictionHard", "tcpCloseWaitTimeout", "tcpEstablishedTimeout",
+})  # fmt: skip
 LOGGING = {
     "flushFrequency": 0,
     "verbosity": 0,
@@ -92,7 +96,8 @@ def beyond(document: Mapping[str, Any], defaults: Mapping[str, Any]) -> Document
     found = {}
     for name, value in document.items():
         own = beyond(value, mapping(defaults.get(name))) if isinstance(value, Mapping) else value
-        if own not in UNSET and own != defaults.get(name):
+        is_set = own not in UNSET or (name in MEANINGFUL_EMPTY and value is not None and value in UNSET)
+        if is_set and own != defaults.get(name):
             found[name] = own
     return found
 

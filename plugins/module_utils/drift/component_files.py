@@ -14,6 +14,7 @@ from ..kubeadm.component_files import component_of
 from ..kubeadm.config import AUDIT_POLICY
 from ..kubeadm.static_pods import API
 from ..site.facts import NodeInfo
+from ..site.running_settings import has_volume
 from .difference import EDITED, PENDING, ROLLING_RESTART, UNLISTED, Difference
 
 FOUND = {
@@ -37,7 +38,9 @@ def compare_files(node: NodeInfo, newer: Collection[str]) -> Iterator[Difference
 
 def compare_audit_policy(node: NodeInfo, result: Mapping[str, Any]) -> Iterator[Difference]:
     """result: from host_config in check mode. No playbook overwrites the default policy of a running API server."""
-    flags = node.settings.running.flags.get(API, {}) if node.settings else {}
+    if not node.settings or not has_volume(node.settings.desired.cluster, "audit-policy"):
+        return
+    flags = node.settings.running.flags.get(API, {})
     if flags.get("audit-policy-file") == AUDIT_POLICY and AUDIT_POLICY in items(result.get("changed_files")):
         found = "the file differs from the collection's default policy, or has other permissions"
         advice = NextStep("Copy the policy to kube_control_plane_audit_policy, then run ", Playbook("rolling_restart"))

@@ -46,23 +46,42 @@ def _fields(value: Any, path: str) -> Iterator[tuple[str, str]]:
         for key, inner in value.items():
             yield from _fields(inner, f"{path}.{key}" if path else str(key))
     elif value not in (None, []):
-        yield path, json.dumps(value, sort_keys=True, default=str) if isinstance(value, (list, bool)) else str(value)
+        yield path, _as_json(value) if isinstance(value, (list, bool)) else str(value)
+
+
+def _as_json(value: Any) -> str:
+    return json.dumps(_as_written(value), sort_keys=True, default=str)
 
 
 def _without(document: Mapping[str, Any], *keys: str) -> dict[str, Any]:
     return {key: value for key, value in document.items() if key not in keys}
 
 
-def _flags(container: Mapping[str, Any]) -> Settings:
+def _command_line(container: Mapping[str, Any]) -> tuple[list[str], list[str]]:
+    """The words before the first flag, and the flags."""
     words = [str(word) for key in ("command", "args") for word in items(container.get(key))]
     start = next((number for number, word in enumerate(words) if word.startswith("-")), len(words))
+    return words[:start], joined_flags(words[start:])
+
+
+def flag_values(component: str, container: Mapping[str, Any]) -> dict[str, list[str]]:
+    """The distinct values of each flag. Of one that a patch may override, only the last has an effect."""
     values: dict[str, list[str]] = {}
-    for word in joined_flags(words[start:]):
+    for word in _command_line(container)[1]:
         name, equals, value = word.partition("=")
         # The order of the etcd endpoints follows the inventory, and has no effect.
         value = ",".join(sorted(value.split(","))) if name == ETCD_SERVERS else value
-        values.setdefault(name, []).append(value if equals else "true")
-    return {"command": " ".join(words[:start]), **{name: " ".join(given) for name, given in values.items()}}
+        earlier = [] if component == "etcd" or name == "--bind-address" else values.get(name, [])
+        values[name] = list(dict.fromkeys([*earlier, value if equals else "true"]))
+    return values
+
+
+def _as_written(value: Any) -> Any:
+    """Without the empty fields that kubeadm adds or omits when it writes a manifest."""
+    if isinstance(value, Mapping):
+        fields = {key: _as_written(inner) for key, inner in value.items() if (key, inner) != ("readOnly", False)}
+        return {key: inner for key, inner in fields.items() if inner not in (None, "", {}, [])}
+    return [_as_written(entry) for entry in value] if isinstance(value, list) else value
 
 
 def _mounts(container: Mapping[str, Any], spec: Mapping[str, Any]) -> Settings:
@@ -88,10 +107,11 @@ def settings_of(component: str, manifest: str) -> Settings:
         **dict(_fields(_without(main, "command", "args", "env", "volumeMounts"), "")),
         **dict(_fields(pod.get("metadata"), "metadata")),
         **dict(_fields(_without(spec, "containers", "volumes"), "spec")),
-        **_flags(main),
+        "command": " ".join(_command_line(main)[0]),
+        **{name: " ".join(given) for name, given in flag_values(component, main).items()},
         **_mounts(main, spec),
-        **{f"{ENV}{one.get('name')}": json.dumps(one, sort_keys=True) for one in rows(main.get("env"))},
-        **{f"container={one.get('name')}": json.dumps(one, sort_keys=True) for one in sidecars},
+        **{f"{ENV}{one.get('name')}": _as_json(one) for one in rows(main.get("env"))},
+        **{f"container={one.get('name')}": _as_json(one) for one in sidecars},
     }
     return _without(found, *IGNORED, IGNORED_TIMEOUT)
 
@@ -113,7 +133,7 @@ def _keep(component: str, name: str, value: str | None) -> str:
         return f"add {name[2:]}: {json.dumps(_shown(name, value))} to {FLAG_VARIABLES[component]}"
     if name.startswith(VOLUME):
         return "add the volume to kube_control_plane_volumes, or its files to kube_control_plane_files"
-    return "make the change again afterwards, because no variable sets it"
+    return "add it to kube_control_plane_patches"
 
 
 def _is_upgrade(image: str, wanted: str) -> bool:

@@ -22,6 +22,8 @@ from ..host.manifest_flags import flag
 from ..kube.client import KubeApi
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.component_files import directory
+from ..kubeadm.mounted_files import additional_pods
+from ..kubeadm.patches import with_stored
 from ..kubeadm.run import find_document
 from ..kubeadm.static_pods import API, ETCD
 
@@ -88,7 +90,7 @@ def read_manifests(host: Host, config: list[Document], stored: tuple[str, str], 
     if _series(parse_version(_tag(running[API]))) != _series(kubeadm):
         return {**unknown, "problem": f"kubeadm {kubeadm} cannot generate manifests for {_tag(running[API])}"}
     init = find_document(config, "InitConfiguration") or {}
-    before = _generated(generate, init, _parsed(stored[0]), running)
+    before = _generated(generate, with_stored(host, init), _parsed(stored[0]), running)
     after = _generated(generate, init, find_document(config, "ClusterConfiguration"), running)
     problem = REJECTED.format("inventory's") if after is None else REJECTED.format("stored") if before is None else ""
     return {"running": running, "stored": before, "desired": after, "problem": stored[1] or problem}
@@ -129,4 +131,6 @@ def read_node_files(host: Host, config: list[Document], connect: Callable[[], Ku
         return files
     stored = read_stored(connect, "kubeadm-config", "ClusterConfiguration")
     manifests = {**read_manifests(host, config, stored, generate), "is_rotating": bool(read_ca_rotation(host))}
+    # A control plane's additional static pods are part of the cluster: a joining one gets them too.
+    files["unmanaged"] = [path for path in read_unmanaged(host) if path not in additional_pods(host)]
     return {**files, "manifests": manifests, "newer_files": read_newer_files(host)}

@@ -7,16 +7,27 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import itertools
 import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..common.next_steps import NextStep, Playbook
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..errors import InputError, RefusedError
 
 KEY_BYTES = 32
 FIRST_KEY = "key1"
+# A rotation replaces their keys with a secretbox key. Until then, such a key is called PROVIDER:NAME.
+AES_PROVIDERS = ("aescbc", "aesgcm")
+SECRETBOX = "secretbox"
+TAKE_OVER = NextStep(
+    "Manage that file yourself, or let the collection take it over. For that, remove the flag "
+    "encryption-provider-config and its volume from the inventory, ",
+    SetVariable("kube_control_plane_encryption_at_rest").saying("set kube_control_plane_encryption_at_rest to true"),
+    ", and run ",
+    Playbook("rolling_restart"),
+)
 _ROTATE_MANUALLY = "Rotate these keys manually, as described in the Kubernetes guide to encryption at rest"
 
 
@@ -30,7 +41,7 @@ class EncryptionKey:
 
 @dataclass(frozen=True)
 class EncryptionConfig:
-    """An EncryptionConfiguration with one list of secretbox keys. The first key encrypts, all of them decrypt."""
+    """An EncryptionConfiguration with one list of local keys. The first key encrypts, all of them decrypt."""
 
     document: Mapping[str, Any]
     secrets: Mapping[str, str] = field(repr=False)
@@ -60,6 +71,12 @@ class EncryptionConfig:
 def key_mark(secret: str) -> str:
     """A truncated hash that identifies a key without revealing its 32 random bytes."""
     return hashlib.sha256(f"quorum.kubeadm {secret}".encode()).hexdigest()[:16]
+
+
+def provider_of(name: str) -> tuple[str, str]:
+    """A key's provider, and its name there."""
+    provider, colon, own = name.partition(":")
+    return (provider, own) if colon and provider in AES_PROVIDERS else (SECRETBOX, name)
 
 
 def new_secret(random_bytes: Callable[[int], bytes]) -> str:
@@ -136,18 +153,22 @@ def _kinds(entry: Any) -> list[str]:
 
 
 def _keys(entry: Any, where: str) -> dict[str, str]:
-    """The secrets of an entry's single secretbox provider, by key name."""
+    """The secrets of an entry's providers, by key name."""
     kinds = _kinds(entry)
-    if sorted(kinds) not in (["secretbox"], ["identity", "secretbox"]):
+    if not set(kinds) - {"identity"} or set(kinds) - {"identity", SECRETBOX, *AES_PROVIDERS}:
         raise RefusedError(
-            "Only secretbox keys can be rotated",
+            "Only secretbox and AES keys can be rotated",
             where=where,
             found=f"providers {', '.join(map(str, kinds)) or 'none'}",
             next_step=_ROTATE_MANUALLY,
         )
-    listed = entry["providers"][kinds.index("secretbox")]["secretbox"].get("keys") or []
-    found = {str(one["name"]): str(one["secret"]) for one in listed}
-    if kinds[0] != "secretbox" or not found or len(found) != len(listed):
+    listed = [
+        (str(key["name"]) if kind == SECRETBOX else f"{kind}:{key['name']}", str(key["secret"]))
+        for kind, provider in zip(kinds, entry["providers"])
+        for key in (provider[kind] or {}).get("keys") or []
+    ]
+    found = dict(listed)
+    if kinds[0] == "identity" or not found or len(found) != len(listed):
         raise RefusedError(
             "The keys in the encryption configuration have duplicate names, or none of them is used for encryption",
             where=where,
@@ -159,12 +180,14 @@ def _keys(entry: Any, where: str) -> dict[str, str]:
 
 def _with_keys(document: Mapping[str, Any], secrets: Mapping[str, str]) -> dict[str, Any]:
     """A copy of the document with its keys replaced."""
-    keys = [{"name": name, "secret": secret} for name, secret in secrets.items()]
-
-    def provider(one: Mapping[str, Any]) -> dict[str, Any]:
-        return {"secretbox": {**one["secretbox"], "keys": keys}} if "secretbox" in one else dict(one)
-
-    entries = [{**one, "providers": [provider(each) for each in one["providers"]]} for one in document["resources"]]
+    providers = [
+        {kind: {"keys": [{"name": provider_of(name)[1], "secret": secrets[name]} for name in names]}}
+        for kind, names in itertools.groupby(secrets, key=lambda name: provider_of(name)[0])
+    ]
+    entries = [
+        {**entry, "providers": [*providers, *(other for other in entry["providers"] if "identity" in other)]}
+        for entry in document["resources"]
+    ]
     return {**document, "resources": entries}
 
 

@@ -17,7 +17,7 @@ from pathlib import PurePosixPath
 from ..common.next_steps import OR, Manual, NextStep, Playbook
 from ..errors import InputError, RefusedError
 from ..kubeadm.config import ENCRYPTION_CONFIG
-from .config import EncryptionKey
+from .config import TAKE_OVER, EncryptionKey
 from .kubeadm_edits import FLAG
 from .stored import UNENCRYPTED
 
@@ -123,19 +123,19 @@ def require_no_plaintext(stored: Mapping[str, int], examples: Mapping[str, Seque
 
 def require_inventory(*, enabled: bool, flags: Sequence[str], archived: Sequence[str]) -> None:
     """Later runs and backups must keep what this one sets up. archived: the paths in the backups' PKI archive."""
+    if FLAG in (flag.lstrip("-") for flag in flags):
+        raise InputError(
+            "The inventory has a custom encryption configuration",
+            where="kube_control_plane_api_server_args",
+            found=FLAG,
+            next_step=TAKE_OVER,
+        )
     if not enabled:
         raise InputError(
             "The inventory does not enable encryption at rest",
             where="kube_control_plane_encryption_at_rest",
             found="false",
             next_step="Set it to true in the inventory, not with -e: later runs must have it too",
-        )
-    if FLAG in (flag.lstrip("-") for flag in flags):
-        raise InputError(
-            "The inventory has a custom encryption configuration",
-            where="kube_control_plane_api_server_args",
-            found=FLAG,
-            next_step="Remove this flag. This playbook creates the key and sets the flag",
         )
     config = PurePosixPath(ENCRYPTION_CONFIG)
     if archived and not any(PurePosixPath(path) in (config, *config.parents) for path in archived):

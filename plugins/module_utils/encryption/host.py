@@ -16,12 +16,15 @@ import time
 
 from ..common.next_steps import OR, NextStep, Playbook
 from ..common.times import format_stamp
-from ..errors import InputError
-from ..host.atomic_write import leftovers
+from ..errors import InputError, RefusedError
+from ..host.atomic_write import leftovers, write_file
+from ..host.host import Host
 from ..kube.kubeconfig import load_yaml
+from ..kubeadm.config import ENCRYPTION_CONFIG
+from ..kubeadm.mounted_files import flag_file
 from ..kubeadm.static_pod_host import processes
 from ..kubeadm.static_pods import API
-from .config import EncryptionConfig, parse
+from .config import TAKE_OVER, EncryptionConfig, parse
 
 # Tolerance in seconds, because file times and process start times are not read at the same instant.
 SLACK = 2.0
@@ -49,6 +52,32 @@ def read_config(path: str, *, enabling: bool = False) -> EncryptionConfig:
             "The encryption configuration cannot be read", where=path, found="neither JSON nor YAML"
         ) from None
     return parse(document, path, enabling=enabling)
+
+
+def require_in_use(path: str, manifest: str) -> None:
+    """A rotation of a file that the API server does not read would drop no key, or the wrong one."""
+    used = flag_file(manifest, "encryption-provider-config")
+    if used not in ("", path):
+        raise RefusedError("The API server has a custom encryption configuration", where=used, next_step=TAKE_OVER)
+
+
+def take_over(host: Host, current: str, desired: str, *, effects: bool) -> list[str]:
+    """Copy a custom configuration to the collection's path if the new manifest moves there. Returns the steps."""
+    source, target = (flag_file(manifest, "encryption-provider-config") for manifest in (current, desired))
+    if target != ENCRYPTION_CONFIG or source in ("", target):
+        return []
+    content, existing = host.read_bytes(source), host.read_bytes(target)
+    if content is None or existing not in (None, content):
+        raise RefusedError(
+            "The encryption configuration cannot be taken over; nothing was stopped",
+            where=source,
+            found="it cannot be read" if content is None else f"{target} exists with other content",
+            next_step=f"Make {target} a copy of the file that the API server uses. Keep any other keys elsewhere",
+        )
+    if effects and existing is None:
+        os.makedirs(host.real(os.path.dirname(target)), mode=0o700, exist_ok=True)
+        write_file(host.real(target), content)
+    return [f"copy {source} to {target}"] if existing is None else []
 
 
 def decode_config(source_b64: str, *, enabling: bool = False) -> EncryptionConfig:

@@ -19,6 +19,7 @@ from ..errors import RefusedError
 from ..host.kubeadm_files import first_container, parse_document
 from ..kubeadm.api_server import MANIFEST
 from ..kubeadm.config import ENCRYPTION_CONFIG
+from .config import TAKE_OVER
 
 FLAG, VOLUME = "encryption-provider-config", "encryption"
 STORED = "the ConfigMap kube-system/kubeadm-config"
@@ -85,7 +86,7 @@ def _is_ours(paths: Sequence[str], where: str) -> bool:
             "The API server already has a custom encryption configuration",
             where=where,
             found=f"--{FLAG}={paths[-1]}",
-            next_step="Manage that file as described in the Kubernetes guide to encryption at rest",
+            next_step=TAKE_OVER,
         )
     return bool(paths)
 

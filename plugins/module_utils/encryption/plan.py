@@ -17,7 +17,7 @@ from dataclasses import asdict, dataclass
 
 from ..common.next_steps import CONTROLLER, OR, NextStep, Rerun, Shell
 from ..errors import RefusedError
-from .config import EncryptionKey
+from .config import SECRETBOX, EncryptionKey, provider_of
 
 OWN_KEY_NAME = re.compile(r"key([1-9][0-9]{0,8})")
 # Maximum number of object names in an error message.
@@ -96,8 +96,8 @@ def plan_rotation(servers: Sequence[ApiServerKeys]) -> KeyRotationPlan:
     """Plan a new rotation, or the rest of an interrupted one. Raises RefusedError when that is not possible."""
     _require_comparable(servers)
     known = {key for server in servers for key in (*server.file, *(server.loaded or ()))}
-    makes = len(known) == 1
     names = sorted((key.name for key in known), key=key_number)
+    makes = len(known) == 1 or provider_of(_newest_key(names, servers))[0] != SECRETBOX
     new = f"key{key_number(names[-1]) + 1}" if makes else _newest_key(names, servers)
     # An API server that lacks a key that another one encrypts with must get that key first, whatever the cause.
     needed = {key.name for server in servers for key in server.write_keys} | {new}

@@ -8,6 +8,7 @@ Only values that differ from etcd's defaults become flags, so a cluster that set
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -18,7 +19,7 @@ from .environment import FORBIDDEN, NOT_SUPPORTED, EtcdInputs, etcd_inputs, prob
 VARIABLE = "kube_control_plane_etcd_args"
 # The member's identity, addresses, certificates and storage. kubeadm, the probes and the playbooks depend on them.
 OWNED = frozenset({
-    "name", "data-dir", "advertise-client-urls", "listen-client-urls", "listen-peer-urls", "listen-metrics-urls",
+    "name", "data-dir", "advertise-client-urls", "listen-client-urls", "listen-peer-urls",
     "cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "auto-tls", "peer-cert-file", "peer-key-file",
     "peer-trusted-ca-file", "peer-client-cert-auth", "peer-auto-tls", "strict-reconfig-check",
 })  # fmt: skip
@@ -30,6 +31,9 @@ DEDICATED = {
     "auto-compaction-mode": "etcd_compaction_mode",
     "auto-compaction-retention": "etcd_compaction_retention",
 }
+# The probes use the first URL, and the monitors need the loopback address. A host's own address belongs in a patch.
+_EVERY_HOST = r"(?:127\.0\.0\.1|0\.0\.0\.0|\[::\])"
+METRICS = re.compile(rf"http://{_EVERY_HOST}:2381(?:,https?://{_EVERY_HOST}:\d+)*")
 CORRUPTION_GATE = "InitialCorruptCheck"
 
 
@@ -59,6 +63,9 @@ def _extra(given: Mapping[str, Any]) -> dict[str, str]:
     flags = {entry["name"]: entry["value"] for entry in render_flags(VARIABLE, given)}
     for name in flags:
         _check_flag(name)
+    if not METRICS.fullmatch(flags.get("listen-metrics-urls", "http://127.0.0.1:2381")):
+        step = "Use http://0.0.0.0:2381. For each host's own address, add the flag with kube_control_plane_patches"
+        raise invalid(VARIABLE, "listen-metrics-urls must serve 127.0.0.1:2381, and fit every control plane", step)
     gates = flags.get("feature-gates")
     if gates is not None and CORRUPTION_GATE not in gates:
         # The flag replaces kubeadm's, which keeps a corrupt member from starting.

@@ -20,8 +20,9 @@ HEALTH_ENDPOINTS = {
 def health_url(component: str, manifest: str) -> str:
     if component == "etcd":
         urls = flag(manifest, "listen-metrics-urls") or "http://127.0.0.1:2381"
+        url = urls.split(",")[0].replace("//0.0.0.0:", "//127.0.0.1:").replace("//[::]:", "//127.0.0.1:")
         # Like the kubelet's probes, ignore the NOSPACE alarm: API servers can still start and objects can be deleted.
-        return urls.split(",")[0] + "/health?exclude=NOSPACE"
+        return f"{url}/health?exclude=NOSPACE"
     port, path = HEALTH_ENDPOINTS[component]
     address = flag(manifest, "bind-address")
     if address in ("", "0.0.0.0", "::"):  # noqa: S104 - compared with, not bound to

@@ -20,6 +20,7 @@ from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError
 from ..host.atomic_write import sync_path, write_file
 from ..host.host import Host
+from .mounted_files import additional_pods
 from .static_pods import COMPONENTS, ETCD, SAVED_MANIFESTS
 
 ROOT = "/etc/kubernetes/component-files"
@@ -67,10 +68,11 @@ def find_changes(host: Host, desired: Mapping[str, str]) -> dict[str, str]:
 
 
 def compare_files(host: Host, desired: Mapping[str, str] | None, paths: Iterable[str]) -> dict[str, Any] | None:
-    """The files that differ, and the volumes' host paths that are missing. No hash leaves the host."""
+    """The files that differ, the volumes' missing host paths, and any other static pods. No hash leaves the host."""
     if desired is None:
         return None
-    return {"changes": find_changes(host, desired), "missing": [path for path in paths if not host.exists(path)]}
+    compared = {"changes": find_changes(host, desired), "missing": [path for path in paths if not host.exists(path)]}
+    return {**compared, "other_pods": pods} if (pods := additional_pods(host)) else compared
 
 
 class ComponentFileUpdate:

@@ -9,7 +9,9 @@ manifests of a cluster that uses none of these variables stay the same.
 
 from __future__ import annotations
 
+import base64
 import json
+import posixpath
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -19,13 +21,17 @@ from ..common.flag_values import invalid
 from ..common.unchecked import mapping, rows
 from ..common.validators import HOST_PATH, LABEL
 from ..common.version import known_version
+from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from . import api_schemas as schemas
 from .component_files import WITH_FILES, component_of, directory
+from .host_files import HostFile
+from .mounted_files import MANAGED
 from .static_pods import API
 
 FILES_VOLUME = "component-files"
 PREFIX = "kube_control_plane_"
 FILES, VOLUMES, POD_SECURITY = (f"{PREFIX}{name}" for name in ("files", "volumes", "pod_security"))
+HOST_FILES = f"{PREFIX}host_files"
 FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,99}", re.ASCII)
 PROBLEMS_SHOWN = 3
 SYSTEM_NAMESPACE = "kube-system"
@@ -37,6 +43,7 @@ VOLUME = {
     "readOnly": bool,
     "pathType": ("Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket", "CharDevice", "BlockDevice"),
 }
+HOST_FILE = {"path!": PATH, "content!": str, "mode": schemas.Text("0[0-7]{3}", 'a quoted mode, such as "0644"')}
 # kubeadm would silently replace one of these volumes by a custom volume with the same name.
 OWNED_VOLUMES = frozenset({
     FILES_VOLUME, "audit-log", "audit-policy", "encryption", "k8s-certs", "kubeconfig", "ca-certs",
@@ -92,6 +99,7 @@ class Components:
     volumes: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
     # The API server flags that point to the files.
     file_flags: dict[str, str] = field(default_factory=dict)
+    host_files: list[HostFile] = field(default_factory=list, repr=False)
 
 
 def _require(variable: str, problems: Iterable[str]) -> None:
@@ -183,6 +191,21 @@ def _custom_volumes(component: str, given: list[dict[str, Any]]) -> list[dict[st
     return volumes
 
 
+def _host_files(given: Any) -> list[HostFile]:
+    _require(HOST_FILES, schemas.mismatches(given, [HOST_FILE]))
+    _require(HOST_FILES, schemas.duplicates([entry["path"] for entry in given], "path"))
+    own = [f"{MANIFESTS}/{name}.yaml" for name in COMPONENTS]
+    files = []
+    for entry in given:
+        path = entry["path"]
+        if path != posixpath.normpath(path) or path in own or re.fullmatch(MANAGED, path):
+            step = f"Write the direct path of another file. To change one of kubeadm's manifests, use {PREFIX}patches"
+            raise invalid(HOST_FILES, f"{path} is not a direct path, or kubeadm or the collection writes it", step)
+        content = base64.b64encode(_content(HOST_FILES, path, entry["content"])).decode()
+        files.append(HostFile(path, content, int(entry.get("mode", "0600"), 8)))
+    return files
+
+
 def _files_volume(component: str) -> dict[str, Any]:
     path = directory(component)
     return {"name": FILES_VOLUME, "hostPath": path, "mountPath": path, "readOnly": True, "pathType": "Directory"}
@@ -197,9 +220,10 @@ def build(values: Mapping[str, Any]) -> Components:
             raise invalid(FILES, f"{name} is also written from a dedicated variable", "Rename or remove this file")
         files[kind.path], flags[kind.flag] = _content(kind.variable, "it", document), kind.path
     given = _by_component(VOLUMES, values.get("volumes") or {}, [VOLUME])
+    host_files = _host_files(values.get("host_files") or [])
     mounted = {component_of(path) for path in files}
     volumes = {
         name: [*([_files_volume(name)] if name in mounted else []), *_custom_volumes(name, given.get(name, []))]
         for name in WITH_FILES
     }
-    return Components(files, {name: found for name, found in volumes.items() if found}, flags)
+    return Components(files, {name: found for name, found in volumes.items() if found}, flags, host_files)

@@ -21,7 +21,7 @@ from ..common.flag_values import invalid, render_flags
 from ..common.next_steps import SetVariable
 from ..common.urls import host_port
 from ..errors import InputError
-from . import tolerations
+from . import patches, tolerations
 
 Document = dict[str, Any]
 
@@ -86,6 +86,8 @@ class NodeInputs:
     taints: list[Mapping[str, str]] | None = None
     ignore_preflight_errors: list[str] = field(default_factory=list)
     patches_dir: str = ""
+    # The value of kube_control_plane_patches. It takes precedence over `patches_dir`.
+    patches: Mapping[str, Any] = field(default_factory=dict)
 
 
 def _parse(kind: type[Any], values: Mapping[str, Any]) -> Any:
@@ -222,7 +224,7 @@ def _etcd(inputs: ClusterInputs) -> Document:
     args = dict(inputs.etcd_args)
     if ":" in first(inputs.service_cidr):
         # kubeadm would use [::1], but the metrics and health checks expect 127.0.0.1.
-        args["listen-metrics-urls"] = ETCD_METRICS
+        args.setdefault("listen-metrics-urls", ETCD_METRICS)
     if args:
         local["extraArgs"] = _args(args)
     return {"local": local}
@@ -306,16 +308,20 @@ def _own_endpoint(node: NodeInputs) -> Document:
     return {"advertiseAddress": first(node.address), "bindPort": node.bind_port}
 
 
+def _patches(node: NodeInputs) -> Document:
+    if files := patches.patch_files(node.patches, node.name, first(node.address)):
+        return {"patches": {"directory": patches.DIRECTORY, "files": files}}
+    return {"patches": {"directory": node.patches_dir}} if node.patches_dir else {}
+
+
 def init_document(node: NodeInputs) -> Document:
-    init: Document = {
+    return {
         "apiVersion": API_VERSION,
         "kind": "InitConfiguration",
         "localAPIEndpoint": _own_endpoint(node),
         "nodeRegistration": _registration(node),
+        **_patches(node),
     }
-    if node.patches_dir:
-        init["patches"] = {"directory": node.patches_dir}
-    return init
 
 
 def init_documents(cluster: ClusterInputs, node: NodeInputs) -> list[Document]:
@@ -338,9 +344,8 @@ def join_documents(endpoint: str, ca_hash: str, node: NodeInputs, *, control_pla
         "kind": "JoinConfiguration",
         "discovery": {"bootstrapToken": {"apiServerEndpoint": endpoint, "caCertHashes": [ca_hash]}},
         "nodeRegistration": _registration(node),
+        **_patches(node),
     }
-    if node.patches_dir:
-        join["patches"] = {"directory": node.patches_dir}
     if control_plane:
         join["controlPlane"] = {
             "localAPIEndpoint": _own_endpoint(node),

@@ -25,6 +25,7 @@ from ..errors import CommandError, RefusedError
 from ..host.kubernetes import is_kept
 from . import api_server
 from .advice import repair_step
+from .patches import for_kubeadm
 
 MARKER = paths.MARKER
 KUBERNETES_DIR = "/etc/kubernetes"
@@ -246,7 +247,7 @@ def _join_secrets(document: dict[str, Any], secrets: KubeadmSecrets) -> None:
 
 def format_documents(documents: list[dict[str, Any]]) -> str:
     """Serialize the documents as JSON, which is valid YAML and needs no extra library on the node."""
-    return "\n---\n".join(json.dumps(document, sort_keys=True) for document in documents) + "\n"
+    return "\n---\n".join(json.dumps(for_kubeadm(document), sort_keys=True) for document in documents) + "\n"
 
 
 def marker_text(action: str, now: float) -> str:

@@ -20,6 +20,7 @@ from ..host.component_health import LOG_PATTERN, health_url
 from ..host.host import Host
 from ..host.network_probes import API_TIMEOUT
 from .host import KubeadmHost
+from .patches import Patches, files_in
 from .run import find_document, format_documents, redact
 from .static_pods import API, COMPONENTS, SAVED_MANIFESTS
 from .tolerations import with_inherited
@@ -97,12 +98,20 @@ class StaticPodHost:
         """The documents, with the defaults that this cluster was created with."""
         return with_inherited(documents, {**self.saved_manifests(), **self.manifests()}.get(API, ""))
 
+    def patches(self, documents: list[dict[str, Any]]) -> Patches:
+        return Patches(Host(), documents, {**self.saved_manifests(), **self.manifests()})
+
     def generate_manifests(self, kubeadm: str, documents: list[dict[str, Any]], timeout: float) -> dict[str, str]:
         """Generate manifests by component with a kubeadm dry run, which changes nothing on the host."""
         documents = self.with_inherited_flags(documents)
         os.makedirs(SCRATCH_DIR, mode=0o700, exist_ok=True)
         folder = tempfile.mkdtemp(dir=SCRATCH_DIR, prefix="manifests.")
         try:
+            patches = self.patches(documents)
+            if files_in(documents):
+                patches.write_to(f"{folder}/patches")
+                directory = {"patches": {"directory": f"{folder}/patches"}}
+                documents = [document | directory if "patches" in document else document for document in documents]
             phases = [("control-plane", "all")]
             cluster = find_document(documents, "ClusterConfiguration") or {}
             if "external" not in (cluster.get("etcd") or {}):
@@ -115,7 +124,7 @@ class StaticPodHost:
                     raise CommandError(
                         f"kubeadm could not generate the static pod manifests (exit {code})",
                         where=" ".join(argv),
-                        found=redact(printed)[-2000:],
+                        found=patches.hide(redact(printed))[-2000:],
                         next_step="Fix the problem that kubeadm reports. Its configuration comes from the inventory's "
                         "variables",
                     )

@@ -21,6 +21,7 @@ from ..host.kubernetes import manifest_image
 from ..host.manifest_flags import flag
 from ..kubeadm.config import CRI_SOCKET
 from ..kubeadm.disabled_addons import read_stored
+from ..kubeadm.patches import with_stored
 from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods import API, StaticPodRunner
 
@@ -59,7 +60,8 @@ def rewrite_manifest(
         )
     pods = pods or StaticPodHost()
     current = pods.manifests()
-    manifest = pods.generate_manifests(KUBEADM, documents(read(), current.get(API, "")), TIMEOUT_SECONDS)[component]
+    init, cluster = documents(read(), current.get(API, ""))
+    manifest = pods.generate_manifests(KUBEADM, [with_stored(host, init), cluster], TIMEOUT_SECONDS)[component]
     if current.get(component, manifest) != manifest:
         write_file(host.real(REPLACED.format(component=component)), current[component])
     pods.write_manifest(component, manifest)

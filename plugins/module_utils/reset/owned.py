@@ -138,6 +138,7 @@ TREES = (
     f"{ETC}/tmp",  # noqa: S108 - kubeadm's backups from upgrades
     f"{ETC}/audit",
     f"{ETC}/component-files",
+    f"{ETC}/component-patches",
     f"{ETC}/encryption",
     # This includes pki/rotation.json, the private keys of an unfinished CA rotation.
     PKI,

@@ -34,11 +34,11 @@ from ..etcd.service import accepts_connections
 from ..host.file_cache import json_object
 from ..host.file_specs import check_path
 from ..host.host import Host
-from ..host.manifest_flags import flag
 from ..host.operations import read_unfinished
 from ..host.stopped_pods import RESTART, read_stopped_pods
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
+from ..kubeadm.mounted_files import flag_file
 from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods import API
 from ..kubeadm.static_pods_hold import read_status
@@ -145,7 +145,7 @@ def _key_file(path: str) -> EncryptionFile | None:
 
 def read_host_keys(api_manifest: str, retired: str = RETIRED_KEYS) -> HostKeys:
     """The keys of this API server, and those that rotations have retired on this host."""
-    path = flag(api_manifest, "encryption-provider-config")
+    path = flag_file(api_manifest, "encryption-provider-config")
     files = (_key_file(name) for name in sorted(glob.glob(retired)))
     return HostKeys(_key_file(path) if path else EncryptionFile(""), tuple(file for file in files if file))
 

@@ -129,12 +129,12 @@ def _problem(
     if lacking and len({file.marks[key] for _name, file in sources}) > 1:
         found = ", ".join(f"{file.path} on {name} ({file.marks[key][:6]})" for name, file in sources)
         return f"{needs}, but different keys have this name: {found}. Move away the files of other clusters"
-    editable = key.startswith(SECRETBOX) and any(file.order for _name, file in sources)
+    editable = any(key.removeprefix(SECRETBOX) in file.order for _name, file in sources)
     manual = [name for name, config in lacking.items() if not (editable and config.order)]
     if manual:
         return (
             f"{needs}, which the API server on {', '.join(manual)} does not have. Only a configuration with a single "
-            f"list of secretbox keys is edited automatically: add the key from {sources[0][1].path} on {sources[0][0]} "
+            f"list of local keys is edited automatically: add the key from {sources[0][1].path} on {sources[0][0]} "
             "to the file that --encryption-provider-config names"
         )
     return ""

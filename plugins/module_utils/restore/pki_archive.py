@@ -8,6 +8,7 @@ Only CAs and shared keys are restored. kubeadm issues new host and component cer
 
 from __future__ import annotations
 
+import base64
 import re
 import tarfile
 from collections.abc import Callable, Mapping, Sequence
@@ -19,7 +20,10 @@ from ..common.x509 import same_ca
 from ..encryption.config import parse
 from ..errors import InputError, RefusedError
 from ..kube.kubeconfig import load_yaml
-from .keys import SECRETBOX, EncryptionFile, HostKeys
+from ..kubeadm.host_files import HostFile
+from ..kubeadm.mounted_files import PER_HOST
+from ..kubeadm.patches import KEPT_FILE
+from .keys import EncryptionFile, HostKeys
 
 KUBERNETES_DIR = "/etc/kubernetes"
 KEY_PAIRS = tuple((f"pki/{name}.crt", f"pki/{name}.key") for name in ("ca", "front-proxy-ca", "etcd/ca"))
@@ -29,7 +33,7 @@ REQUIRED_FILES = (*(name for pair in KEY_PAIRS for name in pair), *SERVICE_ACCOU
 CA_CHAIN, FORMER_CAS = "pki/ca-chain.crt", "pki/ca-former.crt"
 # Only an archive that was taken during a CA rotation has this file. It is never restored.
 ROTATION_KEYS = "pki/rotation.json"
-OPTIONAL_FILES = (CA_CHAIN, FORMER_CAS, ROTATION_KEYS)
+OPTIONAL_FILES = (CA_CHAIN, FORMER_CAS, ROTATION_KEYS, KEPT_FILE.removeprefix(f"{KUBERNETES_DIR}/"))
 ENCRYPTION_CONFIG = "encryption/config.yaml"
 RETIRED_KEYS = re.compile(r"encryption/retired-[-\w.]+\.yaml", re.ASCII)
 # Far more than any of these files needs; protects against a manipulated archive.
@@ -89,6 +93,18 @@ def read_archive(path: str, *, etcd_ca: bool = True) -> dict[str, str]:
     return {name: text for name, text in files.items() if etcd_ca or name not in ETCD_CA}
 
 
+def listed_files(path: str, listed: Sequence[str]) -> list[HostFile]:
+    """The files of a readable archive that etcd_backup_pki_paths names one by one, such as a custom audit policy."""
+    files = []
+    with tarfile.open(path, "r:*") as archive:
+        for member in archive:
+            name = "/" + member.name.removeprefix("./").lstrip("/")
+            is_wanted = name in listed and not _relevant_path(name) and not PER_HOST.fullmatch(name)
+            if is_wanted and member.isfile() and (stream := archive.extractfile(member)):
+                files.append(HostFile(name, base64.b64encode(stream.read()).decode(), member.mode & 0o777))
+    return files
+
+
 def without_rotation(files: Mapping[str, str]) -> dict[str, str]:
     """End the CA rotation that the archive was taken in: only the keys that were signing stay trusted."""
     if ROTATION_KEYS not in files:
@@ -123,7 +139,7 @@ def with_retired_keys(files: Mapping[str, str], names: Sequence[str], where: str
     config = parse(_document(files, ENCRYPTION_CONFIG), where)
     secrets: dict[str, str] = {}
     for file in archive_keys(files).retired:
-        if file.order and any(SECRETBOX + name in file.marks for name in names):
+        if set(file.order) & set(names):
             secrets.update(parse(_document(files, file.path), where).secrets)
     missing = [name for name in names if name not in {**secrets, **config.secrets}]
     if missing:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.findings import FATAL, WARNING
@@ -61,6 +61,8 @@ class Configuration:
 
     cluster: Mapping[str, Any]
     files: Mapping[str, bytes]
+    # The patch files by name, which starts with the component's.
+    patches: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def flags(self) -> dict[str, str]:
@@ -88,6 +90,8 @@ class Configuration:
         external = mapping(mapping(self.cluster.get("etcd")).get("external")) if component == API else {}
         etcd = [posixpath.dirname(str(file)) for key, file in external.items() if key.endswith("File")]
         mounts = [*KUBEADM_MOUNTS[component], *etcd, *(str(one["mountPath"]) for one in self.volumes(component))]
+        patched = (text for name, text in self.patches.items() if name.startswith(component))
+        mounts += [mount for text in patched for mount in re.findall(r'"mountPath": "([^"]+)"', text)]
         return any(f"{path}/".startswith(f"{mount.rstrip('/')}/") for mount in mounts)
 
 
@@ -275,9 +279,11 @@ CHECKS = (
 )
 
 
-def check_configuration(cluster: Mapping[str, Any], files: Mapping[str, bytes]) -> list[SettingProblem]:
+def check_configuration(
+    cluster: Mapping[str, Any], files: Mapping[str, bytes], patches: Mapping[str, str] | None = None
+) -> list[SettingProblem]:
     """The problems never quote a file's content, except for names and paths."""
-    return [problem for check in CHECKS for problem in check(Configuration(cluster, files))]
+    return [problem for check in CHECKS for problem in check(Configuration(cluster, files, patches or {}))]
 
 
 def host_paths(cluster: Mapping[str, Any]) -> list[str]:

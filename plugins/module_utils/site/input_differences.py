@@ -19,7 +19,7 @@ from ..kubeadm.components import OWNED_VOLUMES
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.tolerations import is_inherited
 from . import setting_values as values
-from .running_settings import API, MANAGER, SECTIONS, ControlPlaneSettings, extra_args
+from .running_settings import API, MANAGER, SECTIONS, ControlPlaneSettings, extra_args, has_volume
 
 ENCRYPTION_FLAG = "encryption-provider-config"
 # In the API server's certificate, the cluster's DNS domain follows this prefix.
@@ -157,7 +157,9 @@ def etcd_place(settings: ControlPlaneSettings) -> Iterator[str]:
 
 
 def _wants_our_key(settings: ControlPlaneSettings) -> bool:
-    return extra_args(settings.desired.cluster, API).get(ENCRYPTION_FLAG) == ENCRYPTION_CONFIG
+    """A custom configuration may have the same path, but its volume has another name."""
+    cluster = settings.desired.cluster
+    return extra_args(cluster, API).get(ENCRYPTION_FLAG) == ENCRYPTION_CONFIG and has_volume(cluster, "encryption")
 
 
 def _encryption(settings: ControlPlaneSettings) -> Iterator[str]:
@@ -176,6 +178,12 @@ def encryption(settings: ControlPlaneSettings) -> Iterator[str]:
 def new_encryption(settings: ControlPlaneSettings) -> Iterator[str]:
     if _wants_our_key(settings):
         yield from _encryption(settings)
+
+
+def moved_encryption(settings: ControlPlaneSettings) -> Iterator[str]:
+    used = settings.running.flags.get(API, {}).get(ENCRYPTION_FLAG, ENCRYPTION_CONFIG)
+    if _wants_our_key(settings) and used != ENCRYPTION_CONFIG:
+        yield f"the inventory has the collection's encryption configuration, but the API server uses {used}"
 
 
 def unfinished_encryption(settings: ControlPlaneSettings) -> Iterator[str]:

@@ -78,6 +78,7 @@ INPUTS = (
         fixed=True,
     ),
     LiveInput(("kube_control_plane_encryption_at_rest",), differences.new_encryption, (ENCRYPT,), stops_others=True),
+    LiveInput(("kube_control_plane_encryption_at_rest",), differences.moved_encryption, ROLLING, stops_others=True),
     LiveInput(("kube_control_plane_encryption_at_rest",), differences.unfinished_encryption, (ENCRYPT,)),
     LiveInput(
         ("kube_cni", *differences.TRANSPORTS.values()),

@@ -77,6 +77,8 @@ class RunningSettings:
     file_changes: Mapping[str, str] = field(default_factory=dict)
     # Host paths of the inventory's volumes that do not exist.
     missing_paths: tuple[str, ...] = ()
+    # The manifests of other static pods than kubeadm's.
+    other_pods: tuple[str, ...] = ()
     # The size in bytes of the largest etcd database, 0 if unknown.
     etcd_size: int = 0
 
@@ -95,7 +97,7 @@ def flags_of(words: Iterable[str] | None) -> dict[str, str]:
 
 def without_secrets(document: Document) -> dict[str, Any]:
     """A kubeadm document without values that may be secret."""
-    cleared = {name: None if name in SECRET_FIELDS else value for name, value in document.items()}
+    cleared = {name: None if name in (*SECRET_FIELDS, "patches") else value for name, value in document.items()}
     for section in SECTIONS.values():
         part = mapping(document.get(section))
         if isinstance(part.get("extraArgs"), (list, tuple)):
@@ -115,6 +117,11 @@ def extra_args(cluster: Document, component: str) -> dict[str, str]:
     if isinstance(raw, Mapping):
         return {str(name): str(value) for name, value in raw.items()}
     return by_name([(str(one.get("name")), str(one.get("value"))) for one in map(mapping, raw)])
+
+
+def has_volume(cluster: Document, name: str) -> bool:
+    """Whether a ClusterConfiguration gives the API server this volume."""
+    return any(volume.get("name") == name for volume in rows(mapping(cluster.get(SECTIONS[API])).get("extraVolumes")))
 
 
 def _pair(value: Any) -> tuple[str, str]:
@@ -173,6 +180,7 @@ def _parse_running(node: Document) -> RunningSettings:
         pod_pool=_running_pool(mapping(stored.get("cilium"))),
         file_changes=mapping(files.get("changes")),
         missing_paths=tuple(items(files.get("missing"))),
+        other_pods=tuple(items(files.get("other_pods"))),
         etcd_size=max((number(member.get("db_size")) or 0 for member in members), default=0),
     )
 

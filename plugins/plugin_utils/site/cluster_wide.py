@@ -40,7 +40,7 @@ SCOPES = {
 PER_HOST = re.compile(
     r"kube_(?:node_.*|source_.*|bundle_dir|ignore_preflight_errors|receipts|timeout_factor|vip_interface)"
     r"|kube_api_(?:via|reached_from|endpoint)"
-    r"|kube_control_plane_(?:schedulable|timeout|pods_timeout|gate_seconds|renew_.*)"
+    r"|kube_control_plane_(?:schedulable|patches|host_files|timeout|pods_timeout|gate_seconds|renew_.*)"
     r"|kube_preflight_(?:arp_address|lb_health_port|vrrp_listen_seconds|packages|settle_seconds)"
 )
 # kubeadm stores these for all members of a stacked etcd. Each external member has its own configuration.

@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.flag_values import SettingError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import decode, digests
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import files_in
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import find_document
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import component_checks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import SettingProblem
@@ -40,11 +41,15 @@ def checked(desired: Mapping[str, Any], value_of: Callable[[str], Any]) -> dict[
     cluster = find_document(desired["documents"], "ClusterConfiguration") or {}
     external = desired["external_etcd"] or "external" in mapping(cluster.get("etcd"))
     problems = [
-        *component_checks.check_configuration(cluster, files),
+        *component_checks.check_configuration(cluster, files, files_in(desired["documents"])),
         *component_checks.unused_etcd_variables({name: value_of(name) for name in ETCD_VARIABLES}, external=external),
     ]
+    # The run writes these before it needs them.
+    written = [f"{path}/" for path in desired.get("host_files", ())]
+    needed = component_checks.host_paths(cluster)
+    paths = [path for path in needed if not any(file.startswith(f"{path.rstrip('/')}/") for file in written)]
     return {
-        **{name: value for name, value in desired.items() if name != "files"},
+        **{name: value for name, value in desired.items() if name not in ("files", "host_files")},
         "problems": [asdict(problem) for problem in problems],
-        HOST_QUERY: {"file_digests": digests(files), "host_paths": component_checks.host_paths(cluster)},
+        HOST_QUERY: {"file_digests": digests(files), "host_paths": paths},
     }

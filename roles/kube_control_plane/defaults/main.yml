@@ -13,6 +13,8 @@ kube_control_plane_scheduler_args: {}
 kube_control_plane_etcd_args: {}
 kube_control_plane_files: {}
 kube_control_plane_volumes: {}
+kube_control_plane_patches: {}
+kube_control_plane_host_files: []
 kube_control_plane_audit_policy: {}
 kube_control_plane_authentication: {}
 kube_control_plane_authorization: {}

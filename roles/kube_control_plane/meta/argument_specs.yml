@@ -86,6 +86,20 @@ argument_specs:
             defaults to C(hostPath), and C(readOnly) to true.
         type: dict
         default: {}
+      kube_control_plane_patches:
+        description:
+          - kubeadm patches for the static pods, as a list for each component. An entry is a strategic merge patch or a JSON
+            patch operation. C(${node_name}) and C(${node_address}) stand for each control plane's own.
+        type: dict
+        default: {}
+      kube_control_plane_host_files:
+        description:
+          - Files to write on the control planes, such as additional static pods and their configuration. Each has a C(path),
+            a C(content) and optionally a C(mode), which defaults to V(0600).
+        type: list
+        elements: dict
+        default: []
+        no_log: true
       kube_control_plane_audit_policy:
         description: An audit Policy that replaces the default one.
         type: dict

@@ -3,7 +3,7 @@
   quorum.kubeadm.host_config:
     users: "{{ __kube_control_plane_etcd_users }}"
     directories: "{{ __kube_control_plane_directories + __kube_control_plane_etcd_directories + __kube_control_plane_components.directories }}"
-    files: "{{ __kube_control_plane_files + __kube_control_plane_component_files }}"
+    files: "{{ __kube_control_plane_first_files + __kube_control_plane_component_files }}"
 
 - name: init | Create the key for encryption at rest
   quorum.kubeadm.encryption_config:
@@ -14,5 +14,6 @@
   quorum.kubeadm.kubeadm:
     action: init
     config: "{{ __kube_control_plane_first_documents }}"
+    files_b64: ["{{ __kube_control_plane_components.host_files }}"]
     timeout: "{{ kube_control_plane_timeout }}"
   register: __kube_control_plane_init

@@ -49,6 +49,9 @@
         config: >-
           {{ __kube_control_plane_node | quorum.kubeadm.join_documents(
                __kube_control_plane_endpoint, kube_control_plane_ca_pem, control_plane=true) }}
+        files_b64:
+          - "{{ __kube_control_plane_seed_files.host_files | default('') }}"
+          - "{{ __kube_control_plane_components.host_files }}"
         token: "{{ __kube_control_plane_token.token }}"
         certificate_key: "{{ __kube_control_plane_key.key }}"
         timeout: "{{ kube_control_plane_timeout }}"

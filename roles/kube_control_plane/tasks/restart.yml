@@ -25,6 +25,13 @@
   delegate_to: "{{ kube_control_plane_gate_host }}"
   when: __kube_control_plane_change.touches_etcd | default(false)
 
+- name: restart | Write the additional static pods and files
+  quorum.kubeadm.kubeadm:
+    action: files
+    config: []
+    files_b64: ["{{ __kube_control_plane_components.host_files }}"]
+  when: kube_control_plane_host_files | quorum.kubeadm.as_list is truthy
+
 - name: restart | Start the static pods from their new manifests
   quorum.kubeadm.static_pods:
     config: "{{ __kube_control_plane_init_documents }}"

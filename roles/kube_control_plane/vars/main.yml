@@ -22,6 +22,7 @@ __kube_control_plane_component_inputs:
   kube_version: "{{ kube_version | string }}"
   files: "{{ kube_control_plane_files | quorum.kubeadm.as_dict }}"
   volumes: "{{ kube_control_plane_volumes | quorum.kubeadm.as_dict }}"
+  host_files: "{{ kube_control_plane_host_files | quorum.kubeadm.as_list }}"
   audit_policy: "{{ kube_control_plane_audit_policy | quorum.kubeadm.as_dict }}"
   authentication: "{{ kube_control_plane_authentication | quorum.kubeadm.as_dict }}"
   authorization: "{{ kube_control_plane_authorization | quorum.kubeadm.as_dict }}"
@@ -78,6 +79,7 @@ __kube_control_plane_node:
     {{ kube_node_taints | quorum.kubeadm.as_list
        + ([] if kube_control_plane_schedulable | bool else [__kube_control_plane_default_taint]) }}
   ignore_preflight_errors: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
+  patches: "{{ kube_control_plane_patches | quorum.kubeadm.as_dict }}"
 __kube_control_plane_init_documents: >-
   {{ __kube_control_plane_cluster | quorum.kubeadm.init_documents(__kube_control_plane_node) }}
 __kube_control_plane_first_documents: >-
@@ -107,6 +109,10 @@ __kube_control_plane_files:
   - path: /etc/kubernetes/audit/policy.yaml
     mode: "0600"
     content: "{{ lookup('ansible.builtin.template', 'audit-policy.yaml.j2') }}"
+# A restore has written the files that backups list.
+__kube_control_plane_first_files: >-
+  {{ __kube_control_plane_files | rejectattr('path', 'in', etcd_backup_pki_paths | default([]) | quorum.kubeadm.as_list
+                                                           if kube_control_plane_restores | bool else []) | list }}
 __kube_control_plane_secret_files: >-
   {{ [{'path': '/etc/kubernetes/encryption/config.yaml', 'secret_b64': __kube_control_plane_encryption.content}]
      if kube_control_plane_encryption_at_rest | bool else [] }}
@@ -150,6 +156,7 @@ __kube_control_plane_upgrade_documents:
 __kube_control_plane_desired:
   documents: "{{ __kube_control_plane_init_documents | default([]) }}"
   files: "{{ __kube_control_plane_component_files }}"
+  host_files: "{{ kube_control_plane_host_files | quorum.kubeadm.as_list | map(attribute='path') | list }}"
   join_endpoint: "{{ kube_control_plane_endpoint | default('') }}"
   vip: "{{ kube_vip | default('') }}"
 __kube_control_plane_guard_program: /usr/local/lib/quorum-kubeadm/eviction-guard.pyz

@@ -10,11 +10,12 @@ from collections.abc import Callable
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.survey import Survey, parse_survey
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell, alternatives_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.kubelet import fields_of
-from tests.unit.hand_built import API, ETCD, KUBELET_UNIT, MANAGER, RELEASE, SCHEDULER, HandBuiltNode
+from tests.unit.hand_built import API, ETCD, KUBELET_UNIT, MANAGER, RELEASE, SCHEDULER, HandBuiltNode, request
 
 DROP_IN = "/etc/systemd/system/kubelet.service.d/20-own.conf"
 SECRET = "hunter2"
@@ -48,6 +49,57 @@ def test_edited_flags_and_volumes_are_carried_over() -> None:
     )
     (volume,) = variables["kube_control_plane_volumes"][API]
     assert (volume["name"], volume["readOnly"], volume["pathType"]) == ("adopted-audit-log", False, "Directory")
+
+
+def test_encryption_and_the_audit_log_are_kept_and_backed_up() -> None:
+    node, files = HandBuiltNode("cp1"), ["/etc/kubernetes/audit/policy.yaml", "/etc/kubernetes/enc/enc.yaml"]
+    node.add_flags(API, f"--audit-policy-file={files[0]}", f"--encryption-provider-config={files[1]}")
+    node.add_flags(ETCD, "--listen-metrics-urls=http://0.0.0.0:2381")
+    survey = node.survey()
+    variables = survey.cluster_variables
+    assert (survey.refusals, list(variables["kube_control_plane_api_server_args"].values())) == ([], files)
+    assert variables["etcd_backup_pki_paths"] == ["/etc/kubernetes/pki", "/etc/kubernetes/encryption", *files]
+    assert variables["kube_control_plane_etcd_args"] == {"listen-metrics-urls": "http://0.0.0.0:2381"}
+    text = "\n".join([*report.difference_lines(request(node)), *report.path_lines(request(node), ["inventory"])])
+    assert [claim for claim in ("not encrypted", "no audit log", "enable_encryption") if claim in text] == []
+
+
+def test_other_edits_become_patches_without_secrets_and_own_addresses() -> None:
+    node = HandBuiltNode("cp1")
+    peers = {"name": "NO_PROXY", "value": "10.0.0.21,10.0.0.22"}
+    node.container(API).update(env=[{"name": "TOKEN", "value": SECRET}, peers], resources={"limits": {"cpu": "1"}})
+    node.add_flags(ETCD, "--listen-metrics-urls=http://10.0.0.21:2381", "--quota-backend-bytes=1000")
+    survey = node.survey()
+    patches = survey.cluster_variables["kube_control_plane_patches"]
+    env = [{"name": "TOKEN", "value": "${kept:kube-apiserver:TOKEN}"}, peers]
+    assert patches[API] == [
+        {"spec": {"containers": [{"name": API, "env": env, "resources": {"limits": {"cpu": "1"}}}]}}
+    ]
+    flags = ["--listen-metrics-urls=http://${node_address}:2381", "--quota-backend-bytes=1000"]
+    assert (survey.refusals, [entry["value"] for entry in patches[ETCD]]) == ([], flags)
+    assert SECRET not in json.dumps(survey.as_dict())
+
+
+def test_a_change_that_the_plan_does_not_print_is_refused() -> None:
+    node, rendered = HandBuiltNode("cp1"), HandBuiltNode("cp1")
+    node.add_flags(API, "--event-ttl=2h")
+    rendered.add_flags(API, "--profiling=false")
+    survey = survey_host(node.files(), lambda _documents: rendered.files()["control_plane"]["running"])
+    assert [found.partition(" in ")[0] for found, _step in survey.refusals] == [
+        "the next restart would change --event-ttl"
+    ]
+
+
+def test_empty_values_that_turn_a_default_off_are_kept() -> None:
+    node, off = HandBuiltNode("cp1"), {"resolvConf": "", "enforceNodeAllocatable": []}
+    node.stored_kubelet |= off
+    node.kubelet_config |= off
+    timeouts = {"tcpEstablishedTimeout": "0s", "tcpCloseWaitTimeout": None, "udpTimeout": "0s"}
+    node.kube_proxy["config.conf"] = json.dumps({"conntrack": timeouts})
+    survey = node.survey()
+    variables = survey.cluster_variables
+    assert (survey.refusals, variables["kube_control_plane_kubelet_config"]) == ([], off)
+    assert variables["kube_control_plane_kube_proxy_config"] == {"conntrack": {"tcpEstablishedTimeout": "0s"}}
 
 
 def test_the_settings_of_one_node_become_its_own_variables() -> None:
@@ -85,19 +137,12 @@ def test_a_newer_etcd_is_not_downgraded() -> None:
 
 
 REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
-    "--encryption-provider-config": lambda node: node.add_flags(API, "--encryption-provider-config=/a"),
-    "writes its own policy": lambda node: node.add_flags(API, "--audit-policy-file=/etc/kubernetes/audit/policy.yaml"),
-    "--oidc-issuer-url: its value may be secret": lambda node: node.add_flags(
-        API, f"--oidc-issuer-url=x://a:{SECRET}@b"
+    "--v: it is given more than once": lambda node: node.container(SCHEDULER).update(
+        command=[SCHEDULER, "--v=1", "--v=2"]
     ),
-    "--v: it is given more than once": lambda node: node.add_flags(SCHEDULER, "--v=2"),
     "lacks kubeadm's --authorization-mode": lambda node: node.container(API)["command"].pop(),
-    "custom env=TOKEN": lambda node: node.container(API).update(env=[{"name": "TOKEN", "value": SECRET}]),
-    "custom resources.limits.cpu": lambda node: node.container(API).update(resources={"limits": {"cpu": "1"}}),
-    "mounts /a in a way": lambda node: node.mount(MANAGER, "a", "/a", subPath="b"),
-    "custom --listen-metrics-urls": lambda node: node.add_flags(ETCD, "--listen-metrics-urls=http://0.0.0.0:2381"),
-    "does not fit etcd_quota_mib": lambda node: node.add_flags(ETCD, "--quota-backend-bytes=1000"),
-    "the flag --later": lambda node: node.cluster["apiServer"].update(extraArgs=[{"name": "later", "value": "1"}]),
+    "does not run etcd as kubeadm does": lambda node: node.container(ETCD)["command"].insert(0, "nice"),
+    "has --data-dir=/data": lambda node: node.add_flags(ETCD, "--data-dir=/data"),
     "featureGates.A": lambda node: node.cluster.update(featureGates={"A": True}),
     "static pod on the control planes": lambda node: node.cluster.update(etcd={"external": {}}),
     "ca.key is missing": lambda node: node.plane.update(missing_keys=["/etc/kubernetes/pki/ca.key"]),
@@ -195,11 +240,9 @@ def test_a_default_kubeone_cluster_is_accepted() -> None:
     assert survey.cluster_variables["kube_kubelet_serving_certificates"] is True
     assert survey.cluster_variables["kube_control_plane_kubelet_config"]["clusterDNS"] == ["169.254.20.10"]
     assert "kube_control_plane_volumes" not in survey.cluster_variables
-    for words in ("ETCDCTL_CACERT", "SSL_CERT_FILE", "metrics.address move to /etc/containerd/conf.d/adopted.toml"):
-        assert words in str(survey.differences)
-    # With a custom CA bundle, KubeOne mounts another directory there.
-    node.mount(MANAGER, "ca-certs", "/etc/ssl/certs")
-    assert "custom env=SSL_CERT_FILE" in refusals(node)
+    assert "metrics.address move to /etc/containerd/conf.d/adopted.toml" in str(survey.differences)
+    for name in ("ETCDCTL_CACERT", "SSL_CERT_FILE"):
+        assert name in str(survey.cluster_variables["kube_control_plane_patches"])
 
 
 def test_other_paths_than_kubeadms_and_kubesprays_are_refused() -> None:

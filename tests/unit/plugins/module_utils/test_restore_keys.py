@@ -73,7 +73,7 @@ def test_own_copy_is_preferred_and_the_current_key_stays_first() -> None:
     [
         (HostKeys(CURRENT), "secretbox:key1, which is missing"),
         (HostKeys(CURRENT, (OLD, file("other", "key1", salt="x"))), "different keys have this name"),
-        (HostKeys(file("config", "key1", kind="aescbc"), (OLD,)), "add the key from retired on cp1"),
+        (HostKeys(file("config", "key1", kind="kms"), (OLD,)), "add the key from retired on cp1"),
         (HostKeys(EncryptionFile(""), (OLD,)), "--encryption-provider-config"),
     ],
 )

@@ -115,7 +115,7 @@ def test_a_different_key_with_the_same_name_is_refused(path: Path, tmp_path: Pat
 @pytest.mark.parametrize(
     "providers",
     [
-        [{"aescbc": {"keys": [{"name": "key1", "secret": "c2VjcmV0"}]}}, {"identity": {}}],
+        [{"identity": {}}, {"aescbc": {"keys": [{"name": "key1", "secret": "c2VjcmV0"}]}}],
         [{"identity": {}}, {"secretbox": {"keys": [{"name": "key1", "secret": "c2VjcmV0"}]}}],
         [{"secretbox": {"keys": []}}],
         [{"secretbox": {"keys": [{"name": "a", "secret": "c2VjcmV0"}, {"name": "a", "secret": "YW5vdGhlcg=="}]}}],

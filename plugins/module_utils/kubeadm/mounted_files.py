@@ -1,0 +1,120 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the host files that a control plane's static pods use, apart from those that kubeadm writes."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+import re
+from collections.abc import Iterator
+
+from ..common.unchecked import mapping, rows
+from ..host.host import Host
+from ..host.kubeadm_files import COMPONENTS, MANIFESTS
+from ..host.manifest_flags import flag
+from ..kube.kubeconfig import load_yaml
+
+MAX_BYTES, MAX_FILES = 1 << 20, 200
+PATH = re.compile(r"(?<![\w:/.])/[\w./@+-]+")
+# This also reads manifests whose syntax needs PyYAML.
+HOST_PATH = re.compile(r"""^[^#\n]*hostPath"?:[^/]*(/[^\s"',}]*)""", re.MULTILINE)
+# kubeadm or the collection writes these.
+MANAGED = (
+    r"/etc/kubernetes/(?:(?:super-|bootstrap-)?(?:admin|kubelet)|controller-manager|scheduler)\.conf"
+    r"|/etc/kubernetes/(?:pki|ssl)/(?:(?:ca|sa|front-proxy-(?:ca|client)|apiserver(?:-\w+-client)?)\.\w+|etcd/.*)"
+    r"|/etc/kubernetes/component-(?:files|patches)/.*"
+)
+PER_HOST = re.compile(
+    rf"{MANAGED}|{MANIFESTS}/.*"
+    r"|/etc/(?:hosts|hostname|localtime|machine-id|os-release|passwd|group|(?:nsswitch|resolv)\.conf)"
+    r"|.*/ca-(?:certificates|bundle)\.crt|.*\.log(?:\.\w+)?"
+    r"|/(?:dev|proc|run|sys|tmp|var/(?:log|run|lib/(?:etcd|kubelet)))/.*"
+)
+# These directories have other files too, so only those that a flag or another file names belong to the pod.
+SHARED = re.compile(
+    r"/(?:etc|home|opt|root|srv|var|var/lib)?|/etc/kubernetes(?:/pki|/ssl)?|/usr(?:/local)?"
+    r"|/(?:boot|s?bin|lib\w*|etc/(?:ssl|pki|ca-certificates)|usr/(?:local/)?(?:s?bin|lib\w*|share))(?:/.*)?"
+)
+# Their values are an output, or certificates that kubeadm's join provides.
+SKIPPED_FLAGS = ("audit-log-path", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
+BACKUP_COPY = re.compile(rf"(?:{'|'.join(COMPONENTS)})(?:\.|[-_ ](?:bak|backup|copy|old|orig|\d)).*")
+
+
+def mounts(manifest: str) -> dict[str, str]:
+    """The host path of each mount path."""
+    try:
+        spec = mapping(mapping(load_yaml(manifest)).get("spec"))
+    except ValueError:
+        return {posixpath.normpath(path): posixpath.normpath(path) for path in HOST_PATH.findall(manifest)}
+    sources = {volume.get("name"): mapping(volume.get("hostPath")).get("path") for volume in rows(spec.get("volumes"))}
+    return {
+        posixpath.normpath(mount["mountPath"]): posixpath.normpath(f"{source}/{mount.get('subPath', '')}")
+        for container in (*rows(spec.get("containers")), *rows(spec.get("initContainers")))
+        for mount in rows(container.get("volumeMounts"))
+        if (source := sources.get(mount.get("name")))
+    }
+
+
+def host_path(mounted: dict[str, str], path: str) -> str:
+    """Where a container's file is on the host, or "" if it is not mounted. mounted: the result of `mounts`."""
+    path = posixpath.normpath(path)
+    inner = max((mount for mount in mounted if f"{path}/".startswith(f"{mount.rstrip('/')}/")), key=len, default="")
+    return posixpath.normpath(f"{mounted[inner].rstrip('/')}/{path[len(inner) :]}") if inner else ""
+
+
+def flag_file(manifest: str, name: str) -> str:
+    """The host path of the file that a flag names, or "" if the flag is not set."""
+    path = flag(manifest, name)
+    return path and (host_path(mounts(manifest), path) or path)
+
+
+def _is_copied(host: Host, path: str) -> bool:
+    real = host.real(path)
+    return not PER_HOST.fullmatch(path) and os.path.isfile(real) and os.path.getsize(real) <= MAX_BYTES
+
+
+def named_files(host: Host, manifest: str) -> list[str]:
+    """The files that the manifest names, and those that these files name."""
+    mounted, files = mounts(manifest), []
+    seen = {flag_file(manifest, name) for name in SKIPPED_FLAGS}
+    texts = [manifest]
+    while texts:
+        for path in (host_path(mounted, named) for named in PATH.findall(texts.pop())):
+            if path and path not in seen and _is_copied(host, path):
+                files.append(path)
+                texts.append(host.read_text(path) or "")
+            seen.add(path)
+    return sorted(files)
+
+
+def _files_below(host: Host, directory: str) -> Iterator[str]:
+    if SHARED.fullmatch(directory) or PER_HOST.fullmatch(f"{directory}/"):
+        return
+    for folder, _folders, names in os.walk(host.real(directory)):
+        yield from (os.path.join(folder, name)[len(host.root) :] for name in names)
+
+
+def used_paths(host: Host, manifest: str) -> list[str]:
+    """The mounted directories, the named files, and the other files in directories that only serve as a volume."""
+    directories = [path for path in mounts(manifest).values() if os.path.isdir(host.real(path))]
+    log = posixpath.splitext(flag_file(manifest, "audit-log-path"))[0]
+    paths = {*directories, *named_files(host, manifest)}
+    for directory in directories:
+        files = [path for path in _files_below(host, directory) if _is_copied(host, path)]
+        # So many files are data, not configuration.
+        paths.update(path for path in files if len(files) <= MAX_FILES and not (log and path.startswith(log)))
+    return sorted(paths)
+
+
+def used_sockets(host: Host, manifest: str) -> list[str]:
+    """The sockets of KMS plugins."""
+    text = host.read_text(flag_file(manifest, "encryption-provider-config")) or ""
+    return sorted({host_path(mounts(manifest), path) or path for path in re.findall(r"unix://(/[\w./@+-]+)", text)})
+
+
+def additional_pods(host: Host) -> list[str]:
+    """The manifests of other static pods than kubeadm's."""
+    names = (name for name in host.names(MANIFESTS) if not name.startswith(".") and not BACKUP_COPY.fullmatch(name))
+    return [f"{MANIFESTS}/{name}" for name in names if os.path.isfile(host.real(f"{MANIFESTS}/{name}"))]
