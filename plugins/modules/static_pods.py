@@ -124,6 +124,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import op
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ComponentFileUpdate, decode
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import Patches
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
     format_documents,
     read_marker,
@@ -191,7 +192,7 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     known = {**pods.saved_manifests(), **current}
     desired = with_member_flags(generated, known)
     copied = take_over(Host(), known.get(API, ""), desired.get(API, ""), effects=not module.check_mode)
-    given, patches = params.get("files"), pods.patches(params["config"])
+    given, patches = params.get("files"), Patches(Host(), params["config"], known)
     files = ComponentFileUpdate(
         Host(), None if given is None else decode({one["path"]: one["secret_b64"] for one in given})
     )

@@ -45,7 +45,6 @@ def built(render: Any, etcd: dict[str, Any], **sections: Any) -> HandBuiltNode:
 
 
 def refusals(node: HandBuiltNode, render: Any) -> list[str]:
-    """The imitated etcd and containerd may not fit this kubeadm's release."""
     survey = survey_host(node.files(), render)
     assert SECRET not in json.dumps(survey.as_dict())
     return [found for found, _step in survey.refusals]
@@ -96,7 +95,7 @@ def test_manual_edits_are_written_again(render: Any, tmp_path: Path) -> None:
 
 def test_an_edit_that_would_be_lost_is_refused(render: Any) -> None:
     node = built(render, {})
-    node.container(API)["misspelled"] = SECRET
+    node.container(API)["misspelled"] = "a"
     assert refusals(node, render) == [
         f"the next restart would change misspelled in /etc/kubernetes/manifests/{API}.yaml"
     ]

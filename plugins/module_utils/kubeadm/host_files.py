@@ -30,7 +30,7 @@ from .mounted_files import additional_pods, used_paths
 from .patches import KEPT_FILE
 from .static_pods import API
 
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
+KUBELET_CONF, KUBESPRAY_PKI = "/etc/kubernetes/kubelet.conf", "/etc/kubernetes/ssl"
 # A backend of HAProxy or nginx.
 BACKEND = re.compile(r"\s*server\s")
 MASTER = re.compile(r"^(\s*state\s+)MASTER\b", re.MULTILINE)
@@ -65,6 +65,9 @@ def _read(host: Host, path: str) -> HostFile:
 def read_host_files(host: Host) -> list[HostFile]:
     """What a joining control plane needs from this one."""
     manifests = {name: host.read_text(f"{MANIFESTS}/{name}.yaml") or "" for name in COMPONENTS}
+    if os.path.islink(host.real(KUBESPRAY_PKI)):
+        # Adopted manifests use this link until their next restart, but a joining control plane uses its target.
+        manifests = {name: text.replace(KUBESPRAY_PKI, "/etc/kubernetes/pki") for name, text in manifests.items()}
     files = {}
     for pod in additional_pods(host):
         origin = (node_name(host, host.read_text(KUBELET_CONF) or "") or "", flag(manifests[API], "advertise-address"))
