@@ -52,7 +52,10 @@ gatekeeper:
       The policy checks only `privileged`, not host paths, host namespaces or capabilities. Use Pod Security Admission for those.
     - >-
       On a cluster with workloads, start with `privileged_pods: dryrun`. Running pods are not affected, but a denied pod does not
-      return after a drain.
+      return after a drain. `site` names the privileged DaemonSets that the policy would deny.
+    - >-
+      With `kube_cni: none` or `manifest`, as on adopted clusters, the usual namespaces of pod networks are exempt: `kube-flannel`,
+      `calico-system`, `calico-apiserver`, `tigera-operator`, `cilium` and `cilium-system`. Add any other to `exempt_namespaces`.
 argo-rollouts:
   tested: A bad canary is aborted while the old pods keep serving.
   pitfalls:
@@ -72,7 +75,7 @@ metrics-server:
       forge metrics.
 rook-ceph:
   pitfalls:
-    - This version does not support the collection's default Kubernetes version, so set an older `kube_version`.
+    - Upstream supports this version only up to Kubernetes 1.36. With a newer one, preflight warns.
     - "**Ceph overwrites the disks that you name.** Use paths in `/dev/disk/by-id`, because names like `/dev/sdb` can change at boot."
     - Taking a disk or node out of `nodes` does not move its data. Remove its OSDs as Rook's documentation describes.
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.
@@ -90,6 +93,7 @@ fluent-bit:
     - The proof checks that one pod has delivered records since it started. It does not notice a later outage of the log store.
 kyverno:
   pitfalls:
+    - It exempts the same namespaces of pod networks as [gatekeeper](#gatekeeper).
     - It installs no policies. No policy applies to Nodes and CertificateSigningRequests, which a cold start needs.
     - >-
       The chart's migration hook does not run. If Kyverno's release notes remove a stored API version, run `kyverno migrate` before

@@ -116,6 +116,10 @@ steps:
             namespaceSelector:
               matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: {$cluster: system_namespaces}}]
 
+privileged_only_in:
+  - {when: privileged_pods == 'deny', namespaces: {$cluster: system_namespaces}}
+  - {when: privileged_pods == 'deny', namespaces: {$setting: exempt_namespaces}}
+
 health:
   - name: Gatekeeper has loaded the policy against privileged pods
     when: privileged_pods != 'allow'

@@ -5,7 +5,7 @@ description: Replicated block and file storage with Ceph, on the disks that you 
 untested: true
 namespace: rook-ceph
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
-kubernetes: {oldest: "1.31", newest: "1.36"}
+kubernetes: {oldest: "1.31", tested: "1.36"}
 sequential_upgrades: true
 provides: [storage]
 kernel_modules: [rbd, ceph]
@@ -236,7 +236,8 @@ health:
     expect: >-
       status.ceph.health == 'HEALTH_OK' || (status.ceph.health == 'HEALTH_WARN' && status.ceph.details
       && !(keys(status.ceph.details)[?!starts_with(@, 'AUTH_INSECURE_') && !contains(
-      ['RECENT_CRASH', 'RECENT_MGR_MODULE_CRASH', 'PG_NOT_SCRUBBED', 'PG_NOT_DEEP_SCRUBBED'], @)]))
+      ['RECENT_CRASH', 'RECENT_MGR_MODULE_CRASH', 'PG_NOT_SCRUBBED', 'PG_NOT_DEEP_SCRUBBED',
+      'MON_DISK_LOW', 'BLUESTORE_SLOW_OP_ALERT'], @)]))
     show: "[status.ceph.health || 'no status', status.ceph.details.*.message][]"
     hint: "Wait until Ceph has recovered. For details, run: kubectl -n rook-ceph describe cephcluster rook-ceph"
 

@@ -173,6 +173,8 @@ health:
     hint: "Run velero schedule describe default. If backups are meant to be this rare, raise max_age_hours"
   # Backups that a rebuilt cluster has just read from the bucket are old, but their objects are new.
   - name: A scheduled backup has completed recently
+    # After a fix, the next backup may be a day away.
+    awaited: false
     path: /apis/velero.io/v1/namespaces/velero/backups?labelSelector=velero.io/schedule-name=default
     expect:
       $setting: >-

@@ -25,7 +25,7 @@ from tests.consistency.repo import ROOT
 
 DOCS = ROOT / "docs"
 CERTIFICATE = "-----BEGIN CERTIFICATE-----\n...\n-----END CERTIFICATE-----"
-PLACEHOLDERS = {"CHECKSUM": "a" * 64, "DIGEST": "a" * 64, "{{ inventory_dir }}": "/inventory"}
+PLACEHOLDERS = {"VERSION": "1.0.0", "CHECKSUM": "a" * 64, "DIGEST": "a" * 64, "{{ inventory_dir }}": "/inventory"}
 
 
 def blocks(page: str) -> list[str]:
@@ -62,7 +62,7 @@ def test_the_guide_defines_everything_that_example_production_needs(tmp_path: Pa
     assert "https://alerts.example.com/page" in json.dumps(alertmanager_config(receivers))
 
 
-@pytest.mark.parametrize("block", blocks("addons.md"))
+@pytest.mark.parametrize("block", [*blocks("addons.md"), *blocks("addon-recipes.md")])
 def test_the_entries_in_the_manual_are_valid(block: str) -> None:
     for name, value in PLACEHOLDERS.items():
         block = block.replace(name, value)
@@ -81,7 +81,10 @@ def test_the_example_file_is_valid(tmp_path: Path) -> None:
     ("page", "names"),
     [
         ("addons.md", [*request.FIELDS]),
-        ("addon-format.md", [*release.FIELDS, *steps.FIELDS, *settings.FIELDS, *settings.FORMATS, *conditions.FIELDS]),
+        (
+            "addon-format.md",
+            [*release.FIELDS, *steps.FIELDS, *settings.FIELDS, *settings.FORMATS, *conditions.HEALTH_FIELDS],
+        ),
     ],
 )
 def test_every_field_is_documented(page: str, names: list[str]) -> None:

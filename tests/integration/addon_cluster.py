@@ -41,6 +41,7 @@ VERSIONS = {
     "DaemonSet": "apps/v1",
     "StatefulSet": "apps/v1",
     "Job": "batch/v1",
+    "HorizontalPodAutoscaler": "autoscaling/v2",
     "ClusterRole": "rbac.authorization.k8s.io/v1",
     "StorageClass": "storage.k8s.io/v1",
     "IngressClass": "networking.k8s.io/v1",

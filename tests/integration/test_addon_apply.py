@@ -133,6 +133,8 @@ def test_fields_that_controllers_own_are_left_to_them(world: World) -> None:
     world.edit(secret, {"data": {"tls.crt": "Q0VSVA=="}})
     world.edit(role, {"rules": rules})
     world.edit(world.webhook(), {"webhooks": [{"name": "pools.example.org", "clientConfig": {"caBundle": "Q0E="}}]})
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "controller"}
+    world.create(world.obj("HorizontalPodAutoscaler", "web", spec={"scaleTargetRef": target, "maxReplicas": 5}))
     world.edit(world.workload(), {"spec": {"replicas": 5}}, "kube-controller-manager", "/scale")
     assert world.site(addon)["plan"] == [f"{world.name} 1.0.0: up to date"]
     noted = [{**obj, "metadata": {**obj["metadata"], "annotations": {"a": "b"}}} for obj in addon.objects[1:]]

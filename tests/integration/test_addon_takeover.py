@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An add-on meets the objects of a Helm release on a real API server."""
+"""An add-on meets the objects of other tools on a real API server."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.field_owners import is_scaled_to_zero
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
@@ -90,3 +91,40 @@ def test_a_takeover_deletes_nothing_and_warns_until_helm_has_forgotten_the_relea
     world.admin.delete(world.path(revision))
     assert not world.site(addon)["changed"]
     assert warnings(world) == []
+
+
+def test_a_running_installation_is_taken_over_only_with_consent_and_from_a_supported_version(world: World) -> None:
+    def deployment(tag: str, replicas: int) -> Object:
+        workload = world.workload(replicas=replicas)
+        workload["spec"]["template"]["spec"]["containers"][0]["image"] = f"registry.invalid/main:{tag}"
+        return workload
+
+    def annotate(annotations: Object) -> None:
+        world.edit(running, {"metadata": {"annotations": annotations}}, "kubectl-annotate")
+
+    running = world.create(deployment("3.1", 0))
+    addon = world.addon([deployment("3.10.2", 1)], version="1.20.6", sequential=True)
+    annotate({"meta.helm.sh/release-name": "gone"})
+    with pytest.raises(RefusedError, match=r"former Helm release.*main 3\.1 -> 3\.10\.2") as refused:
+        world.site(addon, check=True)
+    assert "uninstall" not in str(refused.value)
+    annotate({"meta.helm.sh/release-name": None, "argocd.argoproj.io/tracking-id": "demo:apps/Deployment:demo/demo"})
+    with pytest.raises(RefusedError, match=r"the Argo CD application demo.*take_over: \[argocd\]"):
+        world.site(addon)
+    consenting = replace(addon, take_over=("argocd",))
+    with pytest.raises(RefusedError, match="only one minor version at a time"):
+        world.site(consenting)
+    assert world.writes == []
+
+    world.edit(running, {"spec": deployment("3.9", 0)["spec"]}, "argocd-controller")
+    summary = "take over 1 object from the Argo CD application demo (registry.invalid/main 3.9 -> 3.10.2)"
+    assert world.site(consenting)["plan"][1].strip() == summary
+    assert world.get(running)["metadata"]["uid"] == running["metadata"]["uid"]
+    assert len(warnings(world)) == 1
+    annotate({"argocd.argoproj.io/tracking-id": None})
+    assert (world.site(addon)["changed"], warnings(world)) == (False, [])
+
+    world.edit(running, {"spec": {"replicas": 0}}, "k9s")
+    assert is_scaled_to_zero(world.get(running))
+    assert world.site(addon)["changed"]
+    assert world.get(running)["spec"]["replicas"] == 1

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..common.next_steps import CONTROLLER, OR, NextStep, SetVariable, Shell, join_steps
@@ -16,10 +16,13 @@ from ..kube.client import FIELD_MANAGER, KubeApi
 from . import field_owners, readiness, writes
 from .dependents import Dependents
 from .live import LiveObjects, kubectl, owner_of
+from .privileged_pods import denial_warnings
 from .pruning import Leftovers, find_leftovers, finished_record
 from .record import APPLIED, LABEL, AddonRecord, ObjectRef, read_records
 from .rendered import RenderedAddon
-from .sharing import SharedObjects, is_default_class, refuse_skipped_version
+from .sharing import SharedObjects, is_default_class
+from .takeover import Takeover, Takeovers
+from .version_rules import refuse_skipped_version
 
 Object = dict[str, Any]
 CREATED, CHANGED, UNCHANGED = "created", "changed", "unchanged"
@@ -57,6 +60,12 @@ class AddonPlan:
     steps: tuple[tuple[ObjectChange, ...], ...]
     leftovers: Leftovers
     warnings: tuple[str, ...] = ()
+    takeover: Takeover = field(default_factory=Takeover)
+
+    @property
+    def old_version(self) -> str:
+        """The version before the run, or "" if there is none."""
+        return self.old.version if self.old else self.takeover.running_version
 
     @property
     def changes(self) -> list[ObjectChange]:
@@ -99,19 +108,19 @@ class Planner:
         self._unverifiable: set[tuple[str, str]] = set()
 
     def plan(self) -> list[AddonPlan]:
-        takeovers = {}
+        takeovers, decider = {}, Takeovers(self._live)
         for addon in self._addons:
             refuse_skipped_version(addon, self._records.get(addon.name))
             self._live.preload(addon.name, addon.record.objects)
             self._shared.refuse_other_addons(addon)
-            takeovers[addon.name] = self._shared.check_other_tools(addon)
+            takeovers[addon.name] = decider.plan(addon, self._records.get(addon.name))
         plans = [self._plan_addon(addon, takeovers[addon.name]) for addon in self._addons]
         _refuse_pruning_in_use(self._live, plans)
         return plans
 
-    def _plan_addon(self, addon: RenderedAddon, takeover_warnings: Sequence[str]) -> AddonPlan:
+    def _plan_addon(self, addon: RenderedAddon, takeover: Takeover) -> AddonPlan:
         old = self._records.get(addon.name)
-        steps, warnings = [], list(takeover_warnings)
+        steps, warnings = [], list(takeover.warnings)
         for step in addon.steps:
             changes = tuple(self._plan_object(addon, self._fitted(obj, warnings)) for obj in step.objects)
             self._earlier_work |= any(one.action != UNCHANGED for one in changes) or bool(old and old.state != APPLIED)
@@ -120,7 +129,10 @@ class Planner:
         leftovers = find_leftovers(
             self._live, recorded, self._shared.claimed, keep, lambda obj: owner_of(obj) == addon.name
         )
-        return AddonPlan(addon, old, tuple(steps), leftovers, tuple(warnings))
+        plan = AddonPlan(addon, old, tuple(steps), leftovers, takeover=takeover)
+        if plan.has_work and addon.privileged_only_in is not None:
+            warnings += denial_warnings(self._live, addon.name, addon.privileged_only_in)
+        return replace(plan, warnings=tuple(warnings))
 
     def _fitted(self, obj: Object, warnings: list[str]) -> Object:
         if obj["kind"] == "Namespace":
@@ -128,7 +140,13 @@ class Planner:
         if is_default_class(obj):
             obj, warning = self._shared.default_class(obj)
             warnings += [warning] if warning else []
-        return field_owners.without_controller_fields(obj, self._live.find(ObjectRef.of(obj)))
+        ref = ObjectRef.of(obj)
+        return field_owners.without_controller_fields(obj, self._live.find(ref), lambda: self._is_autoscaled(ref))
+
+    def _is_autoscaled(self, ref: ObjectRef) -> bool:
+        autoscalers = self._live.list("autoscaling/v2", "HorizontalPodAutoscaler", ref.namespace)
+        targets = (autoscaler["spec"]["scaleTargetRef"] for autoscaler in autoscalers)
+        return any((target["kind"], target["name"]) == (ref.kind, ref.name) for target in targets)
 
     def _plan_object(self, addon: RenderedAddon, obj: Object) -> ObjectChange:
         before = self._live.find(ObjectRef.of(obj))

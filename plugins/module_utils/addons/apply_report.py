@@ -19,8 +19,8 @@ VERBS = {CREATED: "create", CHANGED: "change"}
 
 
 def _headline(plan: AddonPlan) -> str:
-    new, old = plan.addon.rules, plan.old
-    versions = f"{old.version} -> {new.version}" if old and old.version != new.version else new.version
+    new, old = plan.addon.rules, plan.old_version
+    versions = f"{old} -> {new.version}" if old not in ("", new.version) else new.version
     counts = Counter(VERBS[change.action] for change in plan.changes) + Counter(prune=len(plan.leftovers.deleted))
     parts = ["finish the previous run"] if plan.resumes else []
     parts += [f"{counts[verb]} to {verb}" for verb in ("create", "change", "prune") if counts[verb]]
@@ -34,9 +34,10 @@ def leftover_lines(leftovers: Leftovers) -> list[str]:
 
 
 def describe(plan: AddonPlan, *, objects: bool = True) -> list[str]:
-    """A line for the add-on, and with `objects` one for each object that is affected."""
+    """A line for the add-on and for each previous owner, and with `objects` one for each object that is affected."""
     lines = [f"  {VERBS[change.action]:<8}{manifest.title(change.obj)}" for change in plan.changes] if objects else []
-    return [_headline(plan), *lines, *(leftover_lines(plan.leftovers) if plan.has_work else ())]
+    takeovers = [f"  take over {summary}" for summary in plan.takeover.summaries]
+    return [_headline(plan), *takeovers, *lines, *(leftover_lines(plan.leftovers) if plan.has_work else ())]
 
 
 def _diff(change: ObjectChange, redactor: Redactor) -> Object:

@@ -25,9 +25,10 @@ def apply_addon(api: KubeApi, plan: AddonPlan, waiter: Waiter) -> None:
     """An add-on without changes is not waited for, so a node that is down does not fail the run."""
     subject = f"add-on {plan.addon.name}"
     if plan.has_work:
-        apply_all(api, waiter, subject, [config_map(interim_record(plan.record, plan.old, plan.leftovers))])
+        apply_all(api, waiter, subject, [config_map(interim_record(plan.record, plan.old_version, plan.leftovers))])
         _apply_steps(api, plan, waiter, subject)
-        waiter.until(subject, "The add-on is not healthy", lambda: _unmet(api, plan.addon.rules.health))
+        health = [condition for condition in plan.addon.rules.health if condition.awaited]
+        waiter.until(subject, "The add-on is not healthy", lambda: _unmet(api, health))
         delete_all(api, waiter, subject, plan.leftovers.deleted)
     if plan.changed:
         apply_all(api, waiter, subject, [config_map(plan.record)])

@@ -35,6 +35,8 @@ class Condition:
     hint: str = ""
     # Whether the condition holds if the object, or its kind, does not exist.
     optional: bool = False
+    # If false, site does not wait for this health condition. verify and the alerts still check it.
+    awaited: bool = True
 
 
 @dataclass(frozen=True)
@@ -57,10 +59,16 @@ FIELDS: dict[str, read.Reader] = {
     "hint": fields.sentence,
     "optional": read.truth,
 }
+HEALTH_FIELDS = {**FIELDS, "awaited": read.truth}
+REQUIRED = ("name", "path", "expect")
 
 
 def parse_condition(raw: Any, where: str) -> Condition:
-    return Condition(**fields.read_fields(raw, FIELDS, ("name", "path", "expect"), where, "condition"))
+    return Condition(**fields.read_fields(raw, FIELDS, REQUIRED, where, "condition"))
+
+
+def parse_health_condition(raw: Any, where: str) -> Condition:
+    return Condition(**fields.read_fields(raw, HEALTH_FIELDS, REQUIRED, where, "condition"))
 
 
 def evaluate(condition: Condition, document: Any) -> Unmet | None:

@@ -9,10 +9,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from .conditions import Condition, parse_condition
+from .conditions import Condition, parse_condition, parse_health_condition
 from .entries import Entries, resolve
 from .images import Image
 from .ports import AddonPort, parse_port
+from .privileged_pods import parse_exemption
 from .proof_spec import parse_proof
 from .record import AddonRecord
 from .release import AddonRelease
@@ -73,9 +74,12 @@ class ConfiguredAddon:
             requires=release.requires,
             provides=release.provides,
             keep=release.keep,
-            health=self.conditions(release.health, "health"),
+            health=resolve(release.health, parse_health_condition, self.public, f"{release.title}, health"),
             gates=self.conditions(release.gates, "gates"),
             removable=self.conditions(release.removable, "removable"),
+        )
+        exempt = resolve(
+            release.privileged_only_in, parse_exemption, self.public, f"{release.title}, privileged_only_in"
         )
         unpinned = [image.by_tag for image in self.images if not image.digest]
         return RenderedAddon(
@@ -87,6 +91,7 @@ class ConfiguredAddon:
             unpinned=(NOT_LISTED,) if release.has_unknown_images else tuple(unpinned),
             apis=release.apis,
             take_over=self.request.take_over,
+            privileged_only_in=tuple(name for entry in exempt for name in entry) if exempt else None,
         )
 
 

@@ -18,6 +18,7 @@ Object = dict[str, Any]
 Same = Callable[[Any, Any], bool]
 # The API server does not track owners of these.
 UNTRACKED = ("name", "namespace", "creationTimestamp")
+REPLICAS = ("spec", "replicas")
 
 
 def applied_fields(live: Mapping[str, Any]) -> Object | None:
@@ -26,6 +27,11 @@ def applied_fields(live: Mapping[str, Any]) -> Object | None:
         if entry.get("manager") == FIELD_MANAGER and entry.get("operation") == "Apply" and not entry.get("subresource"):
             return dict(entry.get("fieldsV1") or {})
     return None
+
+
+def is_scaled_to_zero(workload: Mapping[str, Any]) -> bool:
+    """Whether another client has stopped all replicas. A manifest that sets 0 means it."""
+    return field_at(workload, *REPLICAS) == 0 and field_at(applied_fields(workload), "f:spec", "f:replicas") is None
 
 
 def equal(desired: Any, live: Any) -> bool:
@@ -92,7 +98,7 @@ def _controller_owns(live: Mapping[str, Any], path: Sequence[Any]) -> bool:
 def _delegated(obj: Object) -> Iterator[tuple[Any, tuple[Any, ...]]]:
     """Fields that a manifest only initializes, each as the mapping that contains it and its path."""
     for path in (
-        ("spec", "replicas"),
+        REPLICAS,
         ("spec", "caBundle"),
         ("spec", "conversion", "webhook", "clientConfig", "caBundle"),
     ):
@@ -104,7 +110,9 @@ def _delegated(obj: Object) -> Iterator[tuple[Any, tuple[Any, ...]]]:
         yield from ((obj["data"], ("data", key)) for key, value in list((obj.get("data") or {}).items()) if not value)
 
 
-def without_controller_fields(desired: Mapping[str, Any], live: Mapping[str, Any] | None) -> Object:
+def without_controller_fields(
+    desired: Mapping[str, Any], live: Mapping[str, Any] | None, is_autoscaled: Callable[[], bool]
+) -> Object:
     """The object to apply. It leaves out what a controller has taken over, which an apply would reset on every run."""
     obj = copy.deepcopy(dict(desired))
     if obj["kind"] == "ClusterRole" and obj.get("aggregationRule"):
@@ -116,6 +124,7 @@ def without_controller_fields(desired: Mapping[str, Any], live: Mapping[str, Any
         }
         obj |= {"data": {**(obj.get("data") or {}), **encoded}} if encoded else {}
     for parent, path in _delegated(obj):
-        if live and isinstance(parent, dict) and _controller_owns(live, path):
+        is_taken = live and isinstance(parent, dict) and path[-1] in parent and _controller_owns(live, path)
+        if is_taken and (path != REPLICAS or is_autoscaled()):
             parent.pop(path[-1], None)
     return obj

@@ -62,7 +62,7 @@ def apply_network(api: KubeApi, provider: str, version: str, objects: list[Objec
     old = _read(api, provider)
     leftovers = _leftovers(api, old, objects)
     record = finished_record(AddonRecord(provider, version, objects=tuple(map(ObjectRef.of, objects))), old, leftovers)
-    interim = interim_record(record, old, leftovers)
+    interim = interim_record(record, old.version if old else "", leftovers)
     if old not in (record, interim):
         _write(api, interim)
     result = ManifestRun(api, objects, timeout).apply_all()

@@ -97,10 +97,10 @@ def finished_record(new: AddonRecord, old: AddonRecord | None, leftovers: Leftov
     return replace(new, state=APPLIED, objects=(*new.objects, *leftovers.kept), keep=keep)
 
 
-def interim_record(finished: AddonRecord, old: AddonRecord | None, leftovers: Leftovers) -> AddonRecord:
+def interim_record(finished: AddonRecord, old_version: str, leftovers: Leftovers) -> AddonRecord:
     """Written before the first change. It lists all that may exist, and the version that was last complete."""
     objects = (*map(ObjectRef.of, reversed(leftovers.deleted)), *finished.objects)
-    return replace(finished, state=APPLYING, objects=objects, version=old.version if old else finished.version)
+    return replace(finished, state=APPLYING, objects=objects, version=old_version or finished.version)
 
 
 def delete_all(api: KubeApi, waiter: Waiter, subject: str, objects: Sequence[Object]) -> None:

@@ -15,10 +15,11 @@ from ..errors import InputError
 from ..kube.pod_templates import containers
 from . import fields
 from .compatibility import KubernetesRange, parse_range
-from .conditions import parse_condition
+from .conditions import parse_condition, parse_health_condition
 from .entries import Entries, check_entries, entries
 from .images import Image, image_list
 from .ports import parse_port
+from .privileged_pods import parse_exemption
 from .proof_spec import parse_proof
 from .settings import Setting, SettingsCheck, parse_check, parse_setting
 from .steps import FIELDS as STEP_FIELDS
@@ -74,6 +75,7 @@ class AddonRelease:
     gates: Entries = ()
     removable: Entries = ()
     proofs: Entries = ()
+    privileged_only_in: Entries = ()
     # The file is in the original format. Clusters already run such add-ons, so their objects must not change.
     original_format: bool = False
 
@@ -131,15 +133,17 @@ FIELDS: dict[str, read.Reader] = {
     "gates": entries,
     "removable": entries,
     "proofs": entries,
+    "privileged_only_in": entries,
     # An add-on with a single step can have the step's fields at the top level.
     **STEP_FIELDS,
 }
 PARSERS = {
     "ports": parse_port,
-    "health": parse_condition,
+    "health": parse_health_condition,
     "gates": parse_condition,
     "removable": parse_condition,
     "proofs": parse_proof,
+    "privileged_only_in": parse_exemption,
 }
 
 

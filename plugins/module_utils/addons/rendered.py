@@ -41,6 +41,8 @@ class RenderedAddon:
     apis: tuple[str, ...] = ()
     # The tools whose objects the add-on may take over.
     take_over: tuple[str, ...] = ()
+    # If the add-on denies privileged pods: patterns for the namespaces that are exempt.
+    privileged_only_in: tuple[str, ...] | None = None
 
     @property
     def name(self) -> str:

@@ -5,14 +5,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..errors import RefusedError
 from ..kube.manifest import title
-from .foreign_owners import ForeignOwner, ForeignOwners
 from .live import Key, LiveObjects, owner_of
 from .pruning import protected_uids
 from .record import LABEL, AddonRecord, ObjectRef
@@ -24,52 +22,11 @@ DEFAULT_MARKS = {
     "StorageClass": ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"),
     "IngressClass": ("ingressclass.kubernetes.io/is-default-class",),
 }
-SERIES = re.compile(r"v?(\d+)\.(\d+)")
 
 
 def is_default_class(obj: Mapping[str, Any]) -> bool:
     annotations = obj["metadata"].get("annotations") or {}
     return any(annotations.get(mark) == "true" for mark in DEFAULT_MARKS.get(obj["kind"], ()))
-
-
-def refuse_skipped_version(addon: RenderedAddon, old: AddonRecord | None) -> None:
-    running, target = SERIES.match(old.version if old else ""), SERIES.match(addon.rules.version)
-    if not (old and addon.sequential_upgrades and running and target):
-        return
-    (major, minor), (new_major, new_minor) = (map(int, one.groups()) for one in (running, target))
-    if (new_major == major and abs(new_minor - minor) <= 1) or (new_major, new_minor) == (major + 1, 0):
-        return
-    following = f"{major}.{minor + (1 if (new_major, new_minor) > (major, minor) else -1)}"
-    raise RefusedError(
-        f"{addon.name} can change by only one minor version at a time; nothing was changed",
-        where=f"add-on {addon.name}",
-        found=f"{old.version} is installed, and the add-on's file has {addon.rules.version}",
-        next_step=NextStep(
-            "Run ",
-            Playbook("site"),
-            " ",
-            Manual(f"with an add-on file for {following}"),
-            " first, such as that of an earlier release",
-        ),
-    )
-
-
-def _takeover_refusal(name: str, owner: ForeignOwner, objects: Sequence[Object]) -> RefusedError:
-    definitions = sum(obj["kind"] == "CustomResourceDefinition" for obj in objects)
-    taken = first_few([f"{title(obj)} belongs to {owner.title}" for obj in objects])
-    return RefusedError(
-        f"{name} would overwrite objects that something else manages; nothing was changed",
-        where=f"add-on {name}",
-        found=f"{taken} (CustomResourceDefinitions among them: {definitions})" if definitions else taken,
-        next_step=NextStep(
-            f"To keep that installation, take {name} out of kube_addons",
-            OR,
-            f". To take it over without deleting anything, add take_over: [{owner.tool}] to the entry, and "
-            "compare versions and settings with ",
-            Playbook("site", check=True),
-            f" --diff. {owner.caution}",
-        ),
-    )
 
 
 class SharedObjects:
@@ -79,7 +36,6 @@ class SharedObjects:
         self._live = live
         self._listed = {addon.name for addon in addons}
         self._records = records
-        self._foreign_owners = ForeignOwners(live.api)
         self._claims: dict[Key, list[str]] = {}
         for record in {**records, **{addon.name: addon.record for addon in addons}}.values():
             for ref in record.objects:
@@ -117,23 +73,6 @@ class SharedObjects:
         # Earlier releases wrote no record. A removal leaves the label on the objects that it keeps.
         unrecorded = label not in {"", *self._listed, *self._records}
         return label if current and unrecorded and not protected_uids(self._live, [current]) else ""
-
-    def check_other_tools(self, addon: RenderedAddon) -> list[str]:
-        """Refuse another tool's objects unless the entry takes them over. Returns a warning for each installation."""
-        managed: dict[ForeignOwner, list[Object]] = {}
-        for ref in addon.record.objects:
-            current = self._live.find(ref) if ref.kind != "Namespace" else None
-            if current and (owner := self._foreign_owners.find(current)):
-                managed.setdefault(owner, []).append(current)
-        for owner, objects in managed.items():
-            not_yet_ours = [obj for obj in objects if owner_of(obj) != addon.name]
-            if not_yet_ours and owner.tool not in addon.take_over:
-                raise _takeover_refusal(addon.name, owner, not_yet_ours)
-        return [
-            f"{addon.name} takes over objects that {owner.title} still lists. {owner.caution}. "
-            f"To remove only the record of that installation: {owner.forget_command}"
-            for owner in managed
-        ]
 
     def namespace(self, obj: Object) -> Object:
         """Add-ons in one namespace all apply the same object. Otherwise each would remove the labels of the others."""

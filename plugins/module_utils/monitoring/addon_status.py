@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ..addons import conditions
+from ..addons.field_owners import is_scaled_to_zero
 from ..addons.record import APPLIED, LABEL, RECORD_LABEL, RECORDS, AddonRecord, ObjectRef, parse_record
 from ..common.prometheus import gauge
 from ..errors import InputError
@@ -70,7 +71,7 @@ def is_ready(workload: Object, nodes_down: int) -> bool:
     """A DaemonSet may lack one pod for each node that is down. Such nodes have their own alerts."""
     status = workload.get("status") or {}
     if workload["kind"] != "DaemonSet":
-        return bool(status.get("readyReplicas", 0) >= workload["spec"].get("replicas", 1))
+        return status.get("readyReplicas", 0) >= workload["spec"].get("replicas", 1) and not is_scaled_to_zero(workload)
     wanted = status.get("desiredNumberScheduled", 0)
     return bool(status.get("numberReady", 0) >= max(wanted - nodes_down, min(wanted, 1)))
 

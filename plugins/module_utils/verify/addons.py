@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 from urllib.parse import quote
 
+from ..addons.field_owners import is_scaled_to_zero
 from ..addons.objects import KINDS
 from ..addons.record import LABEL, RECORD_LABEL, RECORDS
 from ..addons.release import VARIABLE
@@ -79,6 +80,12 @@ def workload_row(name: str, workload: Object, nodes_down: Callable[[], int] = la
     if kind == "DaemonSet" and not status.get("observedGeneration"):
         found = f"{metadata['name']}: the DaemonSet controller has not seen it yet"
         return Row(CHECK, name, "fail", found, "Check kube-controller-manager", PATIENCE_SECONDS)
+    if is_scaled_to_zero(workload):
+        scale = Shell(
+            f"kubectl -n {metadata['namespace']} scale {kind.lower()}/{metadata['name']} --replicas=1", CONTROLLER
+        )
+        found = f"{metadata['name']} is scaled to zero"
+        return Row(CHECK, name, "warn", found, NextStep("Run ", SITE, OR, ". If it stays at zero, run ", scale))
     if ready >= wanted:
         return None
     if kind == "Deployment":

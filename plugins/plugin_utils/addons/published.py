@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import SYSTEM_NAMESPACES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.workloads import takes_ordinary_pods
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import chosen
@@ -40,6 +41,8 @@ VARIABLES = (
 )
 # There may be thousands of nodes, and reading their variables is slow.
 MAX_SCHEDULABLE = 10
+# Where pod networks usually run if the user has installed them.
+NETWORK_NAMESPACES = (*SYSTEM_NAMESPACES, "calico-apiserver", "cilium", "cilium-system")
 ReadRecords = Callable[[], Mapping[str, AddonRecord]]
 
 
@@ -72,12 +75,14 @@ def cluster_size(
 
 
 def _pod_network_namespaces(variables: Mapping[str, Any]) -> list[str]:
-    """Cilium and Calico run in kube-system."""
+    """The collection runs Cilium and Calico in kube-system. An operator creates namespaces that no manifest names."""
     provider = variables.get("kube_cni") or "flannel"
     path = os.path.expanduser(str(variables.get("kube_cni_manifest") or ""))
     if provider == "manifest" and os.path.isabs(path) and os.path.isfile(path):
         objects = manifest.flatten(manifest.load_manifest(Path(path).read_bytes(), path))
-        return [obj["metadata"].get("namespace") or "" for obj in objects]
+        return [*NETWORK_NAMESPACES, *(obj["metadata"].get("namespace") or "" for obj in objects)]
+    if provider in ("manifest", "none"):
+        return list(NETWORK_NAMESPACES)
     return ["kube-flannel"] if provider == "flannel" else []
 
 

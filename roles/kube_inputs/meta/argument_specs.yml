@@ -145,7 +145,8 @@ argument_specs:
           - Add-ons that C(site) installs and keeps up to date, such as V(metallb) or V(metrics-server). Each entry is a name, the
             absolute path of a custom add-on file, or a mapping with C(name) and any of C(settings), C(values) (for its Helm chart),
             C(patches), C(exclude), C(images), C(args) (additional command-line arguments), C(files) or C(manifest) (local copies
-            of the upstream files), and C(take_over) (V([helm]) to take over the objects of a Helm release).
+            of the upstream files), and C(take_over) (the tools whose objects it may take over, out of V(helm), V(argocd),
+            V(flux) and V(kubectl)).
           - A mapping with C(chart), C(manifest) or C(objects) can also define an add-on, with the fields of an add-on file.
           - Secret settings can be encrypted with Ansible Vault. They are never printed.
         type: list

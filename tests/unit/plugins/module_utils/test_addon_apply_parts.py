@@ -21,7 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.readiness im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import AddonRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.redaction import Redactor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.sharing import refuse_skipped_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.version_rules import refuse_skipped_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.waiting import NotReady, Waiter
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from tests.unit.doubles.clock import FakeClock

@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import config_map
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import hide, likely_secrets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import NETWORK_NAMESPACES
 from tests.unit.addon_world import SECRET, addon_file, by_kind, render, thing
 
 
@@ -124,7 +125,7 @@ def test_the_cluster_can_be_read(tmp_path: Path) -> None:
     network = tmp_path / "network.yaml"
     network.write_text("{apiVersion: v1, kind: ServiceAccount, metadata: {name: a, namespace: net}}")
     found = by_kind(*entries, kube_cni="manifest", kube_cni_manifest=str(network))["ConfigMap"]["data"]
-    assert found[-1] == ["b", "kube-system", "net"]
+    assert found[-1] == sorted(["b", "net", *NETWORK_NAMESPACES])
 
 
 def test_steps_conditions_and_proofs_depend_on_settings(tmp_path: Path) -> None:

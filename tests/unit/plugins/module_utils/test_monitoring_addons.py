@@ -61,7 +61,10 @@ def test_workloads_are_found_by_their_label_and_missed_by_their_record() -> None
         {
             RECORDS: [config_map(AddonRecord("own", "1", objects=(*refs, ObjectRef("v1", "Service", "n", "s"))))],
             "/apis/apps/v1/deployments": [workload("ready", {"readyReplicas": 2}, replicas=2)],
-            "/apis/apps/v1/statefulsets": [workload("short", {"readyReplicas": 1}, replicas=2)],
+            "/apis/apps/v1/statefulsets": [
+                workload("short", {"readyReplicas": 1}, replicas=2),
+                workload("off", {}, replicas=0),
+            ],
         }
     )
     assert read_checks(found) == {
@@ -69,6 +72,7 @@ def test_workloads_are_found_by_their_label_and_missed_by_their_record() -> None
         ("own", "Deployment n/ready is ready"): True,
         ("own", "Deployment n/deleted is ready"): False,
         ("own", "StatefulSet n/short is ready"): False,
+        ("own", "StatefulSet n/off is ready"): False,
     }
 
 

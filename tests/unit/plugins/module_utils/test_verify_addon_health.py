@@ -93,6 +93,17 @@ def test_missing_pods_are_tolerated_if_a_node_is_down(kind: str, ready: int, dow
     assert cluster.clock.time == (TIMEOUT if status == "fail" else 0)
 
 
+@pytest.mark.parametrize(("manager", "status"), [("k9s", "warn"), ("quorum.kubeadm", "ok")])
+def test_zero_replicas_are_reported_unless_the_addon_has_set_them(manager: str, status: str) -> None:
+    cluster = Cluster().record().workload("Deployment", 0)
+    workload = cluster.objects["/apis/apps/v1/deployments/speaker"]
+    workload["spec"]["replicas"] = 0
+    owned = {"f:spec": {"f:replicas": {}}}
+    workload["metadata"]["managedFields"] = [{"manager": manager, "operation": "Apply", "fieldsV1": owned}]
+    (row,) = cluster.verify(ADDON)
+    assert (row.status, "speaker is scaled to zero" in row.found) == (status, status == "warn")
+
+
 def test_a_daemon_set_without_a_status_is_not_ready() -> None:
     cluster = Cluster().record().workload("DaemonSet", 0, observedGeneration=0, desiredNumberScheduled=0)
     assert [row.status for row in cluster.verify(ADDON)] == ["fail"]
