@@ -268,6 +268,6 @@ def test_site_does_not_wait_for_a_backup() -> None:
     condition = {"name": "It exists", "path": "/api/v1/namespaces/default/configmaps/missing", "expect": "@"}
     cluster = Cluster()
     cluster.site(rook(objects=[SETTINGS], health=[{**condition, "awaited": False}]))
-    assert read_records(cluster)["rook"].health == (Condition(**condition, awaited=False),)  # type: ignore[arg-type] # - all strings
+    assert read_records(cluster)["rook"].health == (Condition(**condition, awaited=False),)
     with pytest.raises(InputError, match="awaited"):
         rook(gates=[{**condition, "awaited": False}])
