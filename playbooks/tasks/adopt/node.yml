@@ -53,7 +53,7 @@
       quorum.kubeadm.kubeadm:
         action: files
         config: "{{ __kube_control_plane_init_documents }}"
-      when: kube_control_plane_patches | default({}) is truthy
+      when: kube_control_plane_patches | default({}) | quorum.kubeadm.as_dict is truthy
 
     - name: adopt | node | Keep etcd from starting without its data, without a restart
       quorum.kubeadm.etcd_guard:

@@ -33,7 +33,7 @@ def _is_secret(name: str, value: str) -> bool:
     return has_login or shown_value(name, value) != value or bool(value and SECRET_VARIABLE.search(name))
 
 
-class HostValues:
+class Placeholders:
     """Replaces the values that must not reach the inventory, or that belong to one control plane."""
 
     def __init__(self, name: str, address: str) -> None:
@@ -109,7 +109,7 @@ def pod_patch(
     pods: tuple[Mapping[str, Any], Mapping[str, Any]],
     flags: Mapping[str, Any],
     mounted: Collection[str],
-    values: HostValues,
+    values: Placeholders,
 ) -> Document:
     """The strategic merge patch, or {}.
 

@@ -28,7 +28,7 @@ from ..kubeadm.config import WATCH_GRACE
 from ..kubeadm.mounted_files import BACKUP_COPY, flag_file
 from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
-from .pod_patches import WILDCARDS, HostValues, main_container, pod_patch
+from .pod_patches import WILDCARDS, Placeholders, main_container, pod_patch
 from .survey import MIGRATE, Survey, non_empty
 
 # The settings, by component and name, whose change at the next restart the plan prints.
@@ -107,7 +107,7 @@ def _etcd_tuning(flags: Mapping[str, str]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if given.get(name) == flags[name]}
 
 
-def _flags(survey: Survey, running: Manifest, plain: Manifest, values: HostValues) -> CarriedFlags:
+def _flags(survey: Survey, running: Manifest, plain: Manifest, values: Placeholders) -> CarriedFlags:
     component, carried = running.component, CarriedFlags()
     changed = {word: value for word, value in running.settings.items() if value != plain.settings.get(word)}
     if "--bind-address" in plain.settings and "--bind-address" not in running.settings:
@@ -222,9 +222,9 @@ def survey_other_pods(survey: Survey, paths: Sequence[str]) -> None:
         elif survey.is_control_plane:
             found = (
                 f"{path} stays. A new control plane gets it and its files with its own name and address, "
-                "but with the same interface names, priority and backends"
+                "but with the same interface names, priority and backends. Backups lack them"
             )
-            survey.differs(found, f"to change those, set {components.HOST_FILES}")
+            survey.differs(found, f"to define them, set {components.HOST_FILES}")
         else:
             survey.differs(f"{path} stays, and new workers do not get it", "copy it by hand")
 
@@ -232,7 +232,7 @@ def survey_other_pods(survey: Survey, paths: Sequence[str]) -> None:
 def survey_static_pods(survey: Survey, manifests: Mapping[str, Any], stored: Mapping[str, Any]) -> Printed:
     """manifests: `running` and kubeadm's `plain` ones, by component. stored: the ClusterConfiguration."""
     variables, printed = survey.cluster_variables, set()
-    values = HostValues(survey.node, survey.cluster["advertise_address"])
+    values = Placeholders(survey.node, survey.cluster["advertise_address"])
     is_ipv6 = ":" in variables["kube_service_cidr"].partition(",")[0]
     volumes, entries = {}, {}
     for component in COMPONENTS:

@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.flag_values import invalid, render_flags
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
 from .environment import FORBIDDEN, NOT_SUPPORTED, EtcdInputs, etcd_inputs, problems, timing
 
@@ -64,7 +65,8 @@ def _extra(given: Mapping[str, Any]) -> dict[str, str]:
     for name in flags:
         _check_flag(name)
     if not METRICS.fullmatch(flags.get("listen-metrics-urls", "http://127.0.0.1:2381")):
-        step = "Use http://0.0.0.0:2381. For each host's own address, add the flag with kube_control_plane_patches"
+        patch = SetVariable("kube_control_plane_patches").saying("add the flag with kube_control_plane_patches")
+        step = NextStep("Use http://0.0.0.0:2381", OR, ". For each host's own address, ", patch)
         raise invalid(VARIABLE, "listen-metrics-urls must serve 127.0.0.1:2381, and fit every control plane", step)
     gates = flags.get("feature-gates")
     if gates is not None and CORRUPTION_GATE not in gates:

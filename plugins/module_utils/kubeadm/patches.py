@@ -48,7 +48,7 @@ def added_flag(word: str) -> Document:
 
 
 def _check(component: Any, entries: Any) -> None:
-    step = f"Correct {VARIABLE}. See docs/control-plane.md"
+    step = SetVariable(VARIABLE).saying(f"Correct {VARIABLE}. See docs/control-plane.md")
     if component not in COMPONENTS:
         raise invalid(VARIABLE, f"{str(component)[:60]} is not one of {', '.join(COMPONENTS)}", step)
     if not isinstance(entries, (list, tuple)):

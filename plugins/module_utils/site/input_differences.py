@@ -38,7 +38,7 @@ Compare = Callable[[ControlPlaneSettings], Iterable[str]]
 
 
 def no_difference(_settings: ControlPlaneSettings) -> Iterable[str]:
-    """For inputs that `site` applies itself."""
+    """For inputs that `site` applies itself, or that it cannot compare."""
     return ()
 
 

@@ -108,6 +108,7 @@ INPUTS = (
         ROLLING,
     ),
     LiveInput(("kube_control_plane_volumes",), differences.volumes, ROLLING),
+    LiveInput(("kube_control_plane_patches", "kube_control_plane_host_files"), differences.no_difference, ROLLING),
     LiveInput(("kube_control_plane_etcd_args",), differences.flags(ETCD), ROLLING),
     LiveInput(("kube_control_plane_controller_manager_args",), differences.flags(MANAGER), ROLLING),
     LiveInput(("kube_control_plane_scheduler_args",), differences.flags(SCHEDULER), ROLLING),

@@ -109,10 +109,10 @@ __kube_control_plane_files:
   - path: /etc/kubernetes/audit/policy.yaml
     mode: "0600"
     content: "{{ lookup('ansible.builtin.template', 'audit-policy.yaml.j2') }}"
-# A restore has written the files that backups list.
+# A restore has written a custom audit policy from the backup, possibly to the default one's path.
 __kube_control_plane_first_files: >-
-  {{ __kube_control_plane_files | rejectattr('path', 'in', etcd_backup_pki_paths | default([]) | quorum.kubeadm.as_list
-                                                           if kube_control_plane_restores | bool else []) | list }}
+  {{ [] if kube_control_plane_restores | bool and 'audit-policy-file' in kube_control_plane_api_server_args | quorum.kubeadm.as_dict
+     else __kube_control_plane_files }}
 __kube_control_plane_secret_files: >-
   {{ [{'path': '/etc/kubernetes/encryption/config.yaml', 'secret_b64': __kube_control_plane_encryption.content}]
      if kube_control_plane_encryption_at_rest | bool else [] }}
