@@ -18,6 +18,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.flag_values import invalid
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.unchecked import mapping, rows
 from ..common.validators import HOST_PATH, LABEL
 from ..common.version import known_version
@@ -199,7 +200,8 @@ def _host_files(given: Any) -> list[HostFile]:
     for entry in given:
         path = entry["path"]
         if path != posixpath.normpath(path) or path in own or re.fullmatch(MANAGED, path):
-            step = f"Write the direct path of another file. To change one of kubeadm's manifests, use {PREFIX}patches"
+            patch = SetVariable("kube_control_plane_patches").saying("use kube_control_plane_patches")
+            step = NextStep("Write the direct path of another file", OR, ". To change kubeadm's manifests, ", patch)
             raise invalid(HOST_FILES, f"{path} is not a direct path, or kubeadm or the collection writes it", step)
         content = base64.b64encode(_content(HOST_FILES, path, entry["content"])).decode()
         files.append(HostFile(path, content, int(entry.get("mode", "0600"), 8)))
