@@ -1,145 +1,366 @@
-# Copyright: quorum.kubeadm contributors
-# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
-"""What a control plane gets beyond kubeadm's own files: patches, mounted files, additional static pods and keys."""
+"""Files are compared, validated together, then replaced atomically. The tests use a real file system."""
 
 from __future__ import annotations
 
-import json
-import tarfile
+import errno
+import grp
+import os
+import pwd
+import stat
 from pathlib import Path
 from typing import Any
 
 import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import config as encryption
-from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host import require_in_use, take_over
-from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.plan import ApiServerKeys, plan_rotation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components, config, host_files, patches
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import format_documents
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import listed_files
-from tests.unit.hand_built import API, as_yaml
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, InputError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_specs import (
+    FilePlan,
+    FileSpec,
+    check_path,
+    parse_mode,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
+from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
 
-MANIFESTS, ENCRYPTION = "/etc/kubernetes/manifests", "/srv/keys/enc.yaml"
-KEEPALIVED = "state MASTER\nunicast_src_ip 10.0.0.2\nunicast_peer {\n10.0.0.22\n10.0.0.23\n}\n"
-
-
-def manifest(name: str, mounts: dict[str, str], *flags: str, **more: Any) -> str:
-    """mounts: host paths by mount path."""
-    used = [{"name": f"v{number}", "mountPath": path} for number, path in enumerate(mounts)]
-    volumes = [{"name": f"v{number}", "hostPath": {"path": path}} for number, path in enumerate(mounts.values())]
-    container = {"name": name, "command": [name, *flags], "volumeMounts": used, **more}
-    return as_yaml({"spec": {"containers": [container], "volumes": volumes}})
+OWNER = {"owner": str(os.geteuid()), "group": str(os.getegid())}
 
 
-def machine(root: Path, files: dict[str, str]) -> Host:
-    for path, text in files.items():
-        (root / path[1:]).parent.mkdir(parents=True, exist_ok=True)
-        (root / path[1:]).write_text(text)
-    return Host(str(root))
+def file(path: str, content: str | None, mode: int = 0o644, **more: Any) -> FileSpec:
+    return FileSpec(path, None if content is None else content.encode(), mode, **{**OWNER, **more})
 
 
-def test_a_joining_control_plane_gets_what_the_static_pods_use(tmp_path: Path) -> None:
-    mounts = {"/keys": "/srv/keys", "/etc/kubernetes/pki": "/etc/kubernetes/pki", "/audit": "/data/audit"}
-    flags = (
-        *("--advertise-address=10.0.0.2", "--encryption-provider-config=/keys/enc.yaml"),
-        *("--admission-control-config-file=/etc/kubernetes/pki/admission.yaml", "--audit-log-path=/audit/events"),
-        "--tls-private-key-file=/etc/kubernetes/pki/apiserver.key",
+def host_with_etc(tmp_path: Path, programs: dict[str, Any] | None = None) -> FakeHost:
+    host = FakeHost(tmp_path, programs)
+    (tmp_path / "etc").mkdir()
+    (tmp_path / "run").mkdir()
+    return host
+
+
+def converge(host: FakeHost, entries: list[FileSpec], absent: list[str] | None = None) -> FilePlan:
+    """Plan, validate and apply; a second plan must be empty."""
+    directories = [entry for entry in entries if entry.content is None]
+    files = [entry for entry in entries if entry.content is not None]
+    writer = Files(host)
+    before = tree(tmp := Path(host.root))
+    predicted = Files(host, check_mode=True).plan(directories, files, absent or [])
+    assert tree(tmp) == before, "planning writes nothing"
+    plan = writer.plan(directories, files, absent or [])
+    assert plan.steps() == predicted.steps(), "check == real"
+    writer.validate(plan)
+    writer.apply(plan)
+    assert writer.plan(directories, files, absent or []).steps() == [], "second run == zero steps"
+    return plan
+
+
+def test_create_directory_and_files_with_their_modes(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    entries = [
+        file("/etc/a", None, 0o750),
+        file("/etc/a/b.conf", "x\n"),
+        file("/etc/a/s", "secret", 0o600, secret=True),
+    ]
+    plan = converge(host, entries)
+    assert plan.changed == ["/etc/a", "/etc/a/b.conf", "/etc/a/s"]
+    assert (tmp_path / "etc/a/b.conf").read_text() == "x\n"
+    modes = [stat.S_IMODE((tmp_path / name).stat().st_mode) for name in ("etc/a", "etc/a/b.conf", "etc/a/s")]
+    assert modes == [0o750, 0o644, 0o600]
+    assert [path.name for path in (tmp_path / "etc/a").iterdir() if path.name.startswith(".")] == []
+
+
+def test_modes_do_not_depend_on_the_umask(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    old = os.umask(0o077)
+    try:
+        converge(host, [file("/etc/a", None, 0o755), file("/etc/a/b", "x", 0o644)])
+    finally:
+        os.umask(old)
+    assert stat.S_IMODE((tmp_path / "etc/a/b").stat().st_mode) == 0o644
+
+
+def test_a_mode_alone_is_a_change_that_keeps_the_file(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    target = host.write("/etc/x", "same")
+    target.chmod(0o600)
+    inode = target.stat().st_ino
+    plan = converge(host, [file("/etc/x", "same", 0o644)])
+    assert target.stat().st_ino == inode
+    assert "was 0600" in plan.steps()[0]
+
+
+@pytest.mark.system
+def test_an_owner_alone_is_a_change(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    target = host.write("/etc/x", "same")
+    target.chmod(0o644)
+    user, group = pwd.getpwall()[-1].pw_name, grp.getgrall()[-1].gr_name
+    converge(host, [FileSpec("/etc/x", b"same", 0o644, user, group)])
+    assert target.stat().st_uid == pwd.getpwnam(user).pw_uid
+    assert target.stat().st_gid == grp.getgrnam(group).gr_gid
+
+
+def test_another_content_replaces_the_file_as_a_whole(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    target = host.write("/etc/x", "old")
+    with target.open() as reader:
+        converge(host, [file("/etc/x", "new")])
+        assert reader.read() == "old", "an open reader still gets the whole old file"
+    assert target.read_text() == "new"
+
+
+def test_a_symbolic_link_is_followed_and_stays(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/real.conf", "old")
+    os.symlink("real.conf", tmp_path / "etc/link.conf")
+    converge(host, [file("/etc/link.conf", "new")])
+    assert (tmp_path / "etc/link.conf").is_symlink()
+    assert (tmp_path / "etc/real.conf").read_text() == "new"
+
+
+def test_absent_removes_links_files_and_empty_directories_only(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    target = host.write("/etc/target", "kept")
+    os.symlink("target", tmp_path / "etc/link")
+    host.write("/etc/gone", "x")
+    (tmp_path / "etc/empty").mkdir()
+    converge(host, [], ["/etc/link", "/etc/gone", "/etc/empty", "/etc/never-there"])
+    assert sorted(path.name for path in (tmp_path / "etc").iterdir()) == ["target"]
+    assert target.read_text() == "kept"
+
+
+def refused(host: FakeHost, entries: list[FileSpec], absent: list[str] | None = None, kind: Any = RefusedError) -> Any:
+    """Return the error from a refused call, and check that the call changed nothing."""
+    before = tree(Path(host.root))
+    writer = Files(host)
+    with pytest.raises(kind) as caught:
+        plan = writer.plan(
+            [e for e in entries if e.content is None], [e for e in entries if e.content is not None], absent or []
+        )
+        writer.validate(plan)
+    assert tree(Path(host.root)) == before
+    return caught.value
+
+
+def test_a_directory_with_something_in_it_is_never_removed(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/full/x", "data")
+    error = refused(host, [file("/etc/other", "x")], ["/etc/full"])
+    assert error.where == "/etc/full"
+    assert "1 entries" in error.found
+
+
+def test_a_missing_parent_is_named_with_what_to_do(tmp_path: Path) -> None:
+    error = refused(host_with_etc(tmp_path), [file("/etc/a/b/c.conf", "x")], kind=InputError)
+    assert error.where == "/etc/a/b/c.conf"
+    assert error.next_step == "Add /etc/a/b to `directories`"
+
+
+@pytest.mark.parametrize(("have", "wanted"), [("file", None), ("directory", "x"), ("fifo", "x")])
+def test_a_path_that_is_taken_is_left_alone(tmp_path: Path, have: str, wanted: str | None) -> None:
+    host = host_with_etc(tmp_path)
+    if have == "file":
+        host.write("/etc/x", "data")
+    elif have == "directory":
+        host.write("/etc/x/y", "data")
+    else:
+        os.mkfifo(tmp_path / "etc/x")
+    with pytest.raises(RefusedError, match="This path exists but has the wrong file type"):
+        Files(host).plan(*(([file("/etc/x", None)], []) if wanted is None else ([], [file("/etc/x", wanted)])), [])
+
+
+@pytest.mark.skipif(os.geteuid() == 0, reason="root may write everywhere")
+def test_no_permission_is_found_before_anything_is_written(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    (tmp_path / "etc").chmod(0o555)
+    assert "no permission" in refused(host, [file("/etc/x", "x")]).found
+
+
+def test_a_read_only_file_system_is_found_before_anything_is_written(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/x", "old")
+    space = os.statvfs_result((4096, 4096, 1, 1, 1, 1, 1, 1, os.ST_RDONLY, 255))
+    monkeypatch.setattr(os, "access", lambda path, mode: mode != os.W_OK)
+    monkeypatch.setattr(os, "statvfs", lambda path: space)
+    error = refused(host, [file("/etc/x", "new"), file("/etc/y", "1")])
+    assert "read-only file system" in error.found
+    assert error.next_step == "Mount it read-write"
+    assert Files(host).plan([], [], []).steps() == []
+
+
+def test_an_unknown_owner_is_refused_but_in_check_mode_may_still_come(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/x", "same")
+    entry = file("/etc/x", "same", owner="nobody-of-this-name")
+    assert "This user does not exist" in refused(host, [entry], kind=InputError).what
+    assert Files(host, check_mode=True).plan([], [entry], []).changed == ["/etc/x"]
+
+
+def test_all_validators_run_before_the_first_write(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path, {"good": ok(), "bad": Result(1, "", "line 3: unknown keyword")})
+    entries = [file("/etc/a", "1", validate=("good", "{}")), file("/etc/b", "2", validate=("bad", "-f", "{}"))]
+    error = refused(host, entries, kind=CommandError)
+    assert error.where == "/etc/b"
+    assert "line 3: unknown keyword" in error.found
+    assert "Nothing was changed" in error.what
+    assert [argv[0] for argv in host.calls] == ["good", "bad"]
+    assert host.calls[1][2].endswith("/b"), "the copy keeps the file's name"
+
+
+def test_the_validator_sees_the_new_content_and_the_files_that_come_with_it(tmp_path: Path) -> None:
+    seen = {}
+
+    def check(argv: list[str]) -> Result:
+        text = Path(argv[2]).read_text()
+        seen["config"] = text
+        seen["ca"] = Path(text.split()[1]).read_text()
+        seen["mode"] = f"{stat.S_IMODE(Path(argv[2]).parent.stat().st_mode):04o}"
+        return ok()
+
+    host = host_with_etc(tmp_path, {"haproxy -c": check})
+    entries = [
+        file("/etc/ca.crt", "THE CA"),
+        file("/etc/ca.crt.bak", "another"),
+        file("/etc/haproxy.cfg", "ca-file /etc/ca.crt # not /etc/ca.crt.bak2\n", validate=("haproxy", "-c", "{}")),
+    ]
+    converge(host, entries)
+    assert seen["ca"] == "THE CA"
+    assert seen["config"].endswith("# not /etc/ca.crt.bak2\n")
+    assert seen["mode"] == "0700"
+    assert (tmp_path / "etc/haproxy.cfg").read_text().startswith("ca-file /etc/ca.crt #")
+    assert list((tmp_path / "run").iterdir()) == []
+
+
+def test_an_unchanged_file_is_not_validated_again(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path, {"good": ok()})
+    converge(host, [file("/etc/a", "1", validate=("good", "{}"))])
+    assert len(host.calls) == 1
+
+
+def test_what_a_validator_says_about_a_secret_is_withheld(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path, {"bad": Result(1, "", "cannot parse: hunter2")})
+    entry = file("/etc/s", "password: hunter2", 0o600, secret=True, validate=("bad", "{}"))
+    error = refused(host, [entry], kind=CommandError)
+    assert "hunter2" not in str(error.result())
+
+
+def test_a_validator_that_is_not_there(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    entry = file("/etc/a", "1", validate=("haproxy", "-c", "{}"))
+    assert (
+        "haproxy is needed to validate the new file, but is not installed"
+        in refused(host, [entry], kind=CommandError).what
     )
-    same = {
-        f"{MANIFESTS}/haproxy.yaml": manifest("haproxy", {"/a": "/etc/haproxy", "/b": "/etc/keepalived/conf"}),
-        ENCRYPTION: "name: 10.0.0.2",
-        "/etc/kubernetes/pki/admission.yaml": "kubeConfigFile: /etc/kubernetes/pki/webhook.conf",
-        "/etc/kubernetes/pki/webhook.conf": "token",
-        "/etc/haproxy/haproxy.cfg": "  server cp1 10.0.0.2:6443\n",
-    }
-    own = {
-        f"{MANIFESTS}/{API}.yaml": manifest(API, mounts, *flags),
-        f"{MANIFESTS}/{API}.yaml.bak": "",
-        f"{MANIFESTS}/kube-vip.yaml": manifest("kube-vip", {"/c": "/etc/kubernetes/super-admin.conf"}),
-        "/etc/keepalived/conf": KEEPALIVED,
-        **dict.fromkeys(("/etc/kubernetes/super-admin.conf", "/etc/kubernetes/pki/apiserver.key"), "key"),
-        **dict.fromkeys(("/data/audit/events", "/data/audit/events-1", "/etc/kubernetes/pki/other"), "log"),
-    }
-    seed, new = machine(tmp_path / "seed", same | own), Host(str(tmp_path / "new"))
-    Path(seed.real(ENCRYPTION)).chmod(0o400)
-    files = host_files.unpack(host_files.pack(host_files.read_host_files(seed)))
-    planned = host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=False)
-    assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=True) == planned
-    written = {str(path)[len(new.root) :]: path.read_text() for path in Path(new.root).rglob("*") if path.is_file()}
-    assert written == same | {
-        f"{MANIFESTS}/kube-vip.yaml": manifest("kube-vip", {"/c": "/etc/kubernetes/admin.conf"}),
-        "/etc/keepalived/conf": "state BACKUP\nunicast_src_ip 10.0.0.23\nunicast_peer {\n10.0.0.22\n10.0.0.2\n}\n",
-    }
-    assert (Path(new.real(ENCRYPTION)).stat().st_mode & 0o777, new.exists("/data/audit")) == (0o400, True)
-    Path(new.real("/etc/keepalived/conf")).write_text("priority 90")
-    assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=True) == []
+    checker = Files(host, check_mode=True)
+    notes = checker.validate(checker.plan([], [entry], []))
+    assert notes == ["/etc/a was not validated because haproxy is not installed yet"]
 
 
-@pytest.mark.parametrize("path", [f"{MANIFESTS}/etcd.yaml", "/etc/kubernetes/pki/ca.key", "/etc/a/../b", "relative"])
-def test_the_inventory_cannot_replace_kubeadms_files(path: str) -> None:
-    with pytest.raises(InputError, match=components.HOST_FILES):
-        components.build({"host_files": [{"path": path, "content": "a"}]})
+def test_what_a_killed_run_left_behind_is_cleaned_up(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/x", "same").chmod(0o644)
+    host.write("/etc/.x.quorum-new-999999999", "half of a sec").chmod(0o600)
+    plan = converge(host, [file("/etc/x", "same")])
+    assert plan.steps() == []
+    assert not (tmp_path / "etc/.x.quorum-new-999999999").exists()
 
 
-@pytest.mark.parametrize("given", [{"api": []}, {API: {"spec": {}}}, {API: [{"env": []}]}, {API: [{"op": "add"}]}])
-def test_a_malformed_patch_is_refused(given: dict[str, Any]) -> None:
-    with pytest.raises(InputError, match=patches.VARIABLE):
-        patches.patch_files(given, "cp1", "10.0.0.21")
+def test_a_failed_write_leaves_the_old_file_and_nothing_beside_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/x", "old")
+    writer = Files(host)
+    plan = writer.plan([], [file("/etc/x", "new")], [])
+
+    def full(_descriptor: int) -> None:
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr(os, "fsync", full)
+    with pytest.raises(RefusedError, match="No space left"):
+        writer.apply(plan)
+    assert tree(tmp_path / "etc") == {"x": ((tmp_path / "etc/x").lstat().st_mode, b"old")}
 
 
-def test_a_kept_value_comes_from_the_manifest_and_then_from_its_file(tmp_path: Path) -> None:
-    given = {API: [patches.added_flag(f"--a={patches.kept(API, 'TOKEN')}@{patches.NODE_ADDRESS}")]}
-    documents = config.join_documents(
-        "a:1", "sha256:a", config.NodeInputs("a", "10.0.0.9", patches=given), control_plane=True
+def test_a_mount_point_is_written_in_place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    host = host_with_etc(tmp_path)
+    target = host.write("/etc/hosts", "a longer old text")
+    inode = target.stat().st_ino
+
+    def busy(_old: str, _new: str) -> None:
+        raise OSError(errno.EBUSY, "Device or resource busy")
+
+    monkeypatch.setattr(os, "rename", busy)
+    converge(host, [file("/etc/hosts", "new")])
+    assert (target.read_text(), target.stat().st_ino) == ("new", inode)
+    assert sorted(path.name for path in (tmp_path / "etc").iterdir()) == ["hosts"]
+
+
+def test_the_security_context_is_set_on_the_new_file_before_the_rename(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    seen = []
+
+    def label(written: str, path: str) -> None:
+        seen.append((Path(written).name, path, (tmp_path / "etc/x").exists()))
+
+    writer = Files(host, label=label)
+    writer.apply(writer.plan([], [file("/etc/x", "1")], []))
+    assert seen == [(f".x.quorum-new-{os.getpid()}", "/etc/x", False)]
+
+
+def test_diff_shows_text_hides_secrets_and_counts_binary(tmp_path: Path) -> None:
+    host = host_with_etc(tmp_path)
+    host.write("/etc/a", "old\n")
+    host.write("/etc/s", "old secret")
+    entries = [file("/etc/a", "new\n"), file("/etc/s", "new secret", 0o600, secret=True), file("/etc/b", "\0\1")]
+    diffs = Files(host).plan([], entries, ["/etc/none"]).diffs()
+    assert (diffs[0]["before"], diffs[0]["after"]) == ("old\n", "new\n")
+    assert (diffs[1]["before"], diffs[1]["after"]) == ("(secret)\n", "(secret, sha256 changed)\n")
+    assert diffs[2]["after"].startswith("(2 bytes, sha256 ")
+    assert "secret" not in str(diffs).replace("(secret", "")
+
+
+@pytest.mark.parametrize(
+    "path", ["etc/x", "", "/etc/../x", "/etc/x/", "/a\nb", "/a\0b", "/" + "a" * 5000, "-rf", "{{ x }}"]
+)
+def test_a_path_with_a_trick_is_refused(path: str) -> None:
+    with pytest.raises(InputError, match="This path is not valid"):
+        check_path(path)
+
+
+@given(st.text())
+def test_only_absolute_paths_pass(path: str) -> None:
+    try:
+        assert check_path(path).startswith("/")
+    except InputError as error:
+        assert len(str(error)) < 600, "a long input is cut in the message"
+
+
+@pytest.mark.parametrize("mode", ["u=rw", "0999", "", "07777777", "-644", "0644;x"])
+def test_a_mode_must_be_octal(mode: str) -> None:
+    with pytest.raises(InputError, match="octal"):
+        parse_mode(mode, "/x")
+
+
+@settings(max_examples=30)
+@given(
+    st.dictionaries(
+        st.sampled_from(["a", "b", "c"]), st.tuples(st.binary(max_size=40), st.sampled_from([0o600, 0o644]))
     )
-    assert json.loads(format_documents(documents))["patches"] == {"directory": patches.DIRECTORY}
-    host = machine(tmp_path, {f"{patches.DIRECTORY}/old.json": "{}"})
-    with pytest.raises(InputError, match=f"{API}:TOKEN"):
-        patches.Patches(host, documents, {})
-    assert patches.Patches(host, documents, {API: manifest(API, {}, env=[{"name": "TOKEN", "value": 'x"y'}])}).store()
-    (name,) = host.names(patches.DIRECTORY)
-    assert json.loads(host.read_text(f"{patches.DIRECTORY}/{name}") or "")[0]["value"] == '--a=x"y@10.0.0.9'
-    without_manifests = patches.Patches(host, documents, {})
-    assert (without_manifests.store(), without_manifests.hide('x"y')) == (False, "(hidden)")
-
-
-def test_a_restore_writes_only_the_listed_files(tmp_path: Path) -> None:
-    paths = [ENCRYPTION, "/etc/kubernetes/admin.conf", "/srv/other"]
-    host = machine(tmp_path / "old", dict.fromkeys(paths, "a"))
-    with tarfile.open(tmp_path / "pki", "w:gz") as archive:
-        archive.add(host.root, arcname=".")
-    assert [file.path for file in listed_files(str(tmp_path / "pki"), [*paths[:2], "/srv"])] == [ENCRYPTION]
-
-
-def test_a_custom_encryption_configuration_is_copied_before_it_is_managed(tmp_path: Path) -> None:
-    custom = manifest(API, {"/keys": "/srv/keys"}, "--encryption-provider-config=/keys/enc.yaml")
-    ours = manifest(API, {}, f"--encryption-provider-config={config.ENCRYPTION_CONFIG}")
-    with pytest.raises(RefusedError, match="rolling_restart"):
-        require_in_use(config.ENCRYPTION_CONFIG, custom)
-    host = machine(tmp_path, {ENCRYPTION: "keys"})
-    assert take_over(host, custom, custom, effects=True) == []
-    assert take_over(host, custom, ours, effects=False) == take_over(host, custom, ours, effects=True) != []
-    assert host.read_text(config.ENCRYPTION_CONFIG) == "keys"
-    machine(tmp_path, {config.ENCRYPTION_CONFIG: "other keys"})
-    with pytest.raises(RefusedError, match="other content"):
-        take_over(host, custom, ours, effects=True)
-
-
-@pytest.mark.parametrize("names", [["key1"], ["key2", "key1"]])
-def test_a_rotation_replaces_aes_keys_and_reads_them_until_the_end(names: list[str]) -> None:
-    aes = {"aescbc": {"keys": [{"name": name, "secret": name} for name in names]}}
-    entry = {"resources": ["secrets"], "providers": [aes, {"identity": {}}]}
-    before = encryption.parse({"kind": "EncryptionConfiguration", "resources": [entry]}, "")
-    plan = plan_rotation([ApiServerKeys("cp1", before.keys, before.keys)])
-    secretbox = {"secretbox": {"keys": [{"name": "key1", "secret": "new"}]}}
-    stages = {plan.keys["cp1"]: [aes, secretbox], plan.promoted["cp1"]: [secretbox, aes], (plan.new,): [secretbox]}
-    for order, providers in stages.items():
-        document = json.loads(before.text(order, {plan.new: "new"}))
-        assert document["resources"] == [{**entry, "providers": [*providers, {"identity": {}}]}]
-        after = encryption.parse(document, "")
-        assert after.other_settings == before.other_settings
-        if len(order) > 1:
-            assert not plan_rotation([ApiServerKeys("cp1", after.keys, after.keys)]).makes
+)
+def test_any_set_of_files_converges_and_stays(tmp_path_factory: pytest.TempPathFactory, wanted: Any) -> None:
+    host = host_with_etc(tmp_path_factory.mktemp("host"))
+    host.write("/etc/b", "something else")
+    converge(
+        host,
+        [
+            FileSpec(f"/etc/{name}", content, mode, OWNER["owner"], OWNER["group"])
+            for name, (content, mode) in wanted.items()
+        ],
+    )
+    for name, (content, mode) in wanted.items():
+        path = Path(host.root) / "etc" / name
+        assert (path.read_bytes(), stat.S_IMODE(path.stat().st_mode)) == (content, mode)
