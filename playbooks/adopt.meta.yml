@@ -3,6 +3,7 @@ short_description: Take over a cluster that was built with kubeadm
 description: >-
   Derives the inventory from a running kubeadm cluster, takes a verified backup, and takes over the nodes one at a time.
   containerd and the kubelet restart, but no container does. The cluster keeps its settings.
+  An etcd that kubeadm does not run is converted one member at a time.
 argument_specs:
   adopt:
     short_description: Options of the adopt playbook
@@ -16,6 +17,8 @@ argument_specs:
     imports: [verify]
     examples: ansible-playbook quorum.kubeadm.adopt -i INVENTORY --check
     options:
+      allow_downtime:
+        description: Accept API downtime while an etcd with one or two members is converted.
       adopt_rollback:
         description: Restore the files and ConfigMaps from before the adoption. Possible until the endpoint or a version changes.
         type: bool

@@ -16,7 +16,7 @@
 # The run lock needs the cluster's endpoint, which this play finds. It changes no host.
 - name: Plan | Read the cluster and write its inventory
   hosts: >-
-    {{ (['kube_control_plane', 'kube_node'] if 'kube_control_plane' in groups else ['all'])
+    {{ (['kube_control_plane', 'kube_node', 'etcd'] if 'kube_control_plane' in groups else ['all'])
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
   any_errors_fatal: true
@@ -34,6 +34,7 @@
         args:
           hosts: "{{ ansible_play_hosts_all }}"
           rollback: "{{ lookup('quorum.kubeadm.option', 'adopt_rollback') }}"
+          allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
       run_once: true
 
     - name: Plan | Read the inventory again
@@ -45,6 +46,7 @@
         args:
           hosts: "{{ ansible_play_hosts_all }}"
           rollback: "{{ lookup('quorum.kubeadm.option', 'adopt_rollback') }}"
+          allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
           reloaded: true
       register: __adopt
       run_once: true
@@ -64,7 +66,7 @@
 
 # A control plane comes first, because the tasks that run once read its variables.
 - name: Plan | Run the checks of site
-  hosts: "{{ ['kube_control_plane', 'kube_node'] if 'kube_adopt_locked' in groups else [] }}"
+  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_adopt_checked'] | select('in', groups) | list if 'kube_adopt_locked' in groups else [] }}"
   gather_facts: false
   any_errors_fatal: true
   vars:
@@ -73,6 +75,7 @@
     kube_preflight_kubelet_config: "{{ kube_control_plane_kubelet_config | default({}) | quorum.kubeadm.as_dict }}"
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
+    kube_control_plane_etcd_endpoints: &etcd_endpoints "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
     __kube_preflight_adopting: true
   tasks:
     - name: Plan | Take the run lock
@@ -117,8 +120,40 @@
     - name: Prepare | Copy the software
       ansible.builtin.import_tasks: tasks/software/fetch.yml
 
+- name: Prepare | Give another tool's etcd the files that the playbooks read
+  hosts: "{{ groups['kube_adopt_etcd_prepare'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *software
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Prepare | Save the files of a dedicated machine, and copy etcd's CA to kubeadm's path
+      quorum.kubeadm.adopt_node:
+        state: etcd_prepared
+        packages: "{{ ['etcd', 'etcd-client', 'etcd-server'] + (['kubeadm'] if kube_source == 'bundle' else []) }}"
+
+    - name: Prepare | Install the software of a dedicated machine
+      ansible.builtin.include_tasks: tasks/adopt/etcd_machine.yml
+      when: "'kube_adopt_etcd_machines' in group_names"
+
+# A running member may use these files, and cannot accept connections while one of them is replaced.
+- name: Prepare | Issue etcd's certificates from its CA
+  hosts: "{{ groups['kube_adopt_etcd_members'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Prepare | Issue the member's certificates
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.etcd
+        tasks_from: pki
+        rolespec_validate: false
+      vars:
+        etcd_ca_host: "{{ __inputs.etcd_ca_host }}"
+        __etcd_key_group: "{{ 'etcd' if __cluster.external_etcd else '' }}"
+
 - name: Backup | Back up etcd and the PKI
-  hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"
+  hosts: "{{ groups['kube_adopt_backup'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   vars:
@@ -126,6 +161,15 @@
     # The timer and the copies on other machines are left to site, so that a rollback has less to undo.
     etcd_backup_os_family: *os_family
     etcd_backup_installed_packages: "{{ __kube_preflight_node.node.installed_packages }}"
+    etcd_backup_snapshot: "{{ __cluster.backups[inventory_hostname].snapshot }}"
+    etcd_backup_cert: "{{ __cluster.backups[inventory_hostname].cert }}"
+    etcd_backup_key: "{{ __cluster.backups[inventory_hostname].key }}"
+    # Another tool's member may not listen on the loopback address.
+    etcd_backup_endpoints: "{{ [__inputs.etcd_url] if __inputs.etcd_url is defined else __cluster.backups[inventory_hostname].endpoints }}"
+    # A drill needs the collection's etcd, which a control plane has only after the conversion.
+    etcd_backup_verify: >-
+      {{ 'restore' if __inputs.etcd_url is defined and not __cluster.external_etcd
+         else hostvars[inventory_hostname].etcd_backup_verify | default('drill') }}
     etcd_backup_enabled: false
     etcd_backup_peers: false
     etcd_backup_destinations: []
@@ -137,6 +181,7 @@
         kube_version: "{{ kube_version }}"
         roles: "{{ kube_bundle_roles }}"
         only: [etcdctl, etcdutl]
+      when: etcd_backup_snapshot | bool
 
     - name: Backup | Install the backup script
       ansible.builtin.include_role:
@@ -168,10 +213,22 @@
     - name: Nodes | Take over the node
       ansible.builtin.include_tasks: tasks/adopt/node.yml
 
+- name: Etcd | Convert one member at a time
+  hosts: "{{ groups['kube_adopt_etcd_convert'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Etcd | Convert the member
+      ansible.builtin.include_tasks: tasks/adopt/etcd_member.yml
+
 - name: Cluster | Store the configuration
   hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    kube_control_plane_etcd_endpoints: *etcd_endpoints
   tasks:
     - name: Cluster | Load the control plane settings
       ansible.builtin.import_role:
@@ -207,6 +264,15 @@
         endpoints: "{{ __cluster.api_urls }}"
       delegate_to: "{{ kube_api_via }}"
 
+- name: Cluster | Finish the adoption of the etcd machines
+  hosts: "{{ groups['kube_adopt_etcd_machines'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Cluster | Release the machine to the other playbooks
+      quorum.kubeadm.adopt_node:
+        state: etcd_finished
+
 - name: Cluster | Finish the adoption
   hosts: "{{ groups['kube_adopt_nodes'] | default([]) }}"
   gather_facts: false
@@ -229,6 +295,40 @@
       quorum.kubeadm.adopt_node:
         state: stored
       when: "'kube_adopt_rollback_seed' in group_names"
+
+- name: Rollback | Restore one etcd member at a time
+  hosts: "{{ groups['kube_adopt_etcd_revert'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Rollback | Check the quorum, and transfer leadership
+      ansible.builtin.include_tasks: tasks/service/leave.yml
+      vars:
+        service_stops: [etcd]
+        service_etcd_member: "{{ __inputs.etcd_member }}"
+      when: __inputs.is_gated
+
+    - name: Rollback | Start the original member
+      quorum.kubeadm.adopt_node:
+        state: etcd_reverted
+        url: "{{ __inputs.etcd_url }}"
+
+    # The member has its original name again, and the previous task has waited for it.
+    - name: Rollback | Return the member to service
+      ansible.builtin.include_tasks: tasks/service/return.yml
+      vars:
+        service_stops: []
+
+- name: Rollback | Restore the etcd machines
+  hosts: "{{ groups['kube_adopt_etcd_forget'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Rollback | Restore the other files, and delete the saved ones
+      quorum.kubeadm.adopt_node:
+        state: etcd_absent
 
 - name: Rollback | Restore one node at a time
   hosts: "{{ groups['kube_adopt_rollback'] | default([]) }}"

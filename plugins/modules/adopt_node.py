@@ -23,9 +23,29 @@ options:
       - V(reverting) records that a rollback has started.
       - V(stored) restores kubeadm's ConfigMaps, on a control plane.
       - V(restored) restores the files, and restarts containerd and the kubelet. V(absent) then deletes the record.
+      - The other states convert an etcd that kubeadm does not run. V(etcd_prepared) copies its CA to kubeadm's path,
+        and saves the files of a dedicated machine. V(etcd_switching) precedes the files of the etcd role.
+      - V(etcd_converted) restarts the member from its new service or static pod, and V(etcd_reverted) from the
+        original one. Neither checks the quorum.
+      - V(etcd_finished) and V(etcd_absent) end the adoption and the rollback of a dedicated machine.
     type: str
     required: true
-    choices: [started, taken, finished, reverting, stored, restored, absent]
+    choices:
+      [started, taken, finished, reverting, stored, restored, absent,
+       etcd_prepared, etcd_switching, etcd_converted, etcd_finished, etcd_reverted, etcd_absent]
+  member:
+    description: The etcd member's new name.
+    type: str
+    default: ""
+  url:
+    description: The etcd member's client URL.
+    type: str
+    default: ""
+  config:
+    description: kubeadm's configuration documents, to generate the member's static pod. Empty on a dedicated machine.
+    type: list
+    elements: dict
+    default: []
   packages:
     description: Packages whose next update would overwrite binaries. They are put on hold if apt has installed them.
     type: list
@@ -51,31 +71,45 @@ steps:
 """
 
 from functools import partial
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import etcd_steps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import connect
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import STATES, NodeSteps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
 LOCK_SECONDS = 300
+KUBEADM_SECONDS = 120.0
+
+
+def etcd_manifest(config: list[dict[str, Any]]) -> str:
+    return StaticPodHost().generate_manifests("/usr/bin/kubeadm", config, KUBEADM_SECONDS)["etcd"] if config else ""
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": list(STATES)},
+            "state": {"type": "str", "required": True, "choices": [*STATES, *etcd_steps.STATES]},
+            "member": {"type": "str", "default": ""},
+            "url": {"type": "str", "default": ""},
+            "config": {"type": "list", "elements": "dict", "default": []},
             "packages": {"type": "list", "elements": "str", "default": []},
         },
         supports_check_mode=True,
     )
     node = NodeSteps(Host(), partial(connect, Host()), module.params["packages"])
+    params, manifest = module.params, partial(etcd_manifest, module.params["config"])
+    member = etcd_steps.EtcdSteps(Host(), params["packages"], params["member"], params["url"], manifest)
+    reach = member.reach if params["state"] in etcd_steps.STATES else node.reach
     try:
         # A step of a killed run may still be running.
         with operation(LOCK_SECONDS):
-            steps = node.reach(module.params["state"], effects=not module.check_mode)
+            steps = reach(params["state"], effects=not module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(changed=bool(steps), steps=steps)

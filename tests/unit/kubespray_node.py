@@ -143,7 +143,7 @@ class KubesprayNode:
         unit = argv[-1]
         if "FragmentPath" in argv:
             return ok(f"{UNITS}/{unit}\n")
-        pid = PIDS.get(unit.removesuffix(".service"))
+        pid = PIDS.get(unit.removesuffix(".service"), 0)
         return ok(f"Id={unit}\nMainPID={pid}\n")
 
     def _config_map(self, request: ApiRequest) -> Document:

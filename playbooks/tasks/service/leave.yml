@@ -6,6 +6,7 @@
 #   service_before_drain  a task file, relative to tasks/, to run once the first safety check has passed
 #   service_after_drain   a task file to run after the drain, while the API server and etcd still serve
 #   service_etcd_urls     etcd's endpoints, if they differ from the inventory's
+#   service_etcd_member   the name of the machine's etcd member, if it differs from the inventory's
 #   service_balancers     the load balancers to drain the API server on, if some are known to be down
 - name: service | leave | Plan the maintenance
   ansible.builtin.import_tasks: maintenance.yml
@@ -77,14 +78,14 @@
 - name: service | leave | Transfer etcd leadership to another member
   quorum.kubeadm.etcd_maintenance:
     action: move_leader
-    away_from: "{{ inventory_hostname }}"
+    away_from: "{{ service_etcd_member | default(inventory_hostname) }}"
     endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
   when: __service.moves_leader
 
 - name: service | leave | Check that etcd is ready to lose the member
   quorum.kubeadm.etcd_gate:
     action: restart
-    name: "{{ inventory_hostname }}"
+    name: "{{ service_etcd_member | default(inventory_hostname) }}"
     endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
     allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     wait_seconds: 60

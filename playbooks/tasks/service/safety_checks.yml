@@ -44,7 +44,7 @@
 - name: service | safety_checks | Check that it is safe to stop the etcd member
   quorum.kubeadm.etcd_gate:
     action: restart
-    name: "{{ inventory_hostname }}"
+    name: "{{ service_etcd_member | default(inventory_hostname) }}"
     endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
     allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     moves_leader: true

@@ -19,6 +19,7 @@ from ..releases.versions import RELEASES, ComponentVersions
 from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
 from . import kubespray
+from .etcd_survey import as_stacked, survey_etcd
 from .manifest_proof import Render, prove_manifests
 from .node_files import image_tag
 from .services import survey_containerd, survey_kubelet
@@ -102,13 +103,20 @@ def _survey_control_plane(
         )
         survey.refuse("the ConfigMap kubeadm-config or kubelet-config is missing", step)
         return
-    if ETCD not in plane["running"] or "external" in (cluster.get("etcd") or {}):
-        survey.refuse("etcd does not run as kubeadm's static pod on the control planes", MIGRATE)
+    is_external = "external" in (cluster.get("etcd") or {})
+    if is_external and "client" in survey.etcd:
+        _survey_control_plane(survey, as_stacked(survey, files), release, render)
+        return
+    if is_external or ETCD not in plane["running"]:
+        found = f"etcd {'is' if is_external else 'is not'} a static pod here, which contradicts kubeadm-config"
+        survey.refuse(found, "Restore etcd's manifest, or correct the section etcd of the ConfigMap kubeadm-config")
         return
     for path in plane["missing_keys"]:
         survey.refuse(f"{path} is missing, but joins and renewals need it", "Copy the key to every control plane")
     survey_stored(survey, stored, plane)
-    _survey_etcd(survey, plane["running"][ETCD], release)
+    # The plan checks the version of an etcd on dedicated machines.
+    if not survey.etcd or ("member" in survey.etcd and survey.versions["etcd"]):
+        _survey_etcd(survey, plane["running"][ETCD], release)
     if plane["plain"]:
         printed = survey_static_pods(survey, plane, cluster)
         if render and not survey.refusals:
@@ -141,6 +149,7 @@ def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None
     found = files["found"]
     if survey.is_control_plane:
         _describe_cluster(survey, files["control_plane"], found["stored"])
+    survey_etcd(survey, files.get("etcd", {}))
     survey.irreversible = list(_irreversible(survey, files))
     if survey.state == MANAGED:
         return
@@ -177,4 +186,6 @@ def survey_host(files: Mapping[str, Any], render: Render | None = None) -> Surve
         survey.refuse(f"it cannot read the cluster's configuration: {files['problem']}", step)
     elif survey.state != NOT_A_NODE:
         _survey_node(survey, files, render)
+    else:
+        survey_etcd(survey, files.get("etcd", {}))
     return survey

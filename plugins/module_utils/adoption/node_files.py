@@ -37,6 +37,7 @@ from ..kubeadm.static_pods import API, ETCD
 from ..reset.owned import KUBELET_CONF, PKI
 from ..site.host_queries import endpoint_name
 from . import kubespray, layout, record
+from .etcd_files import read_etcd, read_found_etcd
 from .survey import NOT_A_NODE
 
 Document = dict[str, Any]
@@ -98,6 +99,7 @@ def read_found(host: Host, api: KubeApi) -> Document:
     reads = (kubespray.KUBELET_ENV, kubespray.KUBELET_FILE) if own else SERVICES["kubelet"]
     return {
         kubespray.NAME: own,
+        "etcd": read_found_etcd(host),
         "versions": _versions(host),
         "kubelet": {**_read_service(host, "kubelet", reads), "files": _texts(host, list(SERVICES["kubelet"]))},
         "containerd": _read_containerd(host),
@@ -204,6 +206,10 @@ def _read_control_plane(host: Host, node: str, stored: Mapping[str, Any], api: K
 def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Generate) -> Document:
     tool = next((tool for tool in TOOLS if any(map(host.exists, tool.traces))), KUBEADM)
     files: Document = {"state": record.read_state(host), "tool": tool.name}
+    recorded = record.read_record(host).get("found")
+    files["etcd"] = read_etcd(host, recorded.get("etcd", {}) if recorded else None)
+    if files["etcd"].get("is_machine"):
+        return files | {"state": NOT_A_NODE}
     if files["state"] == NOT_A_NODE or tool.has_own_kubelet:
         return files
     if all(map(host.exists, MACHINE_FILES)):

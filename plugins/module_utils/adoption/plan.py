@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any
 
 from ..common.addresses import first, split
@@ -20,9 +21,11 @@ from ..kubeadm.patches import VARIABLE as PATCHES
 from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
 from ..site.scope import BALANCERS, PLANES, WORKERS
+from .etcd_plan import EtcdConversion
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Survey
 
 CHECK = "adoption"
+MEMBERS = "etcd"
 ADOPT, ROLLBACK, NOTHING = "adopt", "rollback", "nothing"
 TOOLS = ("kubernetes", "kubelet", "kubeadm")
 Variables = Mapping[str, Any]
@@ -37,6 +40,17 @@ class AdoptionRequest:
     # By host, the inventory's values of the variables that adopt derives.
     given: Mapping[str, Variables] = field(default_factory=dict)
     rollback: bool = False
+    allow_downtime: bool = False
+
+    @cached_property
+    def etcd(self) -> EtcdConversion:
+        return EtcdConversion(self.surveys, self.allow_downtime)
+
+    @property
+    def host_groups(self) -> dict[str, str]:
+        """The inventory group of each node, and of each dedicated etcd machine."""
+        nodes = {name: PLANES if survey.is_control_plane else WORKERS for name, survey in self.nodes.items()}
+        return nodes | dict.fromkeys(self.etcd.machines, MEMBERS)
 
     @property
     def nodes(self) -> dict[str, Survey]:
@@ -170,6 +184,10 @@ def _check_groups(request: AdoptionRequest) -> Iterator[Finding]:
         right, wrong = (PLANES, WORKERS) if survey.is_control_plane else (WORKERS, PLANES)
         if name in request.groups.get(wrong, ()):
             yield fatal(name, CHECK, f"it is in the group {wrong}", f"List it only in {right}")
+    for name in request.groups.get(MEMBERS, ()):
+        is_stacked = name in request.control_planes and not request.etcd.machines
+        if name in request.surveys and name not in request.etcd.hosts and not is_stacked and request.etcd.is_complete:
+            yield fatal(name, CHECK, "it runs no member of this cluster's etcd", f"Remove it from the group {MEMBERS}")
     if request.groups.get(BALANCERS):
         found = f"{BALANCERS} is not empty, but adopt leaves the endpoint and its load balancers as they are"
         yield fatal("", CHECK, found, "Empty the group until the adoption has finished")
@@ -221,7 +239,7 @@ def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
 
 
 def _check_inventory(request: AdoptionRequest) -> Iterator[Finding]:
-    for name in request.nodes:
+    for name in request.host_groups:
         given = request.given.get(name, {})
         for variable, value in derived_variables(request, name).items():
             if variable in given and not covers(given[variable], value):
@@ -233,8 +251,7 @@ def _check_inventory(request: AdoptionRequest) -> Iterator[Finding]:
 
 def _missing(request: AdoptionRequest) -> list[str]:
     missing: list[str] = []
-    for name, survey in request.nodes.items():
-        group = PLANES if survey.is_control_plane else WORKERS
+    for name, group in request.host_groups.items():
         missing += [] if name in request.groups.get(group, ()) else [group]
         missing += missing_variables(request, name)
     return list(dict.fromkeys(missing))
@@ -250,6 +267,7 @@ def _plan_rollback(request: AdoptionRequest, refusals: list[Finding]) -> Adoptio
         if survey.is_partial:
             refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
     pending = [name for name, one in request.nodes.items() if one.state in (STARTED, TAKEN, ADOPTED)]
+    refusals += request.etcd.rollback_refusals() if pending else ()
     if pending and "kube_vip" in _missing(request):
         step = NextStep("Run ", Playbook("adopt", adopt_rollback=True), " with the inventory that adopt has written")
         refusals.append(fatal("", CHECK, "the inventory does not describe the cluster", step))
@@ -276,6 +294,7 @@ def plan_adoption(request: AdoptionRequest) -> AdoptionPlan:
             refusals.append(fatal(name, CHECK, found, step))
     for check in (_check_groups, _check_versions, _check_control_planes, _check_inventory):
         refusals += check(request) if request.seed.cluster else ()
+    refusals += request.etcd.refusals(request.seed.versions.get("kubernetes", ""))
     pending = [name for name, one in request.nodes.items() if one.state in (FOREIGN, STARTED)]
     return AdoptionPlan(ADOPT, refusals, pending, _missing(request))
 
@@ -283,11 +302,9 @@ def plan_adoption(request: AdoptionRequest) -> AdoptionPlan:
 def inventory_of(request: AdoptionRequest, addresses: Mapping[str, str]) -> dict[str, Any]:
     """The cluster as a YAML inventory. addresses: the ansible_host of the hosts that have one."""
     children: dict[str, Any] = {PLANES: {"hosts": {}}, WORKERS: {"hosts": {}}}
-    for name, survey in request.nodes.items():
+    for name, group in request.host_groups.items():
         address = {"ansible_host": addresses[name]} if name in addresses else {}
-        children[PLANES if survey.is_control_plane else WORKERS]["hosts"][name] = address | host_variables(
-            request, name
-        )
+        children.setdefault(group, {"hosts": {}})["hosts"][name] = address | host_variables(request, name)
     return {"all": {"vars": dict(request.seed.cluster_variables), "children": children}}
 
 
@@ -304,12 +321,16 @@ def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence
         WORKERS: [name for name in nodes if name not in planes],
         PLANES: planes,
         "kube_adopt_locked": nodes if plan.action != NOTHING else [],
-        "kube_adopt_checked": nodes if plan.action == ADOPT else [],
+        "kube_adopt_checked": list(request.host_groups) if plan.action == ADOPT else [],
+        MEMBERS: request.etcd.machines,
     }
     check_mode_groups = list(groups)
     if plan.action == ADOPT:
         groups |= {"kube_adopt_nodes": nodes, "kube_adopt_pending": plan.pending, "kube_adopt_seed": planes[:1]}
+        groups |= {"kube_adopt_backup": [*planes[:1], *request.etcd.machines[:1]]}
+    if plan.action != NOTHING:
+        groups |= request.etcd.groups(rollback=plan.action == ROLLBACK)
     if plan.action == ROLLBACK:
         pending_planes = [name for name in planes if name in plan.pending]
         groups |= {"kube_adopt_rollback": plan.pending, "kube_adopt_rollback_seed": pending_planes[:1]}
-    return OperationPlan(plan.refusals, lines, groups, check_mode_groups=check_mode_groups)
+    return OperationPlan(plan.refusals, lines, groups, request.etcd.inputs(), check_mode_groups=check_mode_groups)

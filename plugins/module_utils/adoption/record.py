@@ -33,6 +33,7 @@ from ..reset import owned
 from ..software.bundle_files import CONTAINERD
 from ..software.other_sources import SOURCES_DIRECTORY, SOURCES_FILE
 from . import kubespray, layout, ownership
+from .etcd_files import changed_files
 from .services import CARRIED_FILE, carried_settings
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN
 
@@ -81,7 +82,7 @@ def _tree_files(host: Host) -> list[str]:
 
 
 def _files(found: Mapping[str, Any]) -> tuple[str, ...]:
-    return (*FILES, *(layout.FILES if found.get(kubespray.NAME) else ()))
+    return (*FILES, *(layout.FILES if found.get(kubespray.NAME) else ()), *changed_files(found.get("etcd", {})))
 
 
 def _apt_sources(host: Host) -> list[str]:
@@ -177,6 +178,22 @@ def missing_copies(host: Host) -> list[str]:
 def begin_rollback(host: Host) -> None:
     write_file(host.real(UNFINISHED_ADOPTION), "")
     _remove(host.real(TAKEN_FILE))
+
+
+def begin_machine(host: Host) -> None:
+    """Like `begin`, for a dedicated etcd machine."""
+    write_file(host.real(UNFINISHED_ADOPTION), "")
+    _mark_packages(host, "hold")
+
+
+def restore_files(host: Host, paths: Collection[str]) -> None:
+    """Put these files back, or remove those that did not exist before the adoption."""
+    saved = read_record(host)["saved"]
+    for path in paths:
+        if path in saved:
+            _copy(host.real(COPIES + path), host.real(path))
+        else:
+            _remove(host.real(path))
 
 
 def _restore_etcd_manifest(host: Host) -> None:

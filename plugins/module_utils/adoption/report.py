@@ -52,7 +52,9 @@ def found_lines(request: AdoptionRequest) -> Iterator[str]:
         versions = ", ".join(f"{tool} {one.versions.get(tool) or 'unknown'}" for tool in ("kubelet", "containerd"))
         rows.setdefault(f"{'control plane' if one.is_control_plane else 'worker'}, {versions}", []).append(name)
     yield from (f"  {host_list(names):<11}  {text}" for text, names in rows.items())
-    others = [name for name in request.surveys if name not in request.nodes]
+    others = [name for name in request.surveys if name not in request.host_groups]
+    if request.etcd.machines:
+        yield f"  {host_list(request.etcd.machines):<11}  etcd member"
     if others:
         yield f"  {host_list(others):<11}  not a kubeadm node"
 
@@ -149,10 +151,13 @@ def kubeadm_lines(request: AdoptionRequest) -> Iterator[str]:
 
 def step_lines(request: AdoptionRequest, plan: AdoptionPlan) -> Iterator[str]:
     nodes = f"{host_list(plan.pending)}, one at a time and workers first" if plan.pending else "no more nodes"
+    yield from request.etcd.lines(request.seed.versions["kubernetes"], rollback=plan.action == ROLLBACK)
     if plan.action == ROLLBACK:
         yield f"Rollback: restore kubeadm's ConfigMaps, then the saved files of {nodes}. Containers keep running."
         return
-    yield f"Plan: save every node's files, back up etcd and the PKI on {request.control_planes[0]},"
-    yield f"      take over {nodes}, and store the configuration."
+    backups = host_list([request.control_planes[0], *request.etcd.machines[:1]])
+    conversion = "convert etcd, " if request.etcd.pending(rollback=False) else ""
+    yield f"Plan: save every node's files, back up etcd and the PKI on {backups},"
+    yield f"      take over {nodes}, {conversion}and store the configuration."
     yield "      The Secret kubeadm-certs, in which kubeadm may have left the CA keys, is deleted."
     yield "      containerd and the kubelet restart. Containers keep running."

@@ -34,6 +34,8 @@ class Survey:
     differences: list[list[str]] = field(default_factory=list)
     # From a control plane: the Nodes, the endpoint, the pod network and the other static pods.
     cluster: dict[str, Any] = field(default_factory=dict)
+    # With an etcd that kubeadm does not run: the host's `member`, and a control plane's `client` flags and `members`.
+    etcd: dict[str, Any] = field(default_factory=dict)
     # Whether the API was unavailable, so that only the refusals say anything about the host.
     is_partial: bool = False
     # Changes since the adoption that rule out a rollback.

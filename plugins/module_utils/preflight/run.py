@@ -50,6 +50,8 @@ CHECKS = (
     *preflight_endpoint.CHECKS,
     *preflight_running_cluster.CHECKS,
 )
+# These cannot query another tool's etcd, and would take its machines for new ones. adopt has checked the members.
+MEMBER_CHECKS = ("etcd", "etcd-data", "port")
 
 
 @dataclass(frozen=True)
@@ -117,6 +119,9 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     closed, openings = preflight_firewall.check_firewalls(context, addon_ports(addons))
     every = {*findings, *plan.findings, *closed, *(finding for check in CHECKS for finding in check(context))}
     every = {finding for finding in every if finding.host not in foreign.hosts}
+    if raw_inputs.get("adopting"):
+        machines = {host.name for host, _node in context.etcd_machines()}
+        every = {finding for finding in every if not (finding.host in machines and finding.check in MEMBER_CHECKS)}
     return PreflightResult(inputs, plan, tuple(sorted({*every, *others}, key=_order)), openings)
 
 

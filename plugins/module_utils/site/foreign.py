@@ -82,9 +82,7 @@ def _cluster_step(tool: OtherTool) -> str:
         stay += ". verify, certificates, renew_certificates and backup_etcd also work on it"
         return NextStep(f"{stay}: see {PAGE}", OR, ". To take it over, start with ", Playbook("adopt", check=True))
     if tool.is_convertible:
-        return NextStep(
-            f"{stay}: see {PAGE}", OR, ". If kubeadm runs its etcd, take it over: ", Playbook("adopt", check=True)
-        )
+        return NextStep(f"{stay}: see {PAGE}", OR, ". To take it over, start with ", Playbook("adopt", check=True))
     return NextStep(
         Manual(f"{stay}. To move to quorum.kubeadm, build a new cluster with a different kube_vip: see {PAGE}")
     )

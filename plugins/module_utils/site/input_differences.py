@@ -19,6 +19,7 @@ from ..kubeadm.components import OWNED_VOLUMES
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.tolerations import is_inherited
 from . import setting_values as values
+from .foreign import OWN_FLAG
 from .running_settings import API, MANAGER, SECTIONS, ControlPlaneSettings, extra_args, has_volume
 
 ENCRYPTION_FLAG = "encryption-provider-config"
@@ -151,7 +152,11 @@ def etcd_place(settings: ControlPlaneSettings) -> Iterator[str]:
     """Uses the API server's etcd endpoints, because etcd's static pod may be stopped temporarily."""
     external = settings.desired.external_etcd or bool(mapping(settings.desired.cluster.get("etcd")).get("external"))
     servers = _kubeadm_flag(settings, API, "etcd-servers")
-    if servers and external == any(f"//{bracketed(one)}:" in servers for one in LOOPBACKS):
+    # After adopt has converted members on the control planes, the API servers list them all until their next restart.
+    stored = settings.running.cluster
+    is_unmanaged = external or ("external" in mapping(stored.get("etcd")) and OWN_FLAG in extra_args(stored, API))
+    local = [*LOOPBACKS, *([] if is_unmanaged else [_kubeadm_flag(settings, API, "advertise-address")])]
+    if servers and external == any(f"//{bracketed(one)}:" in servers for one in local):
         desired, running = (ON_MACHINES, ON_CONTROL_PLANES) if external else (ON_CONTROL_PLANES, ON_MACHINES)
         yield f"the inventory has etcd {desired}, the running cluster has it {running}"
 

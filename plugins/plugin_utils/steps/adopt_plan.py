@@ -9,6 +9,7 @@ inventory if variables are missing. Changes no host.
 Options:
     hosts: The hosts that were read.
     rollback: Plan the rollback of an adoption.
+    allow_downtime: Accept that the API is down while one of one or two etcd members is converted.
     reloaded: Ansible has read the inventory again. Prints nothing, and fails if variables are still missing.
 
 Results:
@@ -50,6 +51,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_ho
 SPEC: dict[str, Any] = {
     "hosts": {"type": "list", "elements": "str", "required": True},
     "rollback": {"type": "bool", "default": False},
+    "allow_downtime": {"type": "bool", "default": False},
     "reloaded": {"type": "bool", "default": False},
 }
 
@@ -74,7 +76,7 @@ def read_request(task_vars: Mapping[str, Any], hosts: Sequence[str], *, rollback
         groups=plain(task_vars["groups"]),
         rollback=rollback,
     )
-    given = {name: given_values(hostvars[name], derived_variables(request, name)) for name in request.nodes}
+    given = {name: given_values(hostvars[name], derived_variables(request, name)) for name in request.host_groups}
     return replace(request, given=given)
 
 
@@ -102,9 +104,10 @@ class Step(OperationStep):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         request = read_request(task_vars, options["hosts"], rollback=options["rollback"])
+        request = replace(request, allow_downtime=options["allow_downtime"])
         plan = plan_adoption(request)
         sources = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
-        known = {name: given_values(task_vars["hostvars"][name], ["ansible_host"]) for name in request.nodes}
+        known = {name: given_values(task_vars["hostvars"][name], ["ansible_host"]) for name in request.host_groups}
         addresses = {name: one["ansible_host"] for name, one in known.items() if one.get("ansible_host")}
         text, path = inventory_file.render(inventory_of(request, addresses)), inventory_file.location(sources)
         lines = [] if options["reloaded"] else report_lines(request, plan, text, sources)

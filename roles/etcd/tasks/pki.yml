@@ -20,7 +20,7 @@
   quorum.kubeadm.kubeadm:
     action: etcd_certs
     config: "{{ __etcd_documents }}"
-    key_group: etcd
+    key_group: "{{ __etcd_key_group }}"
     ca_cert: "{{ __etcd_ca_pair[0] or omit }}"
     ca_key: "{{ __etcd_ca_pair[1] or omit }}"
   register: __etcd_certs

@@ -1,6 +1,8 @@
 ---
 __etcd_peer_url: https://{{ kube_node_address | quorum.kubeadm.host_port(2380) }}
 __etcd_start_seconds: 600
+# The service's group may read the member's keys. adopt overrides this for a stacked member, which runs as root.
+__etcd_key_group: etcd
 __etcd_directories:
   - path: /etc/kubernetes
   - path: /etc/kubernetes/pki

@@ -144,7 +144,7 @@ REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
     "does not run etcd as kubeadm does": lambda node: node.container(ETCD)["command"].insert(0, "nice"),
     "has --data-dir=/data": lambda node: node.add_flags(ETCD, "--data-dir=/data"),
     "featureGates.A": lambda node: node.cluster.update(featureGates={"A": True}),
-    "static pod on the control planes": lambda node: node.cluster.update(etcd={"external": {}}),
+    "contradicts kubeadm-config": lambda node: node.cluster.update(etcd={"external": {}}),
     "ca.key is missing": lambda node: node.plane.update(missing_keys=["/etc/kubernetes/pki/ca.key"]),
     "cannot generate manifests": lambda node: node.plane.update(plain={}),
     "etcd.yaml.bak": lambda node: node.top.update(static_pods=["/etc/kubernetes/manifests/etcd.yaml.bak"]),

@@ -98,7 +98,7 @@ def separate_pki(node: KubesprayNode) -> None:
 
 
 REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
-    "etcd does not run as kubeadm's static pod": lambda node: node.base.cluster.update(etcd={"external": {}}),
+    "contradicts kubeadm-config": lambda node: node.base.cluster.update(etcd={"external": {}}),
     "etcd.local.imageRepository": lambda node: node.base.cluster["etcd"]["local"].update(imageRepository="mirror"),
     "etcd.local.peerCertSANs": lambda node: node.base.cluster["etcd"]["local"].update(peerCertSANs=["db.example"]),
     "dns.imageTag": lambda node: node.base.cluster["dns"].pop("disabled"),
