@@ -1,9 +1,11 @@
 ---
 # Derives the inventory from a running kubeadm cluster, takes a verified backup, and takes over the nodes one at a time.
-# containerd and the kubelet restart, but no container does. The cluster keeps its settings.
+# containerd and the kubelet restart, but no container does. The cluster keeps its settings. An etcd that kubeadm does not run is
+# converted one member at a time.
 # Changes: adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
 # kubelet-config.
 #   --check                 Run every check, and print the inventory, the differences, and the path to a highly available cluster
+#   -e allow_downtime=true  Accept API downtime while an etcd with one or two members is converted (false)
 #   -e adopt_rollback=true  Restore the files and ConfigMaps from before the adoption (false)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from adopt.meta.yml.

@@ -115,7 +115,7 @@ class Step(OperationStep):
         if plan.refusals or not plan.missing:
             return result
         if self._task.check_mode:
-            missing = {name: missing_variables(request, name) for name in request.nodes if options["reloaded"]}
+            missing = {name: missing_variables(request, name) for name in request.host_groups if options["reloaded"]}
             return {**result, "previews": {name: inventory_file.write_preview(own) for name, own in missing.items()}}
         if not options["reloaded"]:
             return {**result, "changed": inventory_file.write(path, text, plan.missing)}
