@@ -101,7 +101,7 @@ class EtcdConversion:
         pending = self.pending(rollback=rollback)
         unhealthy = [one for one in self.cluster.members if (one.learner or not one.healthy) and one.id not in resumed]
         for member in unhealthy if pending else ():
-            step = NextStep(Manual("Repair it, or remove it with etcdctl member remove"), ", ", THEN_RERUN)
+            step = NextStep(Manual("Repair it, or remove it from etcd"), ", ", THEN_RERUN)
             yield fatal("", CHECK, f"the etcd member {member} is not a healthy voter", step)
         healthy = Cluster(tuple(replace(member, healthy=True, leader=False) for member in self.cluster.members))
         if pending and not check_restart(healthy, healthy.members[0].id, allow_downtime=self.allow_downtime).allowed:

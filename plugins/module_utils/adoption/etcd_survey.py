@@ -20,7 +20,6 @@ from ..common.secret_flags import shown_value
 from ..etcd.cluster_status import client_url, peer_url
 from ..etcd.environment import DATA_DIR, FORBIDDEN, NOT_SUPPORTED, etcd_inputs, problems
 from ..etcd.stacked_flags import OWNED
-from ..host.kubernetes import manifest_image
 from ..host.manifest_flags import flag, with_flag, with_lines_after, without_flags
 from ..site.running_settings import API, ETCD
 from .etcd_files import CA, CA_KEY, CLIENT_FLAGS, POD, UNCHANGED
@@ -168,7 +167,7 @@ def _survey_member(etcd: Mapping[str, Any], variables: Document, *, is_node: boo
         survey.irreversible.append("etcd's CA was replaced")
     survey.refusals = [*_refusals(member, etcd["installed_ca"]), *_flag_refusals(member["settings"])]
     if not is_address(address) or url != peer_url(address):
-        step = f"Change it with etcdctl member update and in etcd's settings, {ONE_AT_A_TIME}"
+        step = f"Change it in the member list and in etcd's settings, {ONE_AT_A_TIME}"
         survey.refusals.append([f"etcd's peer URL is {url}, but the playbooks need https://ADDRESS:2380", step])
     survey.differences = list(_differences(member, address, is_node=is_node))
     if not is_node:
@@ -188,11 +187,14 @@ def survey_etcd(survey: Survey, etcd: Mapping[str, Any]) -> None:
         survey.versions["etcd"] = versions[-1] if versions else ""
 
 
-def as_stacked(survey: Survey, files: Mapping[str, Any]) -> Document:
+def as_stacked(files: Mapping[str, Any]) -> Mapping[str, Any]:
     """A control plane's files as if kubeadm ran its etcd, so that the rules for static pods derive the variables."""
     converted: Document = copy.deepcopy(dict(files))
     plane, stored = converted["control_plane"], converted["found"]["stored"]["kubeadm-config"]
-    stored["ClusterConfiguration"] = json.dumps(document_of(stored["ClusterConfiguration"]) | {"etcd": {"local": {}}})
+    cluster = document_of(stored.get("ClusterConfiguration"))
+    if "external" not in (cluster.get("etcd") or {}) or "client" not in files.get("etcd", {}):
+        return files
+    stored["ClusterConfiguration"] = json.dumps(cluster | {"etcd": {"local": {}}})
     # The members have the key, and the plan checks that.
     plane["missing_keys"] = [path for path in plane["missing_keys"] if path != CA_KEY]
     if not plane["plain"]:
@@ -203,9 +205,7 @@ def as_stacked(survey: Survey, files: Mapping[str, Any]) -> Document:
         api = with_flag(api, name, flag(plane["plain"][API], name))
     member = files["etcd"].get("member")
     flags = carried_flags(member, is_stacked=True) if member else {}
-    image = manifest_image(plane["plain"][ETCD]) or ""
-    etcd = plane["plain"][ETCD].replace(image, f"{image.rpartition(':')[0]}:{survey.versions['etcd']}-0")
+    etcd = plane["plain"][ETCD]
     lines = [f"- {json.dumps(f'--{name}={value}')}" for name, value in flags.items()]
-    plane["plain"][ETCD] = etcd
     plane["running"] |= {API: api, ETCD: with_lines_after(without_flags(etcd, flags) if flags else etcd, "name", lines)}
     return converted

@@ -104,9 +104,6 @@ def _survey_control_plane(
         survey.refuse("the ConfigMap kubeadm-config or kubelet-config is missing", step)
         return
     is_external = "external" in (cluster.get("etcd") or {})
-    if is_external and "client" in survey.etcd:
-        _survey_control_plane(survey, as_stacked(survey, files), release, render)
-        return
     if is_external or ETCD not in plane["running"]:
         found = f"etcd {'is' if is_external else 'is not'} a static pod here, which contradicts kubeadm-config"
         survey.refuse(found, "Restore etcd's manifest, or correct the section etcd of the ConfigMap kubeadm-config")
@@ -168,7 +165,7 @@ def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None
     if release:
         survey_containerd(survey, found, release)
     if release and survey.is_control_plane:
-        _survey_control_plane(survey, files, release, render)
+        _survey_control_plane(survey, as_stacked(files), release, render)
 
 
 def survey_host(files: Mapping[str, Any], render: Render | None = None) -> Survey:

@@ -136,8 +136,13 @@ def image_tag(manifest: str) -> str:
     return (manifest_image(manifest) or "").partition("@")[0].rpartition(":")[2]
 
 
-def plain_documents(node: str, stored: Mapping[str, Any], manifests: Mapping[str, str]) -> list[Document]:
-    """kubeadm's configuration for this control plane, without custom flags, volumes and environment variables."""
+def plain_documents(
+    node: str, stored: Mapping[str, Any], manifests: Mapping[str, str], etcd: str = ""
+) -> list[Document]:
+    """kubeadm's configuration for this control plane, without custom flags, volumes and environment variables.
+
+    etcd: the version of a member that is not a static pod yet. kubeadm chooses its flags by the version.
+    """
     kept = ("clusterName", "controlPlaneEndpoint", "imageRepository", "networking")
     endpoint = {
         "advertiseAddress": flag(manifests[API], "advertise-address"),
@@ -154,7 +159,7 @@ def plain_documents(node: str, stored: Mapping[str, Any], manifests: Mapping[str
             "apiVersion": API_VERSION,
             "kind": "ClusterConfiguration",
             "kubernetesVersion": f"v{parse_version(image_tag(manifests[API]))}",
-            "etcd": {"local": {"imageTag": image_tag(manifests.get(ETCD, ""))}},
+            "etcd": {"local": {"imageTag": f"{etcd}-0" if etcd else image_tag(manifests.get(ETCD, ""))}},
             **{name: stored[name] for name in kept if stored.get(name)},
         },
     ]
@@ -179,12 +184,13 @@ def _pod_networks(api: KubeApi) -> list[str]:
     return found
 
 
-def _read_control_plane(host: Host, node: str, stored: Mapping[str, Any], api: KubeApi, generate: Generate) -> Document:
+def _read_control_plane(host: Host, node: str, found: Mapping[str, Any], api: KubeApi, generate: Generate) -> Document:
+    stored, etcd = found["stored"], found.get("etcd", {}).get("member", {}).get("version", "")
     texts = _texts(host, [f"{MANIFESTS}/{name}.yaml" for name in COMPONENTS])
     running = {os.path.basename(path).removesuffix(".yaml"): text for path, text in texts.items()}
     try:
         configuration = mapping(load_yaml(stored["kubeadm-config"].get("ClusterConfiguration", "")))
-        plain = generate(plain_documents(node, configuration, running))
+        plain = generate(plain_documents(node, configuration, running, etcd))
     except (KubeadmError, ValueError):
         # The survey names the reason, such as an old kubeadm or a missing ConfigMap.
         plain = {}
@@ -226,7 +232,7 @@ def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Genera
         api = connect()
         found = files["found"] = record.read_record(host).get("found") or read_found(host, api)
         if files["is_control_plane"]:
-            files["control_plane"] = _read_control_plane(host, files["node"], found["stored"], api, generate)
+            files["control_plane"] = _read_control_plane(host, files["node"], found, api, generate)
     except KubeadmError as exc:
         files["problem"] = f"{exc.what}: {exc.found}"
     return files
