@@ -172,6 +172,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host_files 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet import KubeletService
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet_bootstrap import prompt_bootstrap
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import Patches, files_in
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import KUBELET_CONF, stopped_kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
     COMMANDS,
@@ -224,7 +225,8 @@ def write_files(module: AnsibleModule, host: KubeadmHost) -> list[str]:
     documents, effects = module.params["config"], not module.check_mode
     files = [file for packed in module.params.get("files_b64") or () for file in unpack(packed)]
     steps = write_host_files(host, files, own_identity(documents), effects=effects)
-    if documents and (effects or not steps) and StaticPodHost().patches(documents).store(effects=effects):
+    manifests = StaticPodHost().manifests() if files_in(documents) else {}
+    if documents and (effects or not steps) and Patches(host, documents, manifests).store(effects=effects):
         steps.append("store the patches of the static pods")
     return steps
 

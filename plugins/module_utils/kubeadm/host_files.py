@@ -68,7 +68,7 @@ def read_host_files(host: Host) -> list[HostFile]:
     if os.path.islink(host.real(KUBESPRAY_PKI)):
         # Adopted manifests use this link until their next restart, but a joining control plane uses its target.
         manifests = {name: text.replace(KUBESPRAY_PKI, "/etc/kubernetes/pki") for name, text in manifests.items()}
-    files = {}
+    files: dict[str, HostFile] = {}
     for pod in additional_pods(host):
         origin = (node_name(host, host.read_text(KUBELET_CONF) or "") or "", flag(manifests[API], "advertise-address"))
         paths = [pod, *used_paths(host, host.read_text(pod) or "")]

@@ -98,16 +98,13 @@ class StaticPodHost:
         """The documents, with the defaults that this cluster was created with."""
         return with_inherited(documents, {**self.saved_manifests(), **self.manifests()}.get(API, ""))
 
-    def patches(self, documents: list[dict[str, Any]]) -> Patches:
-        return Patches(Host(), documents, {**self.saved_manifests(), **self.manifests()})
-
     def generate_manifests(self, kubeadm: str, documents: list[dict[str, Any]], timeout: float) -> dict[str, str]:
         """Generate manifests by component with a kubeadm dry run, which changes nothing on the host."""
         documents = self.with_inherited_flags(documents)
         os.makedirs(SCRATCH_DIR, mode=0o700, exist_ok=True)
         folder = tempfile.mkdtemp(dir=SCRATCH_DIR, prefix="manifests.")
         try:
-            patches = self.patches(documents)
+            patches = Patches(Host(), documents, {**self.saved_manifests(), **self.manifests()})
             if files_in(documents):
                 patches.write_to(f"{folder}/patches")
                 directory = {"patches": {"directory": f"{folder}/patches"}}
