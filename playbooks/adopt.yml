@@ -104,6 +104,10 @@
             rolespec_validate: false
           run_once: true
 
+        - name: Plan | Check that the node would keep its settings
+          ansible.builtin.import_tasks: tasks/adopt/compare.yml
+          when: "'kube_control_plane' in group_names or 'kube_node' in group_names"
+
 - name: Prepare | Save the files of every node, and copy the software
   hosts: "{{ groups['kube_adopt_nodes'] | default([]) }}"
   gather_facts: false

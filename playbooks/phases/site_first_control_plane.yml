@@ -90,6 +90,8 @@
 
     - name: First control plane | Load the images on the other nodes
       ansible.builtin.import_tasks: ../tasks/software/load_images.yml
+      vars:
+        __kube_bundle_has_joined: "{{ __kube_preflight_node.node.kubernetes.kubelet_conf | default(false) is truthy }}"
       when: not __site.starts_cluster
 
 - name: First control plane | Check that it has not failed

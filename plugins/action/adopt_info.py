@@ -19,6 +19,8 @@ class ActionModule(CollectionAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         executed = self._execute_module(module_name=MODULE, task_vars=task_vars)
+        if {"containerd", "kubelet"} & set(self._task.args):
+            return result | executed
         if "files" not in executed:
             return result | executed | {"failed": True}
 

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Filter that converts runtimes to containerd's configuration."""
+"""Filter that converts runtimes and other settings to containerd's configuration."""
 
 from __future__ import annotations
 
@@ -11,6 +11,13 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.containerd_toml import (
+    parse_toml,
+    toml_lines,
+    toml_value,
+)
 
 TABLE = 'plugins."io.containerd.cri.v1.runtime".containerd'
 NAME = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
@@ -24,19 +31,26 @@ FIELDS = (
 )  # fmt: skip
 
 
-def _toml(value: Any) -> str:
-    if value is None:
-        raise AnsibleFilterError("containerd_runtimes: a setting has no value. Give it one, or remove it")
-    if isinstance(value, Mapping):
-        return f"{{{', '.join(_lines(value))}}}"
-    if isinstance(value, (list, tuple)):
-        return f"[{', '.join(map(_toml, value))}]"
-    # Strings, numbers and booleans are written alike in JSON and TOML.
-    return json.dumps(value, ensure_ascii=False)
+def _toml(value: Any, variable: str = "containerd_runtimes") -> str:
+    try:
+        return toml_value(value)
+    except (TypeError, ValueError) as exc:
+        raise AnsibleFilterError(f"{variable}: {exc}") from exc
 
 
 def _lines(fields: Mapping[str, Any]) -> list[str]:
     return [f"{json.dumps(str(name))} = {_toml(value)}" for name, value in fields.items()]
+
+
+def _check_config(config: Mapping[str, Any]) -> None:
+    _toml(config, "containerd_config")
+    for name in sorted({"version", "imports"} & set(config)):
+        raise AnsibleFilterError(f"containerd_config: the role sets {name}. Remove it")
+    plugins = config.get("plugins", {})
+    if not isinstance(plugins, Mapping) or not all(str(name).startswith("io.containerd.") for name in plugins):
+        raise AnsibleFilterError(
+            "containerd_config.plugins must be a mapping of full plugin names, like io.containerd.cri.v1.images"
+        )
 
 
 def _runtime(name: str, runtime: Any) -> list[str]:
@@ -58,8 +72,10 @@ def _runtime(name: str, runtime: Any) -> list[str]:
     return lines + (["", f"[{table}.options]", *_lines(options)] if options else [])
 
 
-def containerd_runtimes(runtimes: Mapping[str, Any], default: str = "runc") -> str:
-    """The text of a configuration file with these runtimes."""
+def containerd_runtimes(
+    runtimes: Mapping[str, Any], default: str = "runc", config: Mapping[str, Any] | None = None
+) -> str:
+    """The text of a configuration file with these runtimes. config: other settings, which take precedence."""
     if default != "runc" and default not in runtimes:
         raise AnsibleFilterError(
             f"containerd_default_runtime: {default[:80]!r} is not in containerd_runtimes. Add it there, or use runc"
@@ -73,6 +89,9 @@ def containerd_runtimes(runtimes: Mapping[str, Any], default: str = "runc") -> s
     ]
     for name, runtime in sorted(runtimes.items()):
         lines += _runtime(str(name), runtime)
+    if config:
+        _check_config(config)
+        lines[1:] = toml_lines(merge(parse_toml("\n".join(lines)), config))
     return "\n".join(lines) + "\n"
 
 

@@ -10,7 +10,7 @@ DOCUMENTATION:
   short_description: (Internal) Render the containerd configuration for additional runtimes
   description:
     - Returns the text of a file for C(/etc/containerd/conf.d).
-  positional: default
+  positional: default, config
   options:
     _input:
       description:
@@ -21,6 +21,9 @@ DOCUMENTATION:
       description: Name of the runtime for pods without a RuntimeClass.
       type: str
       default: runc
+    config:
+      description: Other settings, as in C(containerd_config). They take precedence.
+      type: dict
 
 EXAMPLES: |
   - name: Runtimes | Show the configuration

@@ -19,6 +19,7 @@ options:
     description:
       - V(started) saves the files that the adoption replaces, and puts O(packages) on hold.
         It also gives a kubespray node kubeadm's paths.
+      - V(joined) leaves only the flags of a join in C(kubeadm-flags.env), and adds O(node_ip).
       - V(taken) records that the node runs with the new files, and V(finished) that the whole cluster does.
       - V(reverting) records that a rollback has started.
       - V(stored) restores kubeadm's ConfigMaps, on a control plane.
@@ -31,7 +32,7 @@ options:
     type: str
     required: true
     choices:
-      [started, taken, finished, reverting, stored, restored, absent,
+      [started, joined, taken, finished, reverting, stored, restored, absent,
        etcd_prepared, etcd_switching, etcd_converted, etcd_finished, etcd_reverted, etcd_absent]
   member:
     description: The etcd member's new name.
@@ -48,6 +49,11 @@ options:
     default: []
   packages:
     description: Packages whose next update would overwrite binaries. They are put on hold if apt has installed them.
+    type: list
+    elements: str
+    default: []
+  node_ip:
+    description: The node's addresses, one for each IP family.
     type: list
     elements: str
     default: []
@@ -99,10 +105,11 @@ def main() -> None:
             "url": {"type": "str", "default": ""},
             "config": {"type": "list", "elements": "dict", "default": []},
             "packages": {"type": "list", "elements": "str", "default": []},
+            "node_ip": {"type": "list", "elements": "str", "default": []},
         },
         supports_check_mode=True,
     )
-    node = NodeSteps(Host(), partial(connect, Host()), module.params["packages"])
+    node = NodeSteps(Host(), partial(connect, Host()), module.params["packages"], module.params["node_ip"])
     params, manifest = module.params, partial(etcd_manifest, module.params["config"])
     member = etcd_steps.EtcdSteps(Host(), params["packages"], params["member"], params["url"], manifest)
     reach = member.reach if params["state"] in etcd_steps.STATES else node.reach

@@ -77,6 +77,10 @@ options:
         description: Command that validates the new file. V({}) is replaced with the path of a temporary copy.
         type: list
         elements: str
+  create_parents:
+    description: Create the missing directories of O(files). Existing ones keep their mode and owner.
+    type: bool
+    default: false
   absent:
     description: Files, links and empty directories to remove.
     type: list

@@ -22,6 +22,11 @@ options:
     type: list
     elements: str
     required: true
+  optional:
+    description: The images in O(refs) that cause only a warning if they cannot be pulled.
+    type: list
+    elements: str
+    default: []
   hosts_dir:
     description: Directory with containerd's registry configuration.
     type: str
@@ -54,6 +59,11 @@ pulled:
   returned: success
   type: list
   elements: str
+unavailable:
+  description: The optional images that could not be pulled.
+  returned: when the module has run on the host
+  type: list
+  elements: str
 steps:
   description: What was done, or would be done in check mode.
   returned: success
@@ -76,6 +86,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_im
 
 SPEC: dict[str, Any] = {
     "refs": {"type": "list", "elements": "str", "required": True},
+    "optional": {"type": "list", "elements": "str", "default": []},
     "hosts_dir": {"type": "str", "default": "/etc/containerd/certs.d"},
     "ctr": {"type": "str", "default": "/usr/bin/ctr"},
     "timeout": {"type": "float", "default": 600.0},
@@ -91,6 +102,8 @@ def main() -> None:
         receipts.store(host, "release_images", module.params, effects=not module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
+    for ref in result["unavailable"]:
+        module.warn(f"{ref} could not be pulled. This run does not need it, but a later one may.")
     module.exit_json(**result)
 
 

@@ -19,8 +19,10 @@ HEADER = (
 PYTHON = sorted((ROOT / "plugins").rglob("*.py"))
 # Only these edge files do I/O. Every other module_utils file belongs to the pure core, which only makes decisions.
 EDGE = {
+    "adoption/containerd_host",
     "adoption/layout",
     "adoption/record",
+    "adoption/service_files",
     "backup/create",
     "backup/destinations",
     "backup/peers",

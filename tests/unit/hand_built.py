@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import plan, services, stored
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import kubelet_config, plan, stored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import release_for
 
@@ -64,7 +64,7 @@ class HandBuiltNode:
             "kubeconfig.conf": "server: https://a:1",
         }
         self.kubelet: Document = {
-            "command": ["/usr/bin/kubelet", *services.UNIT_FLAGS],
+            "command": ["/usr/bin/kubelet", *kubelet_config.UNIT_FLAGS],
             "unit_files": {KUBELET_UNIT: "[Service]\nExecStart=/usr/bin/kubelet\nRestart=always\n# Nice=1\n"},
             "stale": "",
             "files": {"/etc/default/kubelet": "KUBELET_EXTRA_ARGS=\n"},
@@ -76,7 +76,7 @@ class HandBuiltNode:
             "systemd_cgroup": True,
             "restricts_oom": False,
             "sandbox": "registry.k8s.io/pause:3.8",
-            "lost_settings": [],
+            "settings": {},
             "docker_containers": 0,
         }
         self.versions = {"kubelet": VERSION, "kubeadm": VERSION, "containerd": RELEASE.containerd}

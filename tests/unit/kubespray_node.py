@@ -9,9 +9,13 @@ import json
 from pathlib import Path
 from typing import Any
 
+import tomllib
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import NodeSteps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.containerd_toml import toml_lines
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from tests.unit.doubles.api import ApiRequest, FakeApi
 from tests.unit.hand_built import ADDRESSES, API, ETCD, MANAGER, SCHEDULER, Document, HandBuiltNode, as_yaml
@@ -37,8 +41,18 @@ root = "/var/lib/containerd"
     sandbox = "registry.k8s.io/pause:3.10.1"
 """
 CONTAINERD_DEFAULTS = """root = '/var/lib/containerd'
+[grpc]
+  address = '/run/containerd/containerd.sock'
+[plugins.'io.containerd.cri.v1.images']
+  snapshotter = 'overlayfs'
+  registry.config_path = ''
+[plugins.'io.containerd.snapshotter.v1.overlayfs']
+  mount_options = []
 [plugins.'io.containerd.cri.v1.runtime']
   enable_unprivileged_ports = true
+  cni = {bin_dirs = ['/opt/cni/bin'], conf_dir = '/etc/cni/net.d'}
+  containerd.default_runtime_name = 'runc'
+  containerd.runtimes.runc.runtime_type = 'io.containerd.runc.v2'
 """
 FLAGS = {
     API: ("--bind-address=::", "--anonymous-auth=True", "--profiling=False", "--apiserver-count=1"),
@@ -90,8 +104,16 @@ class KubesprayNode:
             version = "v2.2.1" if name == "containerd" else f"v{VERSION}"
             self.host.write(f"{BIN}/{name}", f"#!/bin/sh\necho {name} {version}\n").chmod(0o755)
             self.host.programs[f"{BIN}/{name}"] = ok("" if name == "ctr" else version)
-        self.host.programs[f"{BIN}/containerd config dump"] = ok(CONTAINERD_CONFIG)
-        self.host.programs[f"{BIN}/containerd config default"] = ok(CONTAINERD_DEFAULTS)
+        for folder in (BIN, "/usr/bin"):
+            for word in ("config", "--config"):
+                self.host.programs[f"{folder}/containerd {word}"] = self._dump
+
+    def _dump(self, argv: list[str]) -> Result:
+        """Like containerd, merge the file and its imports over the defaults."""
+        main = Path(argv[2] if argv[1] == "--config" else self.host.real("/etc/containerd/config.toml"))
+        config = tomllib.loads(main.read_text(encoding="utf-8"))
+        imports = [tomllib.loads(Path(path).read_text(encoding="utf-8")) for path in config.get("imports", ())]
+        return ok("\n".join(toml_lines(merge(tomllib.loads(CONTAINERD_DEFAULTS), config, *imports))))
 
     def _write_services(self) -> None:
         flags = [

@@ -1,5 +1,8 @@
 ---
 # Gives a running node the files that site would have written. Containers keep running while the two services restart.
+- name: adopt | node | Check that the node keeps its settings
+  ansible.builtin.import_tasks: compare.yml
+
 - name: adopt | node | Prepare the host
   ansible.builtin.import_role:
     name: quorum.kubeadm.kube_host
@@ -11,6 +14,10 @@
 # This comes before containerd's new configuration, which names a sandbox image.
 - name: adopt | node | Load the images
   ansible.builtin.import_tasks: ../software/load_images.yml
+  vars:
+    __kube_bundle_has_joined: true
+    # The add-ons are left to site.
+    kube_addons: []
 
 - name: adopt | node | Configure and restart containerd
   ansible.builtin.import_role:
@@ -19,6 +26,11 @@
 
 - name: adopt | node | Configure the kubelet
   ansible.builtin.import_tasks: ../kubelet/configure.yml
+
+- name: adopt | node | Leave only the flags of a join in kubeadm's file, with the node's address
+  quorum.kubeadm.adopt_node:
+    state: joined
+    node_ip: "{{ kube_node_ip | quorum.kubeadm.as_list }}"
 
 - name: adopt | node | Restart the kubelet
   ansible.builtin.meta: flush_handlers

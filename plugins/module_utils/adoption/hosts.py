@@ -20,6 +20,7 @@ from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
 from . import kubespray
 from .etcd_survey import as_stacked, survey_etcd
+from .kubelet_config import NODE_IP, flag_values
 from .manifest_proof import Render, prove_manifests
 from .node_files import image_tag
 from .services import survey_containerd, survey_kubelet
@@ -133,6 +134,9 @@ def _irreversible(survey: Survey, files: Mapping[str, Any]) -> Iterator[str]:
             yield f"{name} was {version} and is now {files['versions'][name]}"
     if found["server"] != files["server"]:
         yield f"the kubelet's API server was {found['server']} and is now {files['server']}"
+    node_ip = flag_values(found["kubelet"]["command"]).get(NODE_IP)
+    if node_ip and files.get("node_ip") and files["node_ip"] != node_ip:
+        yield f"the node's address was {node_ip} and is now {files['node_ip']}"
     if files["missing_copies"]:
         yield f"the saved copy of {files['missing_copies'][0]} is missing"
     if plane and _endpoint(survey, plane["stored_now"]) != survey.cluster["endpoint"]:

@@ -25,7 +25,7 @@ from ..kubeadm.component_files import directory
 from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
 from ..site.running_settings import ETCD, SCHEDULER
-from .services import ASSIGNMENT
+from .host_settings import ASSIGNMENT
 from .stored import document_of
 from .survey import Survey, non_empty
 

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Convert a kubespray node to kubeadm's paths, and back. The old paths become links, so nothing has to restart.
+"""Convert a node to kubeadm's paths, and back. The old paths become links, so nothing has to restart.
 
 Running containers keep their mounts when a directory is renamed, and their shims keep calling runc by its old path.
 Every step can be repeated after an interruption.
@@ -10,7 +10,7 @@ Every step can be repeated after an interruption.
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -18,6 +18,7 @@ from ..host.atomic_write import copy_file, move, write_file
 from ..host.host import Host
 from ..host.kubeadm_files import KUBELET_CONFIG
 from ..host.kubelet_files import KUBEADM_FLAGS
+from ..host.systemd import read_units
 from ..kubeadm.component_files import ROOT as COMPONENT_FILES
 from ..reset.owned import PKI
 from ..software.bundle_files import RUNTIME
@@ -25,6 +26,8 @@ from . import kubespray
 from .kubespray import BIN, KUBELET_ENV, KUBELET_FILE, SCHEDULER_COPY, SSL
 
 PROGRAMS = (*RUNTIME, "kubeadm", "kubectl", "kubelet", "etcdctl", "etcdutl")
+# These binaries move if their service runs from /usr/local/bin, where the guides of both projects install it.
+SERVICE_OF = {**dict.fromkeys(RUNTIME, "containerd"), **dict.fromkeys(("kubeadm", "kubectl", "kubelet"), "kubelet")}
 # The files that the conversion replaces, creates or removes, apart from those of every adoption.
 FILES = (
     *(f"{BIN}/{name}" for name in PROGRAMS),
@@ -43,10 +46,38 @@ def _is_directory(host: Host, path: str) -> bool:
     return os.path.isdir(host.real(path)) and not os.path.islink(host.real(path))
 
 
+def running_command(host: Host, name: str) -> list[str]:
+    """The command line of the service's process. Empty if it is not running."""
+    unit = f"{name}.service"
+    pid = read_units(host, [unit])[unit].main_pid
+    command = host.read_text(f"/proc/{pid}/cmdline") if pid else ""
+    return [word for word in (command or "").split("\0") if word]
+
+
+def _is_local(host: Host, name: str) -> bool:
+    if not _is_file(host, f"{BIN}/{name}"):
+        return False
+    if host.exists(KUBELET_ENV) or (name == "kubeadm" and not host.exists("/usr/bin/kubeadm")):
+        return True
+    service = SERVICE_OF.get(name)
+    return service is not None and running_command(host, service)[:1] == [f"{BIN}/{service}"]
+
+
 def program(host: Host, name: str) -> str:
     """The path of the binary that the node uses, before or after the conversion."""
-    is_local = host.exists(KUBELET_ENV) and _is_file(host, f"{BIN}/{name}")
-    return f"{BIN}/{name}" if is_local else f"/usr/bin/{name}"
+    return f"{BIN}/{name}" if _is_local(host, name) else f"/usr/bin/{name}"
+
+
+def local_programs(host: Host) -> list[str]:
+    """The binaries that the conversion moves to /usr/bin."""
+    return [name for name in PROGRAMS if _is_local(host, name)]
+
+
+def move_programs(host: Host, names: Sequence[str]) -> None:
+    for name in (name for name in names if _is_file(host, f"{BIN}/{name}")):
+        old, new = host.real(f"{BIN}/{name}"), host.real(f"/usr/bin/{name}")
+        copy_file(old, new)
+        move(_new_link(old, new), old)
 
 
 def _has_linked_pki(host: Host) -> bool:
@@ -103,10 +134,7 @@ def convert(host: Host, found: Mapping[str, Any]) -> None:
     """kubespray's units still work afterwards. found: the result of node_files.read_found."""
     if found[kubespray.NAME]["has_linked_pki"]:
         _swap(host, SSL, PKI)
-    for name in (name for name in PROGRAMS if _is_file(host, f"{BIN}/{name}")):
-        old, new = host.real(f"{BIN}/{name}"), host.real(f"/usr/bin/{name}")
-        copy_file(old, new)
-        move(_new_link(old, new), old)
+    move_programs(host, PROGRAMS)
     files = kubespray.new_files(found)
     for folder in (COMPONENT_FILES, os.path.dirname(SCHEDULER_COPY)) if SCHEDULER_COPY in files else ():
         os.makedirs(host.real(folder), mode=0o700, exist_ok=True)

@@ -18,11 +18,11 @@ from ..drift.node_files import CONFIG_MAPS, Generate, read_unmanaged
 from ..errors import KubeadmError
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
 from ..host.containerd_runtimes import too_new_imports
-from ..host.containerd_settings import CRI, RUNTIMES, read_lost_settings, read_settings
 from ..host.facts import read_hardware
 from ..host.host import Host
+from ..host.kernel import read_sysctl
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
-from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS
+from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS, read_kubelet_service
 from ..host.kubernetes import PROGRAMS, manifest_image, node_name, parse_version, read_versions, yaml_scalar
 from ..host.manifest_flags import flag
 from ..host.network_probes import resolve
@@ -37,7 +37,11 @@ from ..kubeadm.static_pods import API, ETCD
 from ..reset.owned import KUBELET_CONF, PKI
 from ..site.host_queries import endpoint_name
 from . import kubespray, layout, record
+from .containerd_config import RESTRICTS_OOM, SANDBOX, SYSTEMD_CGROUP, effective, nested, short_name
+from .containerd_host import NodeContainerd
 from .etcd_files import read_etcd, read_found_etcd
+from .host_settings import LIMITS, WRITEBACK
+from .service_files import drop_in_files, read_service_files
 from .survey import NOT_A_NODE
 
 Document = dict[str, Any]
@@ -63,27 +67,36 @@ def _read_service(host: Host, name: str, reads: tuple[str, ...]) -> Document:
     unit = f"{name}.service"
     state = read_units(host, [unit])
     shown = host.run(["systemctl", "show", "--value", "-p", "FragmentPath", "-p", "DropInPaths", unit]).out
-    command = host.read_text(f"/proc/{state[unit].main_pid}/cmdline") if state[unit].main_pid else ""
     return {
-        "command": [word for word in (command or "").split("\0") if word],
+        "command": layout.running_command(host, name),
         "unit_files": _texts(host, shown.split()),
         "stale": stale_units(host, [DesiredUnit(unit, reads=reads)], state, set()).get(unit, ""),
     }
 
 
 def _read_containerd(host: Host) -> Document:
-    """The configuration may contain registry passwords, so only a few of its values leave the host."""
-    settings = read_settings(host.run([layout.program(host, "containerd"), "config", "dump"]).out)
-    sandbox = settings.get((CRI, "pinned_images", "sandbox")) or settings.get((CRI, "sandbox_image"), "")
+    containerd = NodeContainerd(host)
+    settings = effective(containerd.dump)
     docker = host.run([layout.program(host, "ctr"), "-n", "moby", "containers", "list", "-q"])
     return {
         **_read_service(host, "containerd", SERVICES["containerd"]),
-        "systemd_cgroup": settings.get((*RUNTIMES, "runc", "options", "SystemdCgroup")) == "true",
-        "restricts_oom": settings.get((CRI, "restrict_oom_score_adj")) == "true",
-        "sandbox": sandbox.strip('"'),
-        "lost_settings": read_lost_settings(host),
+        "systemd_cgroup": bool(settings.get(SYSTEMD_CGROUP)),
+        "restricts_oom": bool(settings.get(RESTRICTS_OOM)),
+        "sandbox": settings.get(SANDBOX, ""),
+        "settings": nested(containerd.public_settings),
+        "secret_settings": [short_name(key) for key in containerd.secret_settings],
+        "uncarried": containerd.uncarried(),
         "too_new_imports": too_new_imports(host),
         "docker_containers": len(docker.out.split()),
+    }
+
+
+def _read_kubelet(host: Host, reads: tuple[str, ...]) -> Document:
+    drop_ins = drop_in_files(host, layout.running_command(host, "kubelet"))
+    return {
+        **_read_service(host, "kubelet", (*reads, *drop_ins)),
+        "files": _texts(host, [*SERVICES["kubelet"], *reads]),
+        "drop_ins": list(_texts(host, drop_ins).values()),
     }
 
 
@@ -97,11 +110,13 @@ def read_found(host: Host, api: KubeApi) -> Document:
     """Everything that adopt changes. The record keeps it, so that a resumed run derives the same inventory."""
     own = layout.read_kubespray(host)
     reads = (kubespray.KUBELET_ENV, kubespray.KUBELET_FILE) if own else SERVICES["kubelet"]
-    return {
+    found = {
         kubespray.NAME: own,
         "etcd": read_found_etcd(host),
+        "local_programs": layout.local_programs(host),
+        "sysctls": {name: read_sysctl(host, name) or "0" for name in (*LIMITS, *WRITEBACK)},
         "versions": _versions(host),
-        "kubelet": {**_read_service(host, "kubelet", reads), "files": _texts(host, list(SERVICES["kubelet"]))},
+        "kubelet": _read_kubelet(host, reads),
         "containerd": _read_containerd(host),
         "stored": _read_stored(api, is_control_plane=is_control_plane(host)),
         "hostname": os.uname().nodename,
@@ -109,6 +124,7 @@ def read_found(host: Host, api: KubeApi) -> Document:
         "has_swap": bool(read_hardware(host)["swap"]),
         "server": _server(host),
     }
+    return found | read_service_files(host, found)
 
 
 def _versions(host: Host) -> dict[str, str]:
@@ -226,6 +242,7 @@ def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Genera
         "versions": _versions(host),
         "server": _server(host),
         "static_pods": [path for path in read_unmanaged(host) if path.startswith(MANIFESTS)],
+        "node_ip": read_kubelet_service(host)["node_ip"],
         "missing_copies": record.missing_copies(host),
     }
     try:

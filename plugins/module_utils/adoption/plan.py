@@ -22,6 +22,7 @@ from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
 from ..site.scope import BALANCERS, PLANES, WORKERS
 from .etcd_plan import EtcdConversion
+from .group_variables import group_of
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Survey
 
 CHECK = "adoption"
@@ -305,7 +306,8 @@ def inventory_of(request: AdoptionRequest, addresses: Mapping[str, str]) -> dict
     for name, group in request.host_groups.items():
         address = {"ansible_host": addresses[name]} if name in addresses else {}
         children.setdefault(group, {"hosts": {}})["hosts"][name] = address | host_variables(request, name)
-    return {"all": {"vars": dict(request.seed.cluster_variables), "children": children}}
+    groups = {name: group_of(children[name]["hosts"], children[PLANES]["hosts"]) for name in (PLANES, WORKERS)}
+    return {"all": {"vars": dict(request.seed.cluster_variables), "children": children | groups}}
 
 
 def missing_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:

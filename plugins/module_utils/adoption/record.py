@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import os
 import shutil
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -25,6 +25,7 @@ from ..host.facts import read_held_packages, read_packages
 from ..host.file_cache import FileCache, json_object
 from ..host.host import Host
 from ..host.kubelet_dropins import LOGIND
+from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.kubernetes import BUNDLE_STATE, read_versions
 from ..host.software_origin import ADOPTION, KUBELET_UNIT, UNFINISHED_ADOPTION
 from ..kubeadm import patches
@@ -32,9 +33,12 @@ from ..kubeadm.config import AUDIT_POLICY
 from ..reset import owned
 from ..software.bundle_files import CONTAINERD
 from ..software.other_sources import SOURCES_DIRECTORY, SOURCES_FILE
+from ..upgrade.containerd import OOM_SETTING
 from . import kubespray, layout, ownership
+from .containerd_host import CARRIED_FILE, NodeContainerd
 from .etcd_files import changed_files
-from .services import CARRIED_FILE, carried_settings
+from .host_settings import MOVED_SETTINGS
+from .kubelet_config import joined_text
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN
 
 RECORD, TAKEN_FILE, COPIES = f"{ADOPTION}/record.json", f"{ADOPTION}/taken", f"{ADOPTION}/files"
@@ -51,7 +55,7 @@ FILES = (
     *(BACKUP_TIMER, BACKUP_TIMER.replace(".timer", ".service")),
     *(owned.UNIT_FILES[owned.EVICTION_GUARD], owned.EVICTION_GUARD_PROGRAM),
     *(owned.UNIT_FILES[owned.STATIC_PODS], owned.STATIC_PODS_PROGRAM),
-    *(AUDIT_POLICY, patches.KEPT_FILE, BUNDLE_STATE, *BINARIES),
+    *(AUDIT_POLICY, patches.KEPT_FILE, BUNDLE_STATE, *BINARIES, *MOVED_SETTINGS.values()),
 )
 # A rollback also removes the files that the collection has added to these directories.
 TREES = ("/etc/containerd", ownership.CNI_BIN, "/var/lib/kubelet/config.d", ownership.RECEIPTS, patches.DIRECTORY)
@@ -70,6 +74,11 @@ def read_state(host: Host) -> str:
     if not host.exists(TAKEN_FILE):
         return STARTED
     return TAKEN if host.exists(UNFINISHED_ADOPTION) else ADOPTED
+
+
+def is_from_earlier_release(host: Host) -> bool:
+    """Such an adoption finishes as it began, because its inventory and its saved files lack the newer parts."""
+    return host.exists(RECORD) and "local_programs" not in read_record(host)["found"]
 
 
 def _tree_files(host: Host) -> list[str]:
@@ -115,7 +124,9 @@ def _keep_containerd(host: Host) -> None:
 def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
     """Copy the files, then write the record. found: what adopt_info has read. packages: those to put on hold."""
     os.makedirs(host.real(ADOPTION), mode=0o700, exist_ok=True)
-    paths = dict.fromkeys([*_files(found), ETCD_MANIFEST, *_apt_sources(host), *_tree_files(host)])
+    edited = [KUBEADM_FLAGS, *(f"{kubespray.BIN}/{name}" for name in found.get("local_programs", ()))]
+    edited += [file["path"] for file in found.get("host_files", ()) if file["content"] != host.read_text(file["path"])]
+    paths = dict.fromkeys([*_files(found), *edited, ETCD_MANIFEST, *_apt_sources(host), *_tree_files(host)])
     saved = [path for path in paths if os.path.lexists(host.real(path))]
     try:
         for path in saved:
@@ -129,14 +140,23 @@ def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
     write_file(host.real(RECORD), json.dumps({"found": found, "saved": saved, "holds": holds}, sort_keys=True))
 
 
+def _carried_files(host: Host, found: Mapping[str, Any]) -> dict[str, str]:
+    if not is_from_earlier_release(host):
+        return NodeContainerd(host).carried_file() if found["containerd"]["secret_settings"] else {}
+    names = set(found["containerd"]["lost_settings"]) - {OOM_SETTING}
+    if not names or found["versions"]["containerd"].startswith("1."):
+        return {}
+    return {CARRIED_FILE: selected_settings(host.read_text(COPIES + CONTAINERD_CONFIG) or "", names)}
+
+
 def _convert(host: Host, found: Mapping[str, Any]) -> None:
     """Put the other tool's settings where the collection's units will find them."""
     try:
         if found.get(kubespray.NAME):
             layout.convert(host, found)
-        if names := carried_settings(found):
-            text = selected_settings(host.read_text(COPIES + CONTAINERD_CONFIG) or "", names)
-            layout.write(host, CARRIED_FILE, text, 0o644)
+        layout.move_programs(host, found.get("local_programs", ()))
+        for path, text in _carried_files(host, found).items():
+            layout.write(host, path, text)
     except OSError as exc:
         step = NextStep("Check the free disk space, ", THEN_RERUN)
         raise CommandError(
@@ -159,6 +179,13 @@ def _mark_packages(host: Host, verb: str) -> None:
     if result and result.code:
         step = NextStep(Wait("apt has finished"), ", ", THEN_RERUN)
         raise CommandError(f"Cannot {verb} {', '.join(packages)}", where="apt-mark", found=result.text, next_step=step)
+
+
+def write_join_flags(host: Host, addresses: Sequence[str]) -> None:
+    """The kubelet's other flags are in kubelet_extra_args by now."""
+    if not is_from_earlier_release(host):
+        command = read_record(host)["found"]["kubelet"]["command"]
+        layout.write(host, KUBEADM_FLAGS, joined_text(host.read_text(KUBEADM_FLAGS) or "", command, addresses), 0o644)
 
 
 def mark_taken(host: Host) -> None:
@@ -237,7 +264,7 @@ def restore(host: Host) -> None:
     added = _added_files(host, record)
     # The pod network may have been upgraded since, so its own plugin stays as it is.
     replaced = {path for path in saved if path != ETCD_MANIFEST and not ownership.is_other_plugin(path)}
-    # kubespray's binaries come first, because until then they are links to those in /usr/bin.
+    # The binaries in /usr/local/bin come first, because until then they are links.
     for path in sorted(replaced, key=lambda path: not path.startswith(kubespray.BIN)):
         _copy(host.real(COPIES + path), host.real(path))
     for path in added:

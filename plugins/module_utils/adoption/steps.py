@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
@@ -21,7 +21,7 @@ from . import record
 from .node_files import changed_stored, read_found, restore_stored
 from .survey import ADOPTED, FOREIGN, STARTED, TAKEN
 
-STATES = ("started", "taken", "finished", "reverting", "stored", "restored", "absent")
+STATES = ("started", "joined", "taken", "finished", "reverting", "stored", "restored", "absent")
 RESTART_SECONDS = 120.0
 Steps = dict[str, Callable[[], object]]
 
@@ -31,6 +31,7 @@ class NodeSteps:
     host: Host
     connect: Callable[[], KubeApi]
     packages: list[str]
+    node_ip: Sequence[str] = ()
 
     def reach(self, state: str, *, effects: bool) -> list[str]:
         steps = self._plan(state, record.read_state(self.host))
@@ -47,6 +48,7 @@ class NodeSteps:
         table = (
             ("started", (FOREIGN,), "save the node's files", self._save),
             ("started", (FOREIGN, STARTED, ADOPTED), f"write {UNFINISHED_ADOPTION}", partial(record.begin, host)),
+            ("joined", (STARTED,), "write the flags of a join", partial(record.write_join_flags, host, self.node_ip)),
             ("taken", (STARTED,), "record that the node is taken over", partial(record.mark_taken, host)),
             ("finished", (TAKEN,), f"remove {UNFINISHED_ADOPTION}", partial(record.finish, host)),
             ("reverting", recorded, f"write {UNFINISHED_ADOPTION}", partial(record.begin_rollback, host)),

@@ -52,7 +52,7 @@ FLAG_NAMES = {
 }
 
 
-def _flag(name: str, settings: KubeletSettings) -> str:
+def overriding_flag(name: str, settings: KubeletSettings) -> str:
     """The flag that overrides this field, or "". Feature gates are merged instead."""
     spelling = FLAG_NAMES.get(name, name).replace("-", "").lower()
     return next((flag for flag in settings.flags - {"feature-gates"} if flag.replace("-", "") == spelling), "")
@@ -60,7 +60,7 @@ def _flag(name: str, settings: KubeletSettings) -> str:
 
 def _ownership(settings: KubeletSettings) -> Iterator[FieldProblem]:
     for name, value in settings.config.items():
-        flag = _flag(str(name), settings)
+        flag = overriding_flag(str(name), settings)
         if name in CLUSTER_OWNED:
             yield FieldProblem(f"{NODE} has {name}, which belongs to the whole cluster", CLUSTER_OWNED[name])
         elif value is None:
@@ -143,7 +143,7 @@ def _combined(
     config = merge(serialized, settings.cluster_config, defaults, settings.config)
     problems = [*_images(config), *_requirements(config), *_shutdown(config), *_capacity(config, machine)]
     # A flag overrides its field, and may have a value that solves the problem.
-    by_flag = [name for name in FIELDS if _flag(name, settings)] if problems else []
+    by_flag = [name for name in FIELDS if overriding_flag(name, settings)] if problems else []
     yield from (one for one in problems if not any(name in f"{one.found} {one.next_step}" for name in by_flag))
 
 

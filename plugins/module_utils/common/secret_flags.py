@@ -10,7 +10,7 @@ import re
 HIDDEN = "(hidden)"
 SECRET_WORDS = r"passw|secret|token|credential|(?:api|access|private)[-_]?key"  # noqa: S105 - parts of names
 # These name the location of a secret, or set its lifetime.
-PUBLIC_ENDINGS = ("file", "path", "dir", "ttl", "expiration")
+PUBLIC_ENDINGS = ("file", "path", "dir", "ttl", "expiration", "provider-config")
 _SECRET_NAME = re.compile(rf"{SECRET_WORDS}|header$", re.IGNORECASE)
 _LOGIN = re.compile(r"(?<=://)[^/\s]*@")
 _QUERY = re.compile(r"(://[^?\s]*\?)\S+")

@@ -115,7 +115,7 @@ def unmanaged_files(host: str, paths: Iterable[str]) -> Iterator[Difference]:
                 " and ",
                 Shell("systemctl restart kubelet").saying("restart the kubelet"),
             )
-            keep = "move its flags to kubelet_extra_args, or write it in a custom step"
+            keep = "move its flags to kubelet_extra_args, or add it to kube_host_files"
         yield Difference(host, UNMANAGED, path, found, "", advice, EDITED, keep)
 
 

@@ -12,11 +12,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..common.unchecked import mapping
+from ..common.unchecked import mapping, rows
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
-from ..host.kubelet_files import KUBEADM_FLAGS, read_flags
+from ..host.kubelet_files import KUBEADM_FLAGS, read_flags, read_receipt
 from ..host.kubernetes import manifest_image, parse_version, read_ca_rotation, read_versions
 from ..host.manifest_flags import flag
 from ..kube.client import KubeApi
@@ -102,6 +102,8 @@ def read_unmanaged(host: Host) -> list[str]:
     # The kubelet reads every file here that is not hidden, including backup copies.
     paths = [f"{MANIFESTS}/{name}" for name in host.names(MANIFESTS) if name not in own and not name.startswith(".")]
     drop_ins = [f"{UNIT_DROP_INS}/{name}" for name in host.names(UNIT_DROP_INS) if name.endswith(".conf")]
+    listed = {file.get("path") for file in rows(read_receipt(host, "kube_host").get("files"))}
+    drop_ins = [path for path in drop_ins if path not in listed]
     return paths + [path for path in drop_ins if MARK not in (host.read_text(path) or MARK) and "quorum-" not in path]
 
 

@@ -9,6 +9,7 @@ import base64
 import binascii
 import os
 from dataclasses import dataclass, field
+from pathlib import PurePosixPath
 from typing import Any
 
 from ..common.kubelet_labels import updated_flags
@@ -82,6 +83,7 @@ SPEC: dict[str, Any] = {
         "mutually_exclusive": [CONTENTS],
         "required_one_of": [CONTENTS],
     },
+    "create_parents": {"type": "bool", "default": False},
     "absent": {"type": "list", "elements": "str", "default": []},
     "prune": {"type": "list", "elements": "str", "choices": ["registry_mirrors", "package_repository"], "default": []},
     "kernel_modules": {"type": "list", "elements": "str", "default": []},
@@ -166,6 +168,8 @@ def make_plan(host: Host, files: Files, params: dict[str, Any]) -> HostConfigPla
     missing = _missing_packages(host, params["packages"], check_mode=files.check_mode)
     users = files.new_accounts = missing_users(params.get("users") or [])
     directories, desired = parse_specs(params)
+    if params.get("create_parents"):
+        directories += _missing_parents(host, directories, desired)
     if params.get("keep_runtimes"):
         directories, desired = plan_runtimes(host, directories, desired)
     settings = plan_modules(Kernel(host), params["kernel_modules"])
@@ -189,6 +193,12 @@ def make_plan(host: Host, files: Files, params: dict[str, Any]) -> HostConfigPla
     new_units = {path.rpartition("/")[2] for path in (spec.path for spec in desired) if path.startswith(UNIT_FOLDERS)}
     unit_plan = _unit_plan(host, file_plan, units, new_units, check_mode=files.check_mode)
     return HostConfigPlan(file_plan, tuple(settings), unit_plan, missing, users, kubelet)
+
+
+def _missing_parents(host: Host, directories: list[FileSpec], files: list[FileSpec]) -> list[FileSpec]:
+    parents = {str(parent) for spec in files for parent in PurePosixPath(spec.path).parents}
+    missing = sorted(path for path in parents - {spec.path for spec in directories} if not host.exists(path))
+    return [FileSpec(path, None, 0o755, str(os.geteuid()), str(os.getegid())) for path in missing]
 
 
 def _pruned(host: Host, kinds: list[str], desired: list[FileSpec], absent: list[str]) -> list[str]:

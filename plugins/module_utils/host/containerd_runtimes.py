@@ -103,9 +103,9 @@ def _has_nothing_to_import(host: Host, desired: Sequence[FileSpec]) -> bool:
     text = host.read_text(CONFIG)
     if text is None or IMPORTS.search(text) or _settings(text) != _settings(IMPORTS.sub("", contents.get(CONFIG, ""))):
         return False
-    own = read_runtimes(contents.get(OWN_FILE, ""))
+    own = [line for line in _settings(contents.get(OWN_FILE, "")) if not line.startswith("[")]
     others = [name for name in host.names(FOLDER) if name.endswith(".toml") and f"{FOLDER}/{name}" != OWN_FILE]
-    return not own.tables and own.default in ("", OWN_RUNTIME) and not others
+    return set(own) <= {f"version = {HIGHEST_VERSION}", f'default_runtime_name = "{OWN_RUNTIME}"'} and not others
 
 
 def _settings(text: str) -> list[str]:

@@ -8,11 +8,10 @@ Only names leave the host, because the values may be registry passwords.
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 from .containerd_runtimes import CONFIG, MARK, OWN_FILE, OWN_RUNTIME, imported_files, moved_text, read_runtimes
-from .containerd_toml import Key, split_key, tables
+from .containerd_toml import Key, split_key, statements, tables
 from .host import Host
 
 PROGRAMS = ("/usr/local/bin/containerd", "/usr/bin/containerd")
@@ -20,7 +19,6 @@ PROGRAMS = ("/usr/local/bin/containerd", "/usr/bin/containerd")
 CRI_PLUGINS = ("cri", "io.containerd.grpc.v1.cri", "io.containerd.cri.v1.runtime", "io.containerd.cri.v1.images")
 CRI = "cri"
 RUNTIMES = (CRI, "containerd", "runtimes")
-TOKEN = re.compile(r"""\"(?:[^"\\]|\\.)*"|'[^']*'|#.*|[\[\]{}=,\n]|[^\s"'#\[\]{}=,]+""")
 EMPTY = ('""', "[]", "{}", "0", "false")
 # The collection's file sets these, or containerd_runtimes moves them to conf.d.
 REPLACED = frozenset({
@@ -41,20 +39,6 @@ MIRRORS = (CRI, "registry", "mirrors")
 REMOVED_TYPES = ('"io.containerd.runtime.v1.linux"', '"io.containerd.runc.v1"')
 
 
-def _statements(text: str) -> Iterator[list[str]]:
-    """Yield the tokens of each statement, without comments. A list may span several lines."""
-    words: list[str] = []
-    depth = 0
-    for word in TOKEN.findall(f"{text}\n"):
-        depth += (word in ("[", "{")) - (word in ("]", "}"))
-        if word == "\n" and depth <= 0:
-            yield words
-            words, depth = [], 0
-        elif word[0] not in "#\n":
-            words.append(f'"{word[1:-1]}"' if word[0] == "'" else word)
-    yield words
-
-
 def _normalized(key: Key) -> Key:
     return (CRI, *key[2:]) if key[:1] == ("plugins",) and key[1:2] and key[1] in CRI_PLUGINS else key
 
@@ -63,7 +47,7 @@ def read_settings(text: str) -> dict[Key, str]:
     """The values of a configuration file by key, in a spelling that can be compared."""
     found = {}
     for table, lines in tables(text):
-        for words in _statements("\n".join(lines)):
+        for words in statements("\n".join(lines)):
             if "=" in words:
                 equals = words.index("=")
                 key = (*table, *split_key("".join(words[:equals])))
@@ -75,7 +59,7 @@ def selected_settings(config: str, names: Collection[str]) -> str:
     """A file for conf.d with only these settings. names: as lost_settings returns them."""
     selected = []
     for table, lines in tables(config):
-        pairs = [("".join(words[: words.index("=")]), words) for words in _statements("\n".join(lines)) if "=" in words]
+        pairs = [("".join(words[: words.index("=")]), words) for words in statements("\n".join(lines)) if "=" in words]
         wanted = [
             f"{key} = {''.join(words[words.index('=') + 1 :])}"
             for key, words in pairs

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Split containerd's configuration into tables, and convert an older format to config version 3. Pure.
+"""Read and write containerd's configuration, and convert an older format to config version 3. Pure.
 
 Before 2.3, containerd merges all files first and migrates the result. It then drops a version 2 table, such as
 `runtimes`, if the version 3 main file has that table too. So the collection writes only version 3.
@@ -11,7 +11,8 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 Key = tuple[str, ...]
 
@@ -20,6 +21,7 @@ STRING = r"\"([^\"]*)\"|'([^']*)'"
 KEY = re.compile(rf"{STRING}|([\w-]+)")
 _PART = r"""(?:"[^"]*"|'[^']*'|[\w-]+)"""
 ASSIGNMENT = re.compile(rf"\s*({_PART}(?:\s*\.\s*{_PART})*)\s*=\s*(.*)")
+TOKEN = re.compile(r"""\"(?:[^"\\]|\\.)*"|'[^']*'|#.*|[\[\]{}=,\n]|[^\s"'#\[\]{}=,]+""")
 BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")
 # Version 3 splits the CRI plugin in three. The server keeps the name that the whole plugin has in version 2.
 RUNTIME_PLUGIN, IMAGES_PLUGIN = "io.containerd.cri.v1.runtime", "io.containerd.cri.v1.images"
@@ -73,6 +75,90 @@ def tables(text: str) -> Iterator[tuple[list[str], list[str]]]:
     yield keys, lines
 
 
+def statements(text: str) -> Iterator[list[str]]:
+    """Yield the tokens of each statement, without comments. A list may span several lines."""
+    words: list[str] = []
+    depth = 0
+    for word in TOKEN.findall(f"{text}\n"):
+        depth += (word in ("[", "{")) - (word in ("]", "}"))
+        if word == "\n" and depth <= 0:
+            yield words
+            words, depth = [], 0
+        elif word[0] not in "#\n":
+            words.append(json.dumps(word[1:-1], ensure_ascii=False) if word[0] == "'" else word)
+    yield words
+
+
+def _table(document: dict[str, Any], key: Sequence[str]) -> dict[str, Any]:
+    for part in key:
+        entry = document.setdefault(part, {})
+        document = entry[-1] if isinstance(entry, list) else entry
+    return document
+
+
+def _take_setting(words: list[str], table: dict[str, Any]) -> None:
+    equals = words.index("=")
+    *parents, name = split_key("".join(words[:equals]))
+    del words[: equals + 1]
+    _table(table, parents)[name] = _take_value(words)
+
+
+def _take_value(words: list[str]) -> Any:
+    first = words.pop(0)
+    if first not in ("[", "{"):
+        return json.loads(first)
+    entries: list[Any] = []
+    table: dict[str, Any] = {}
+    while words[0] not in ("]", "}"):
+        if words[0] == ",":
+            words.pop(0)
+        elif first == "[":
+            entries.append(_take_value(words))
+        else:
+            _take_setting(words, table)
+    words.pop(0)
+    return entries if first == "[" else table
+
+
+def parse_toml(text: str) -> dict[str, Any]:
+    """Parse TOML as containerd and this collection write it."""
+    document: dict[str, Any] = {}
+    table = document
+    for words in statements(text):
+        if words[:2] == ["[", "["]:
+            *parents, name = split_key("".join(words))
+            table = {}
+            _table(document, parents).setdefault(name, []).append(table)
+        elif words[:1] == ["["]:
+            table = _table(document, split_key("".join(words)))
+        elif "=" in words:
+            _take_setting(words, table)
+    return document
+
+
+def toml_value(value: Any) -> str:
+    if value is None:
+        raise ValueError("a setting has no value. Give it one, or remove it")
+    if isinstance(value, Mapping):
+        settings = (f"{json.dumps(str(name))} = {toml_value(entry)}" for name, entry in value.items())
+        return f"{{{', '.join(settings)}}}"
+    if isinstance(value, (list, tuple)):
+        return f"[{', '.join(map(toml_value, value))}]"
+    # Strings, numbers and booleans are written alike in JSON and TOML.
+    return json.dumps(value, ensure_ascii=False)
+
+
+def toml_lines(document: Mapping[str, Any], table: Key = ()) -> list[str]:
+    """The lines of a file with these settings. Their order does not depend on the mapping's."""
+    entries = sorted((str(name), value) for name, value in document.items())
+    lines = [f"{_dotted((name,))} = {toml_value(value)}" for name, value in entries if not isinstance(value, Mapping)]
+    if table and lines:
+        lines = ["", f"[{_dotted(table)}]", *lines]
+    for name, value in entries:
+        lines += toml_lines(value, (*table, name)) if isinstance(value, Mapping) else []
+    return lines
+
+
 def _written_values(text: str) -> dict[Key, str]:
     """Each value by its full key, exactly as it is written. It may span several lines."""
     values: dict[Key, str] = {}
@@ -91,7 +177,7 @@ def _is_old_cri(key: Key) -> bool:
     return len(key) > 2 and key[0] == "plugins" and key[1] in OLD_CRI_PLUGINS
 
 
-def _version_3_key(key: Key) -> Key:
+def version_3_key(key: Key) -> Key:
     if not _is_old_cri(key):
         return key
     setting = key[2:]
@@ -114,7 +200,7 @@ def _version_3_lines(values: dict[Key, str]) -> list[str]:
     # Top-level settings must precede every table.
     by_table: dict[Key, dict[str, str]] = {(): {}}
     for old_key, value in values.items():
-        key = _version_3_key(old_key)
+        key = version_3_key(old_key)
         by_table.setdefault(key[:-1], {})[_dotted(key[-1:])] = value
     lines = []
     for table, settings in by_table.items():

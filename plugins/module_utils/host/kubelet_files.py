@@ -80,14 +80,14 @@ def _edit(path: str, written: str, current: str) -> dict[str, Any]:
     }
 
 
-def _receipt(host: Host, name: str) -> Mapping[str, Any]:
+def read_receipt(host: Host, name: str) -> Mapping[str, Any]:
     return mapping(json_object(host.read_text(receipt_path(name))).get("params"))
 
 
 def read_edits(host: Host) -> list[dict[str, Any]]:
     """Compare the service's files with the kubelet role's receipt, which has their content. Comments are ignored."""
     edits = []
-    for written in rows(_receipt(host, "kubelet").get("files")):
+    for written in rows(read_receipt(host, "kubelet").get("files")):
         current = host.read_text(str(written.get("path")))
         if current is not None and isinstance(written.get("content"), str):
             edits.append(_edit(written["path"], written["content"], current))
@@ -97,7 +97,7 @@ def read_edits(host: Host) -> list[dict[str, Any]]:
 def _written_drop_ins(host: Host) -> dict[str, str]:
     """The text of each drop-in file, according to the newest receipt that has them."""
     written = {name: (host.identity(receipt_path(name)) or [0, 0])[1] for name in RECEIPTS}
-    options = _receipt(host, max(written, key=written.__getitem__)).get("kubelet_config")
+    options = read_receipt(host, max(written, key=written.__getitem__)).get("kubelet_config")
     try:
         return {path: render(layer) for path, layer in plan_dropins(host, options).layers.items()}
     except (KubeadmError, KeyError, TypeError, AttributeError, ValueError):

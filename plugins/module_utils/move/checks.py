@@ -11,6 +11,7 @@ from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..etcd.quorum import check_restart
+from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..site import node_address
 from ..site.facts import NodeInfo
@@ -57,7 +58,10 @@ def check_kubelet(request: MoveRequest, node: NodeInfo, status: MoveStatus) -> I
         )
         yield fatal(name, CHECK, "kubelet_extra_args sets --node-ip, which overrides kube_node_ip", step)
     elif not node_address.joined_addresses(node):
-        yield fatal(name, CHECK, "its kubelet has no address in --node-ip", _replace(request))
+        add = Manual(f"Add --node-ip with the old address to {KUBEADM_FLAGS}", name)
+        yield fatal(
+            name, CHECK, "its kubelet has no address in --node-ip", NextStep(add, OR, ". Or: ", _replace(request))
+        )
     elif [*map(family, node_address.joined_addresses(node))] != [*map(family, status.new)]:
         found = f"it joined with {kubernetes.node_ip}, but kube_node_ip is {','.join(status.new) or 'not an address'}"
         yield fatal(

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable, Shell
@@ -92,8 +93,29 @@ def packages(context: PreflightContext) -> Iterator[Finding]:
         # A host whose join was interrupted may already be running containers.
         if context.is_joined(host.name) or node.kubernetes.marker:
             yield from _on_a_node(host.name, node, replaced)
+        elif host.name == context.inputs.rules.replaced or _is_held(node):
+            yield from _on_a_rebuilt_node(host.name, node, replaced)
         else:
             yield from _on_a_new_machine(host.name, node, replaced)
+
+
+def _is_held(node: NodeInfo) -> bool:
+    """Whether containerd's package is on hold and nothing else uses it, as on an adopted node after its reset."""
+    installed = {name for name in CONTAINER_SOFTWARE if name in node.packages}
+    return bool(installed) and installed <= set(node.origin.held_packages)
+
+
+def _on_a_rebuilt_node(host: str, node: NodeInfo, replaced: Sequence[str]) -> Iterator[Finding]:
+    """The node may still be running from these packages, so they must be held instead of removed."""
+    if _is_held(node) or set(RUNTIME_PACKAGES).isdisjoint(node.packages):
+        yield from _on_a_node(host, node, replaced)
+        return
+    others = [name for name in CONTAINER_SOFTWARE if name in node.packages and name not in RUNTIME_PACKAGES]
+    if others:
+        text = f"{', '.join(others)} would lose its containerd when the node is rebuilt"
+        step = f"If the host has no containers of its own that you need, run {_command(REMOVE, node, others)}"
+        yield fatal(host, "packages", text, step)
+    yield from (replace(finding, level=FATAL) for finding in _on_a_node(host, node, RUNTIME_PACKAGES))
 
 
 def _on_a_new_machine(host: str, node: NodeInfo, replaced: Sequence[str]) -> Iterator[Finding]:

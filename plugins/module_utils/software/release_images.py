@@ -52,10 +52,12 @@ def pull_images(
     """Pull missing images in parallel, then pin all. One error lists all images that cannot be pulled."""
     containerd = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"], absent_is_empty=not effects)
     plan = plan_pulls(params["refs"], containerd.images())
+    errors: dict[str, str] = {}
     if effects:
         with ThreadPoolExecutor(max_workers=PARALLEL) as pool:
-            outcomes = list(pool.map(lambda ref: _pull(containerd, ref, params["hosts_dir"], sleep), plan.pulls))
-        wrong = [f"{ref}: {why}" for ref, why in zip(plan.pulls, outcomes) if why]
+            outcomes = list(pool.map(lambda ref: pull_image(containerd, ref, params["hosts_dir"], sleep), plan.pulls))
+        errors = {ref: why for ref, why in zip(plan.pulls, outcomes) if why}
+        wrong = [f"{ref}: {why}" for ref, why in errors.items() if ref not in params.get("optional", ())]
         if wrong:
             raise UnreachableError(
                 f"{len(wrong)} of {len(params['refs'])} images could not be pulled",
@@ -67,12 +69,14 @@ def pull_images(
                     Rerun(),
                 ),
             )
+        plan = PullPlan(tuple(ref for ref in plan.pulls if ref not in errors), plan.pins)
         for ref in (*plan.pulls, *plan.pins):
             containerd.pin(ref)
-    return {"changed": bool(plan.steps()), "pulled": list(plan.pulls) if effects else [], "steps": plan.steps()}
+    pulled = list(plan.pulls) if effects else []
+    return {"changed": bool(plan.steps()), "pulled": pulled, "steps": plan.steps(), "unavailable": list(errors)}
 
 
-def _pull(containerd: Containerd, ref: str, hosts_dir: str, sleep: Callable[[float], None]) -> str:
+def pull_image(containerd: Containerd, ref: str, hosts_dir: str, sleep: Callable[[float], None] = time.sleep) -> str:
     """Pull one image, with retries. Returns the last error, or ""."""
     for _number in polling.attempts_with_pauses(PAUSES, sleep):
         error = _attempt(containerd, ref, hosts_dir)

@@ -34,6 +34,16 @@ def missing_image_step(image: str, node: str) -> NextStep:
     return NextStep(f"Make {image} available on {node}", OR, ", or ", other)
 
 
+def is_optional_image(image: str) -> bool:
+    """A private repository often has only the images that kubeadm lists."""
+    return "/e2e-test-images/agnhost:" in image and not image.startswith("registry.k8s.io/")
+
+
+def missing_image_row(image: str, nodes: str) -> Row:
+    found = f"DNS, Services and the pod network were not tested: {image} cannot be pulled"
+    return Row(CHECK, nodes, "warn", found, missing_image_step(image, nodes))
+
+
 def rejection_step(message: str) -> str:
     if "failed calling webhook" in message:
         configurations = Shell("kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations", CONTROLLER)

@@ -26,7 +26,7 @@ from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .dns import UPSTREAM_STEP
 from .etcd_start import DOCS
-from .probe_errors import error_row, missing_image_step
+from .probe_errors import error_row, is_optional_image, missing_image_row, missing_image_step
 from .probe_manifests import PORT, PROBE_SELECTOR, SERVICE, Object, namespace_object, pod_object, service_object
 from .repairs import RESTART_DNS, repair_for, restart_agent
 
@@ -106,9 +106,13 @@ class ProbePod:
             next(iter(others), ""),
         )
 
+    @property
+    def lacks_image(self) -> bool:
+        return "image" in self.waiting.lower() or "pull" in self.waiting.lower()
+
     def row(self, image: str, events: Sequence[str] = ()) -> Row:
         """Explain why the pod is not ready. events: the messages of its warnings."""
-        pulls = "image" in self.waiting.lower() or "pull" in self.waiting.lower()
+        pulls = self.lacks_image
         step = missing_image_step(image, self.node) if pulls else ""
         found = "the node is not Ready" if self.address else self.waiting
         step = step or repair_for(events, "kubelet", self.node) or ""
@@ -255,6 +259,9 @@ class ProbePods:
             self._serving = {pod.name for pod in pods if pod.address}
             tested = [pod for pod in pods if pod.node in ready or not late]
             stuck = [pod for pod in tested if not pod.address or pod.node not in ready]
+            lacking = [pod.node for pod in stuck if pod.lacks_image]
+            if lacking and is_optional_image(self.spec.image):
+                return [missing_image_row(self.spec.image, names(lacking))]
             events = self._warnings(api) if stuck else {}
             waiting = [pod.row(self.spec.image, events.get(pod.name, ())) for pod in stuck]
             waiting += self._postponed()

@@ -35,6 +35,7 @@ ROLES = Path(__file__).resolve().parents[3] / "roles"
 PLAY_VARS = ("kube_api_endpoint", "kube_api_reached_from", "kube_node_address")
 # Checks that go beyond the type. The roles run them too, but only after earlier roles have changed the host.
 SHAPES: dict[str, Callable[[Any], object]] = {
+    "containerd_config": lambda value: containerd_runtimes({}, config=as_dict(value)),
     "containerd_runtimes": lambda value: containerd_runtimes(as_dict(value)),
     "kube_host_sysctls": lambda value: check_sysctls(as_dict(value)),
     "kubelet_extra_args": parse_flags,

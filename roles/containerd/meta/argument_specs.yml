@@ -26,6 +26,13 @@ argument_specs:
           - When you remove a registry, its C(hosts.toml) is removed from the nodes. Files that you created are preserved.
         type: dict
         default: {}
+      containerd_config:
+        description:
+          - Any settings of C(config.toml), in config version 3. They take precedence over the role's own.
+          - "For example C({root: /data/containerd, plugins: {io.containerd.cri.v1.images: {max_concurrent_downloads: 6}}})."
+          - Do not change C(root), C(state) or the snapshotter on a node that has joined, because containerd would lose its containers.
+        type: dict
+        default: {}
       containerd_runtimes:
         description:
           - Additional runtimes by name, each with containerd's runtime settings. Pods select one through a RuntimeClass that you create.
@@ -52,6 +59,10 @@ argument_specs:
             containerd's score.
         type: bool
         default: false
+      kube_source:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: str
+        choices: [public, mirror, bundle]
       kube_source_logins:
         description: Shared variable. See the C(kube_inputs) role.
         type: dict
@@ -60,3 +71,7 @@ argument_specs:
         description: Shared variable. See the C(kube_inputs) role.
         type: list
         elements: str
+  compare:
+    short_description: (Internal) Compare another tool's configuration with the role's
+    description: Fails if the role would change a setting that C(adopt) has not announced. Leaves the node as it is.
+    options: {}

@@ -1,9 +1,11 @@
 ---
+__containerd_runtimes: "{{ containerd_runtimes | quorum.kubeadm.as_dict }}"
+__containerd_settings: "{{ containerd_config | quorum.kubeadm.as_dict }}"
 __containerd_files:
   - path: /etc/containerd/config.toml
     content: "{{ lookup('ansible.builtin.template', 'config.toml.j2') }}"
   - path: /etc/containerd/conf.d/00-quorum-kubeadm.toml
-    content: "{{ containerd_runtimes | quorum.kubeadm.as_dict | quorum.kubeadm.containerd_runtimes(containerd_default_runtime) }}"
+    content: "{{ __containerd_runtimes | quorum.kubeadm.containerd_runtimes(containerd_default_runtime, __containerd_settings) }}"
   - path: /etc/systemd/system/containerd.service
     content: "{{ lookup('ansible.builtin.template', 'containerd.service.j2') }}"
 # The proxy environment includes NO_PROXY.

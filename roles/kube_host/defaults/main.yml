@@ -4,6 +4,7 @@ kube_host_installed_packages: []
 kube_host_swap: "off"
 kube_host_set_hostname: true
 kube_host_sysctls: {}
+kube_host_files: []
 kube_host_addon_modules: []
 kube_host_firewall: check
 kube_host_firewall_clients: []

@@ -35,6 +35,28 @@ argument_specs:
             you set the latter, the role does not set the former.
         type: dict
         default: {}
+      kube_host_files:
+        description:
+          - Files to write before containerd and the kubelet start, such as systemd drop-ins or a credential provider's configuration.
+          - Missing directories are created. No service is restarted, and a file stays when you remove it from the list.
+        type: list
+        elements: dict
+        default: []
+        options:
+          path:
+            description: Absolute path. Do not list a file that a role writes.
+            type: str
+            required: true
+          content:
+            description: Content of the file.
+            type: str
+          secret_b64:
+            description: Base64-encoded content that is never logged. Use it instead of C(content).
+            type: str
+            no_log: true
+          mode:
+            description: Octal mode in quotes. Defaults to V(0644), or V(0600) for a secret.
+            type: str
       kube_source:
         description: Shared variable. See the C(kube_inputs) role.
         type: str

@@ -16,12 +16,8 @@
     directories:
       - path: /etc/modules-load.d
       - path: /etc/sysctl.d
-    files:
-      - path: /etc/modules-load.d/quorum-kubeadm.conf
-        content: "{{ lookup('ansible.builtin.template', 'modules.conf.j2') }}"
-      # At boot the last file wins, and 99-sysctl.conf is a link to /etc/sysctl.conf on many systems.
-      - path: /etc/sysctl.d/99-zz-quorum-kubeadm.conf
-        content: "{{ lookup('ansible.builtin.template', 'sysctl.conf.j2') }}"
+    files: "{{ __kube_host_own_files + kube_host_files | quorum.kubeadm.as_list }}"
+    create_parents: true
     # Earlier releases used this file name.
     absent: [/etc/sysctl.d/99-quorum-kubeadm.conf]
     # After a switch to a bundle, no task maintains the repository's key and login.

@@ -18,3 +18,9 @@ __kube_host_writeback: "{{ {} if 'vm.dirty_background_ratio' in kube_host_sysctl
 __kube_host_ipv6: "{{ {'net.ipv6.conf.all.forwarding': '1'} if ':' in kube_pod_cidr else {} }}"
 __kube_host_all_sysctls: >-
   {{ __kube_host_sysctls | combine(__kube_host_writeback, kube_host_sysctls | quorum.kubeadm.as_dict, __kube_host_ipv6) }}
+__kube_host_own_files:
+  - path: /etc/modules-load.d/quorum-kubeadm.conf
+    content: "{{ lookup('ansible.builtin.template', 'modules.conf.j2') }}"
+  # At boot the last file wins, and 99-sysctl.conf is a link to /etc/sysctl.conf on many systems.
+  - path: /etc/sysctl.d/99-zz-quorum-kubeadm.conf
+    content: "{{ lookup('ansible.builtin.template', 'sysctl.conf.j2') }}"

@@ -76,6 +76,10 @@ argument_specs:
         type: list
         elements: str
         default: []
+  compare:
+    short_description: (Internal) Compare another tool's configuration with the role's
+    description: Fails if the role would change a field or a flag of the running kubelet. Leaves the node as it is.
+    options: {}
   settle:
     short_description: (Internal) Restart an outdated kubelet and wait until the node is stable
     description:

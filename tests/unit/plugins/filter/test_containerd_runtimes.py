@@ -63,3 +63,20 @@ def test_nested_options_are_valid_toml() -> None:
     assert found["runtimes"]["kata"]["options"] == options
     with pytest.raises(AnsibleFilterError, match="has no value"):
         table({"kata": {"runtime_path": None}})
+
+
+def test_other_settings_are_merged_over_the_runtimes() -> None:
+    own = {"containerd": {"default_runtime_name": "kata"}}
+    config = {"root": "/data", "plugins": {"io.containerd.cri.v1.runtime": own}}
+    text = subject.containerd_runtimes({"kata": {"options": {"Env": {"A": "b"}}}}, config=config)
+    written = tomllib.loads(text)
+    runtime = written["plugins"]["io.containerd.cri.v1.runtime"]["containerd"]
+    assert (written["version"], written["root"], runtime["default_runtime_name"]) == (3, "/data", "kata")
+    assert runtime["runtimes"]["kata"]["options"] == {"SystemdCgroup": True, "Env": {"A": "b"}}
+    assert text.startswith("# Kept by quorum.kubeadm.")
+
+
+@pytest.mark.parametrize("config", [{"version": 2}, {"root": None}, {"plugins": {"cri": {"a": 1}}}, {"plugins": 1}])
+def test_settings_that_containerd_would_misread_are_refused(config: dict[str, object]) -> None:
+    with pytest.raises(AnsibleFilterError, match="containerd_config"):
+        subject.containerd_runtimes({}, config=config)

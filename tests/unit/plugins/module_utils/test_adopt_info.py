@@ -19,6 +19,7 @@ from tests.unit.hand_built import API, ETCD, KUBELET_UNIT, MANAGER, RELEASE, SCH
 
 DROP_IN = "/etc/systemd/system/kubelet.service.d/20-own.conf"
 SECRET = "hunter2"
+PROXY = f"HTTPS_PROXY=http://me:{SECRET}@proxy:3128"
 
 
 def refusals(node: HandBuiltNode) -> str:
@@ -148,24 +149,20 @@ REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
     "ca.key is missing": lambda node: node.plane.update(missing_keys=["/etc/kubernetes/pki/ca.key"]),
     "cannot generate manifests": lambda node: node.plane.update(plain={}),
     "etcd.yaml.bak": lambda node: node.top.update(static_pods=["/etc/kubernetes/manifests/etcd.yaml.bak"]),
-    "sets HTTPS_PROXY": lambda node: node.kubelet["files"].update({"/etc/default/kubelet": f"HTTPS_PROXY={SECRET}"}),
-    "custom Environment": lambda node: node.kubelet["unit_files"].update({KUBELET_UNIT: f"Environment=A={SECRET}"}),
+    "/etc/default/kubelet has a custom": lambda node: node.kubelet["files"].update({"/etc/default/kubelet": PROXY}),
+    "custom Environment": lambda node: node.kubelet["unit_files"].update({KUBELET_UNIT: f"Environment={PROXY}"}),
     "sets ExecStart": lambda node: node.kubelet["unit_files"].update({DROP_IN: "ExecStart=\n"}),
     "--root-dir=/data": lambda node: node.kubelet["command"].append("--root-dir=/data"),
     "--storage-driver-password": lambda node: node.kubelet["command"].append(f"--storage-driver-password={SECRET}"),
     "has staticPodURLHeader": lambda node: node.kubelet_config.update(staticPodURLHeader={"a": [SECRET]}),
     "another clusterDNS": lambda node: node.kubelet_config.update(clusterDNS=["10.0.0.53"]),
-    "custom root": lambda node: node.containerd.update(lost_settings=["root"]),
-    "lacks maxPods": lambda node: node.stored_kubelet.update(maxPods=200),
     "changed after kubelet started": lambda node: node.kubelet.update(stale="/etc/default/kubelet"),
     "crio.sock": lambda node: node.kubelet_config.update(containerRuntimeEndpoint="unix:///run/crio/crio.sock"),
-    "runs from /usr/local/bin/containerd": lambda node: node.containerd.update(command=["/usr/local/bin/containerd"]),
-    "runs with --root": lambda node: node.containerd.update(command=["/usr/bin/containerd", "--root", "/data"]),
+    "runs from /opt/bin/containerd": lambda node: node.containerd.update(command=["/opt/bin/containerd"]),
     "runs with --config": lambda node: node.containerd.update(command=["/usr/bin/containerd", "--config=/a.toml"]),
     "cgroupfs": lambda node: node.containerd.update(systemd_cgroup=False),
     "Docker has 2 containers": lambda node: node.containerd.update(docker_containers=2),
     "containerd is 1.6.20": lambda node: node.versions.update(containerd="1.6.20"),
-    "custom cri.registry.auths": lambda node: node.containerd.update(lost_settings=["cri.registry.auths"]),
     "cannot read the cluster's configuration": lambda node: node.top.update(problem="expired"),
 }
 
@@ -184,12 +181,12 @@ def test_containerd_may_name_its_default_configuration() -> None:
     assert node.survey().refusals == []
 
 
-def test_following_the_advice_for_a_custom_root_never_starts_containerd_without_it() -> None:
+def test_following_the_advice_for_an_uncarried_setting_never_starts_containerd_without_it() -> None:
     node = HandBuiltNode("w1")
-    node.containerd["lost_settings"] = ["root"]
+    node.containerd["uncarried"] = ["root"]
     ((_found, step),) = node.survey().refusals
     assert "Leave it in config.toml, and do not restart containerd" in step
-    assert "version = 3 if that is higher" in step
+    assert "version = 3" in step
 
 
 def test_a_refusal_keeps_its_actions_on_the_way_to_the_plan() -> None:
@@ -204,7 +201,7 @@ def test_a_refusal_keeps_its_actions_on_the_way_to_the_plan() -> None:
 def test_what_stays_on_the_node_is_accepted() -> None:
     node = HandBuiltNode("w1")
     node.kubelet["unit_files"][DROP_IN] = "[Service]\nEnvironment=HTTPS_PROXY=a\n"
-    node.containerd |= {"lost_settings": ["cri.restrict_oom_score_adj"], "restricts_oom": True, "sandbox": "a/pause:3"}
+    node.containerd |= {"restricts_oom": True, "sandbox": "a/pause:3"}
     assert refusals(node) == ""
     assert node.survey().host_variables == {
         "containerd_restrict_oom_score_adj": True,
@@ -214,7 +211,7 @@ def test_what_stays_on_the_node_is_accepted() -> None:
 
 def test_containerd_1_7_keeps_its_configuration_until_its_upgrade() -> None:
     node = HandBuiltNode("w1")
-    node.versions["containerd"], node.containerd["lost_settings"] = "1.7.24", ["cri.cni.bin_dir"]
+    node.versions["containerd"] = "1.7.24"
     assert refusals(node) == ""
     assert node.survey().differences == [
         [f"containerd is 1.7.24 instead of {RELEASE.containerd}", "upgrade_containerd"]
@@ -234,13 +231,11 @@ def test_a_default_kubeone_cluster_is_accepted() -> None:
     node.container(MANAGER)["env"] = [{"name": "SSL_CERT_FILE", "value": "/etc/ssl/certs/ca-certificates.crt"}]
     node.add_flags(ETCD, "--experimental-compact-hash-check-enabled=true", "--experimental-corrupt-check-time=240m")
     node.kubelet["command"] += ["--volume-plugin-dir=/var/lib/kubelet/volumeplugins", "--pod-max-pids=-1"]
-    node.containerd["lost_settings"] = ["cri.device_ownership_from_security_context", "metrics.address"]
     survey = node.survey()
     assert survey.refusals == []
     assert survey.cluster_variables["kube_kubelet_serving_certificates"] is True
     assert survey.cluster_variables["kube_control_plane_kubelet_config"]["clusterDNS"] == ["169.254.20.10"]
     assert "kube_control_plane_volumes" not in survey.cluster_variables
-    assert "metrics.address move to /etc/containerd/conf.d/adopted.toml" in str(survey.differences)
     for name in ("ETCDCTL_CACERT", "SSL_CERT_FILE"):
         assert name in str(survey.cluster_variables["kube_control_plane_patches"])
 

@@ -13,14 +13,16 @@ from typing import Any
 import pytest
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import kubespray, layout, plan, report
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import (
+    equivalence,
+    kubespray,
+    layout,
+    plan,
+    report,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import MACHINE_FILES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.services import CARRIED_FILE
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.containerd_settings import lost_settings
 from tests.unit.kubespray_node import (
     BIN,
-    CONTAINERD_CONFIG,
-    CONTAINERD_DEFAULTS,
     ETC,
     SCHEDULER_CONFIG,
     SCHEDULER_FILE,
@@ -61,10 +63,20 @@ def files(node: KubesprayNode) -> dict[str, Any]:
 def test_the_defaults_are_carried_over(plane: KubesprayNode) -> None:
     survey = plane.survey()
     assert (survey.refusals, survey.tool, survey.versions["containerd"]) == ([], "kubespray", "2.2.1")
+    runc = {"runc": {"base_runtime_spec": "/etc/containerd/cri-base.json", "options": {"BinaryName": f"{BIN}/runc"}}}
     assert survey.host_variables == {
         "kubelet_extra_args": ["--v=2", "--runtime-cgroups=/system.slice/containerd.service"],
         "kubelet_config": {"address": "10.0.0.21", "kubeReserved": {"cpu": "100m"}, "protectKernelDefaults": True},
+        "containerd_config": {
+            "debug": {"level": "info"},
+            "plugins": {
+                "io.containerd.cri.v1.runtime": {"enable_unprivileged_ports": False, "containerd": {"runtimes": runc}},
+                "io.containerd.snapshotter.v1.overlayfs": {"mount_options": []},
+            },
+        },
     }
+    kubelet = {name: survey.host_variables[f"kubelet_{name}"] for name in ("config", "extra_args")}
+    equivalence.compare_kubelet(plane.host, plane.steps.connect, kubelet)
     expected = {
         "kube_control_plane_coredns": False,
         "kube_control_plane_kubelet_config": {"clusterDNS": ["169.254.25.10"]},
@@ -104,12 +116,10 @@ REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
     "dns.imageTag": lambda node: node.base.cluster["dns"].pop("disabled"),
     "disable --now k8s-certs": lambda node: node.append(f"{UNITS}/timers.target.wants/k8s-certs-renew.timer", ""),
     "kubelet.env sets HTTPS_PROXY": lambda node: node.append(f"{ETC}/kubelet.env", f"HTTPS_PROXY={SECRET}\n"),
-    "custom Slice": lambda node: node.append(f"{UNITS}/containerd.service", "Slice=kube.slice\n"),
     "another serverTLSBootstrap": lambda node: node.append(f"{ETC}/kubelet-config.yaml", "serverTLSBootstrap: true\n"),
     "own.toml has a higher config version": lambda node: node.host.write(
         "/etc/containerd/conf.d/own.toml", "version = 4"
     ),
-    "custom cri.snapshotter": lambda node: node.append("/etc/containerd/config.toml", '[plugins.cri]\nsnapshotter="a"'),
     "machine-controller": lambda node: [node.append(path, "") for path in MACHINE_FILES],
     "is not a link to it": separate_pki,
 }
@@ -144,7 +154,6 @@ def test_the_conversion_keeps_the_old_paths_working(plane: KubesprayNode) -> Non
     assert "--node-ip=10.0.0.21 --hostname-override=cp1" in str(host.read_text("/var/lib/kubelet/kubeadm-flags.env"))
     assert "LimitMEMLOCK=infinity" in str(host.read_text(kubespray.LIMITS_DROP_IN))
     assert host.read_text(kubespray.SCHEDULER_COPY) == SCHEDULER_CONFIG
-    assert lost_settings(CONTAINERD_CONFIG, CONTAINERD_DEFAULTS, [host.read_text(CARRIED_FILE) or ""]) == []
     assert host.exists(kubespray.KUBELET_ENV)
     reach(plane, "taken")
     assert not host.exists(kubespray.KUBELET_ENV)

@@ -39,3 +39,19 @@ def test_what_only_a_new_machine_is_refused_for_is_found() -> None:
     assert {finding.check for finding in world.ask().fatal} == {"packages", "port"}
     del world.rules["replaced"]
     assert world.ask().fatal == ()
+
+
+def test_an_adopted_node_is_rebuilt_with_its_packages_on_hold() -> None:
+    world = cluster("w1")
+    world.nodes["w1"]["packages"] |= {"containerd.io": "2.1", "kubelet": "1.36"}
+    (finding,) = world.ask().fatal
+    assert finding.next_step.endswith("apt-mark hold containerd.io")
+    world.nodes["w1"]["origin"] = {"held_packages": ["containerd.io", "kubelet"]}
+    assert world.ask().findings == ()
+    was_reset = World().running(*PLANES)
+    was_reset.etcd_runs(*PLANES)
+    was_reset.nodes["w1"] |= {key: world.nodes["w1"][key] for key in ("packages", "origin")}
+    assert was_reset.findings("packages") == []
+    for forecast in (world, was_reset):
+        forecast.nodes["w1"]["packages"]["docker-ce"] = "28"
+        assert [finding.check for finding in forecast.ask().fatal] == ["packages"]

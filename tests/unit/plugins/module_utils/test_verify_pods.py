@@ -249,6 +249,14 @@ def test_a_missing_image_is_not_waited_for(api: ProbeCluster) -> None:
     assert "kube_verify_image" in row.next_step
 
 
+def test_a_private_repository_may_lack_the_image(api: ProbeCluster) -> None:
+    api.stuck["w1"] = "ImagePullBackOff"
+    spec = subject.ProbeSpec(SPEC.namespace, "example.test/k8s/e2e-test-images/agnhost:1")
+    (row,) = subject.ProbePods(lambda: api, spec).rows(["cp1", "w1"], READY, late=False)
+    assert (row.status, row.subject) == ("warn", "w1")
+    assert "were not tested" in row.found
+
+
 def test_a_node_that_is_not_ready_is_waited_for_with_a_limit(api: ProbeCluster) -> None:
     api.stuck["w2"] = "ContainerCreating"
     probe = start(api)

@@ -59,7 +59,7 @@ def test_pulled_and_pinned_and_then_left_alone(tmp_path: Path) -> None:
     pulls = [argv for argv in host.calls if "pull" in argv]
     assert all(argv[3:7] == ["images", "pull", "--hosts-dir", "/etc/containerd/certs.d"] for argv in pulls)
     host.calls.clear()
-    assert pull_images(host, params(), effects=True) == {"changed": False, "pulled": [], "steps": []}
+    assert pull_images(host, params(), effects=True) == {"changed": False, "pulled": [], "steps": [], "unavailable": []}
     assert len(host.calls) == 1
     assert PLANNERS["release_images"](host, params()) == []
 
@@ -117,3 +117,12 @@ def test_the_module_refuses_with_words() -> None:
     result = run_module("release_images", {"refs": ["--all"], "ctr": "/usr/bin/no-such-ctr"}, check=True)
     assert result["failed"]
     assert "Invalid image references" in result["msg"]
+
+
+def test_an_optional_image_that_cannot_be_pulled_is_reported_and_changes_nothing(tmp_path: Path) -> None:
+    containerd = FakeImageStore()
+    containerd.gone = {REFS[0]}
+    host, given = host_with(tmp_path, containerd), params(optional=REFS[:1])
+    first, second = (pull_images(host, given, effects=True, sleep=lambda _seconds: None) for _run in range(2))
+    assert (first["pulled"], first["unavailable"], second["changed"]) == (REFS[1:], REFS[:1], False)
+    assert containerd.images == {REFS[1]: PIN}

@@ -1,0 +1,56 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Move the settings that all hosts of a group share to the group, so that new nodes get them too. Pure."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ..common.addresses import split
+
+Variables = dict[str, Any]
+SHARED = ("containerd_", "kubelet_", "kube_host_files", "kube_host_sysctls")
+MACHINE_ID = ("providerID", "--provider-id")
+
+
+def _names_a_host(entry: Any, hosts: Mapping[str, Variables]) -> bool:
+    addresses = [address for variables in hosts.values() for address in split(variables.get("kube_node_ip", ""))]
+    # NO_PROXY usually lists every node, and suits a new one too.
+    text = re.sub(r"(?i)no_proxy=\S*", "", json.dumps(entry))
+    has_ipv6 = any(":" in address and address in text for address in addresses)
+    return has_ipv6 or not set(re.findall(r"[\w.-]+", text)).isdisjoint([*hosts, *addresses, *MACHINE_ID])
+
+
+def _common(values: Sequence[Any], hosts: Mapping[str, Variables]) -> Any:
+    """The part that all values have, without what is specific to a host. None if there is no such part."""
+    first = values[0]
+    if all(isinstance(value, Mapping) for value in values):
+        names = [name for name in first if name not in MACHINE_ID and all(name in value for value in values)]
+        parts = {name: _common([value[name] for value in values], hosts) for name in names}
+        return {name: part for name, part in parts.items() if part is not None} or None
+    if first and all(isinstance(value, list) for value in values):
+        shared = [entry for entry in first if all(entry in value for value in values)]
+        return [entry for entry in shared if not _names_a_host(entry, hosts)] or None
+    return first if all(value == first for value in values) and not _names_a_host(first, hosts) else None
+
+
+def shared_variables(hosts: Mapping[str, Variables]) -> Variables:
+    candidates = [{name: value for name, value in own.items() if name.startswith(SHARED)} for own in hosts.values()]
+    return (_common(candidates, hosts) or {}) if hosts else {}
+
+
+def group_of(hosts: Mapping[str, Variables], like: Mapping[str, Variables]) -> dict[str, Any]:
+    """A group of a YAML inventory. An empty group gets the settings that the hosts in `like` share.
+
+    A host keeps a variable that has more than the group's, because Ansible does not merge the two.
+    """
+    shared = shared_variables(hosts or like)
+    own = {
+        host: {name: value for name, value in variables.items() if name not in shared or shared[name] != value}
+        for host, variables in hosts.items()
+    }
+    return {**({"vars": shared} if shared else {}), "hosts": own}

@@ -1,0 +1,40 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""adopt compares each node with the files that the roles then write."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.unit.plays.test_validate_first_plays import hand_built
+
+DROP_IN = {"path": "/etc/systemd/system/containerd.service.d/proxy.conf", "content": '{"a": 1}'}
+
+
+def test_a_node_is_compared_with_the_files_that_it_then_gets(tmp_path: Path) -> None:
+    plays = hand_built(tmp_path)
+    plays.variables |= {"containerd_config": {"root": "/data"}, "kube_host_files": [DROP_IN], "kube_source": "public"}
+    plays.variables |= {"kubelet_config": {"maxPods": 90}}
+    plays.answers["etcd_backup"] = {"*": {"status": {"taken": "now"}}}
+    # The first node is enough, so the run ends once its kubelet has restarted.
+    plays.answers["node_settled"] = {"w1": {"failed": True, "msg": "enough"}}
+    assert plays.play("adopt") != 0
+    assert "enough" in plays.output, plays.output[-3000:]
+    written = {
+        call.arguments["receipt"]["name"]: call.arguments
+        for call in plays.of("host_config", "w1")
+        if call.arguments.get("receipt")
+    }
+    _survey, *compared = (call.arguments for call in plays.of("adopt_info", "w1"))
+    files = {file["path"]: file["content"] for file in written["containerd"]["files"]}
+    planned = [{"containerd": {"files": files, "pulls": True}}, {"kubelet": written["kubelet"]["kubelet_config"]}]
+    assert compared == planned * 2
+    assert 'root = "/data"' in files["/etc/containerd/conf.d/00-quorum-kubeadm.toml"]
+    assert DROP_IN in written["kube_host"]["files"]
+    (pulls,) = plays.of("release_images", "w1")
+    assert pulls.arguments["optional"] == [ref for ref in pulls.arguments["refs"] if "flannel" not in ref]
+    assert plays.of("adopt_node", "w1")[-1].arguments == {
+        "state": "joined",
+        "node_ip": [plays.world.hosts["w1"]["ansible_host"]],
+    }
