@@ -44,6 +44,7 @@ VERSION = re.compile(r"(?:^|[\sv])(\d+\.\d+\.\d+(?:-[0-9A-Za-z.-]+)?)")
 # One line of YAML or formatted JSON with a key and a scalar.
 SCALAR = r"""^[\s-]*["']?{key}["']?:[ \t]+["']?([^"'\s#,]+)"""
 
+PATCHES = "/etc/kubernetes/component-patches"
 PROXY = re.compile(r"""^\s*(?:- )?name: ["']?\w+_proxy["']?\s*$""", re.IGNORECASE | re.MULTILINE)
 
 
@@ -103,10 +104,10 @@ def read_manifests(host: Host, folder: str = "/etc/kubernetes/manifests") -> dic
 
 
 def proxied_pods(host: Host, folder: str = "/etc/kubernetes/manifests") -> list[str]:
-    """Static pods with proxy variables, which kubeadm copies from its environment. The values may be secret."""
-    return [
-        name for name in read_manifests(host, folder) if PROXY.search(host.read_text(f"{folder}/{name}.yaml") or "")
-    ]
+    """Static pods with proxy variables that no patch sets. kubeadm copies them from its environment."""
+    patches = [name for name in host.names(PATCHES) if '_proxy"' in (host.read_text(f"{PATCHES}/{name}") or "").lower()]
+    unpatched = [name for name in read_manifests(host, folder) if not any(patch.startswith(name) for patch in patches)]
+    return [name for name in unpatched if PROXY.search(host.read_text(f"{folder}/{name}.yaml") or "")]
 
 
 def read_marker(host: Host) -> dict[str, Any] | None:

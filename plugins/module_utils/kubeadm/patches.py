@@ -25,12 +25,13 @@ from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
 from ..host.kubelet_files import joined_flags
+from ..host.kubernetes import PATCHES
 from ..kube.kubeconfig import load_yaml
 
 Document = dict[str, Any]
 VARIABLE = "kube_control_plane_patches"
 # The patches that this host's manifests were written with.
-DIRECTORY = "/etc/kubernetes/component-patches"
+DIRECTORY = PATCHES
 # The kept values, for a host without manifests. Backups include this directory.
 KEPT_FILE = "/etc/kubernetes/pki/kept-values.json"
 NODE_NAME, NODE_ADDRESS = "${node_name}", "${node_address}"

@@ -24,6 +24,8 @@ def test_the_pods_with_a_proxy_are_named_without_its_value(tmp_path: Path) -> No
     host.write("/etc/kubernetes/manifests/kube-apiserver.yaml", POD)
     host.write("/etc/kubernetes/manifests/etcd.yaml", POD.replace("HTTPS_PROXY", "GODEBUG"))
     assert proxied_pods(host) == ["kube-apiserver"]
+    host.write("/etc/kubernetes/component-patches/kube-apiserver000+strategic.json", '{"name": "HTTPS_PROXY"}')
+    assert proxied_pods(host) == [], "the inventory asks for this one"
 
 
 def test_the_finding_has_the_command_that_mends_it() -> None:
