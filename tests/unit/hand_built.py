@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 VERSION = "1.36.3"
 RELEASE = release_for(VERSION)
 API, MANAGER, SCHEDULER, ETCD = "kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd"
-ADDRESSES = {"cp1": "10.0.0.21", "cp2": "10.0.0.22", "w1": "10.0.0.41"}
+ADDRESSES = {"cp1": "10.0.0.21", "cp2": "10.0.0.22", "cp3": "10.0.0.23", "w1": "10.0.0.41"}
 KUBELET_UNIT = "/usr/lib/systemd/system/kubelet.service"
 Document = dict[str, Any]
 
