@@ -14,6 +14,7 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: adopt
+    __groups_optional: true
 
 # The run lock needs the cluster's endpoint, which this play finds. It changes no host.
 - name: Plan | Read the cluster and write its inventory

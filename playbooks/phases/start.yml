@@ -1,6 +1,7 @@
 ---
 # Internal: the first plays of every playbook. Validates the options and derives the cluster's layout. Changes nothing.
 #   start_playbook        the playbook whose argument specification applies
+#   __groups_optional     the inventory may list the nodes without groups
 #   version_required_by   the name of a playbook that needs an explicit kube_version
 #   version_required_on   the hosts of that playbook
 #   version_unused        do not look up the cluster's version, which waits for each dead control plane in turn
@@ -9,6 +10,7 @@
 - name: Start | Validate the options
   hosts: >-
     {{ [] if __imported | default(false)
+       else ['all'] if __groups_optional | default(false) and 'kube_control_plane' not in groups
        else ['kube_control_plane', 'kube_lb', 'kube_node', 'etcd', 'kube_monitor'] | select('in', groups) | list }}
   gather_facts: false
   any_errors_fatal: true
