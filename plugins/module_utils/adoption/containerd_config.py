@@ -28,6 +28,8 @@ BIN_DIR, BIN_DIRS = (*RUNTIME, "cni", "bin_dir"), (*RUNTIME, "cni", "bin_dirs")
 MOUNT_OPTIONS = ("plugins", "io.containerd.snapshotter.v1.overlayfs", "mount_options")
 DOCKER_CERTS = "/etc/docker/certs.d"
 DEFAULT_HOSTS_DIRS = f"{CERTS_D}:{DOCKER_CERTS}"
+# These equal an empty value. containerd finds such a runc first in its PATH, and a new node has its runc elsewhere.
+IMPLIED_VALUES = ("podsandbox", "/usr/local/sbin/runc", "/usr/local/bin/runc")
 # These have their own variables.
 BY_VARIABLE = (SANDBOX, RESTRICTS_OOM)
 # The rest of the role's config.toml, for the survey, which runs before there is an inventory.
@@ -76,7 +78,7 @@ def effective(dump: Mapping[str, Any], *, has_docker_certs: bool = False) -> Set
     if settings.get(HOSTS_DIR) in ("", DEFAULT_HOSTS_DIRS) and not has_mirrors:
         settings[HOSTS_DIR] = DEFAULT_HOSTS_DIRS if has_docker_certs else CERTS_D
     ignored = (("version",), ("imports",), BIN_DIR)
-    return {key: value for key, value in settings.items() if key not in ignored and value != "podsandbox"}
+    return {key: value for key, value in settings.items() if key not in ignored and value not in IMPLIED_VALUES}
 
 
 def changed_settings(before: Mapping[str, Any], after: Mapping[str, Any], *, has_docker_certs: bool) -> Settings:

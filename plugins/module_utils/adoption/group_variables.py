@@ -14,7 +14,10 @@ from ..common.addresses import split
 
 Variables = dict[str, Any]
 SHARED = ("containerd_", "kubelet_", "kube_host_files", "kube_host_sysctls")
-MACHINE_ID = ("providerID", "--provider-id")
+# Fields and flags whose value identifies one machine.
+MACHINE_ID = (
+    "providerID", "tlsCertFile", "tlsPrivateKeyFile", "--provider-id", "--tls-cert-file", "--tls-private-key-file",
+)  # fmt: skip
 
 
 def _names_a_host(entry: Any, hosts: Mapping[str, Variables]) -> bool:

@@ -13,12 +13,13 @@ from typing import Any
 
 from ..host.host import Host
 from ..reset.owned import CERTS_D
+from ..software.bundle_files import RUNC
 from .containerd_config import SECRET, by_key
 from .host_settings import MOVED_SETTINGS, is_replaced
-from .kubelet_config import CONFIG_DIR, flag_values
-from .layout import BIN
+from .kubelet_config import CONFIG_DIR, flag_values, running_config
+from .kubespray import BIN
 
-ENVIRONMENT_FILE = re.compile(r"^[ \t]*EnvironmentFile=-?(/\S+)", re.MULTILINE)
+ENVIRONMENT_FILE = re.compile(r"^[ \t]*EnvironmentFile=-?(/etc/\S+)", re.MULTILINE)
 PROVIDER_FLAGS = ("--image-credential-provider-config", "--image-credential-provider-bin-dir")
 PATH_SETTINGS = ("base_runtime_spec", "BinaryName", "ConfigPath", "runtime_path", "conf_template", "ca_file")
 # A file with kubelet flags is not copied, because the survey reads them from the process.
@@ -47,8 +48,11 @@ def _needed_paths(found: Mapping[str, Any]) -> Iterator[str]:
             yield from ENVIRONMENT_FILE.findall(text)
     flags = flag_values(found["kubelet"]["command"])
     yield from (flags[name] for name in PROVIDER_FLAGS if name in flags)
+    resolver = str(flags.get("--resolv-conf") or running_config(found["kubelet"]).get("resolvConf") or "")
+    if resolver.startswith("/etc/") and resolver != "/etc/resolv.conf":
+        yield resolver
     for key, value in by_key(found["containerd"]["settings"]).items():
-        if key[-1] in PATH_SETTINGS and str(value).startswith("/") and os.path.basename(value) != "runc":
+        if key[-1] in PATH_SETTINGS and str(value).startswith("/") and value != RUNC:
             yield value
     yield CERTS_D
 

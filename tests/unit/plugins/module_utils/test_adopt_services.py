@@ -139,6 +139,12 @@ def test_a_credential_provider_reaches_new_nodes_except_for_its_binary(node: Gui
     assert "/opt/providers/ecr stays" in str(node.survey().differences)
 
 
+def test_a_custom_resolver_file_reaches_new_nodes(node: GuideWorker) -> None:
+    node.host.write(CONFIG, as_yaml(node.shared | {"resolvConf": "/etc/pods-resolv.conf"}))
+    node.host.write("/etc/pods-resolv.conf", "nameserver 192.0.2.53\n")
+    assert list(node.files()) == ["/etc/pods-resolv.conf"]
+
+
 def test_proxies_are_carried_unless_they_have_a_password(node: GuideWorker) -> None:
     proxy = '[Service]\nEnvironment="HTTPS_PROXY=http://proxy:3128"\n'
     node.host.write(f"{UNITS}/containerd.service.d/proxy.conf", proxy)
