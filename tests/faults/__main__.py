@@ -291,13 +291,6 @@ def adopted(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
     yield from map(asdict, adoption.rows(Site(settings, adoption_cluster.MACHINES, work), args.points or ()))
 
 
-def adopted_kubespray(
-    settings: lab_settings.Settings, work: Path, args: argparse.Namespace
-) -> Iterator[dict[str, Any]]:
-    """Adopt a cluster with kubespray's layout."""
-    yield from map(asdict, adoption_kubespray.rows(Site(settings, adoption_cluster.MACHINES, work), args.points or ()))
-
-
 def validated_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Validate the add-ons that the lab cannot run against an API server."""
     yield from map(asdict, untested_addons.rows(settings.cache, work, args.points or args.point or ()))
@@ -358,7 +351,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "rotate_ca": cas_rotated,
     "adoption": adopted,
     "adoption-ha": in_parts(adoption_ha_cluster.MACHINES, 0.0, adoption_ha.rows),
-    "adoption-kubespray": adopted_kubespray,
+    "adoption-kubespray": in_parts(adoption_ha_cluster.NODES, 0.0, adoption_kubespray.rows),
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()

@@ -91,29 +91,6 @@ def flannel(version: str) -> str:
     return yaml.safe_dump_all(documents)
 
 
-def workload(version: str) -> dict[str, Any]:
-    """A pod that appends a line to a file on the worker every second. A restart would start again at 1."""
-    container = {
-        "name": "ledger",
-        "image": f"ghcr.io/flannel-io/flannel:v{release_for(version).flannel}",
-        "command": ["sh", "-c", "n=0; while :; do n=$((n + 1)); echo $n >>/data/lines; sleep 1; done"],
-        "volumeMounts": [{"name": "data", "mountPath": "/data"}],
-    }
-    pod = {
-        "nodeSelector": {"kubernetes.io/hostname": WORKER},
-        "terminationGracePeriodSeconds": 1,
-        "containers": [container],
-        "volumes": [{"name": "data", "hostPath": {"path": adoption_workload.VOLUME, "type": "DirectoryOrCreate"}}],
-    }
-    labels = {"app": "ledger"}
-    return {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": {"name": "ledger"},
-        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
-    }
-
-
 def _old_software(site: Site) -> list[Path]:
     """Debian's containerd and runc, and the image of kubeadm's default etcd."""
     cache = site.settings.cache

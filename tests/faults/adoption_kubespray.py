@@ -1,174 +1,122 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adopt a cluster with kubespray's layout, roll that back, and move it off the local API proxy.
+"""Adopt a cluster with kubespray's default layout, and operate it. Every original setting must stay in effect.
 
-kubeadm builds the cluster, so this is an imitation of the layout and not kubespray. It has flannel, iptables and
-kubeadm's CoreDNS instead of Calico, IPVS and nodelocaldns. socat and an idle static pod stand in for nginx.
+Step 1 builds an imitation. The other steps also accept a lab on which kubespray itself has built cp1 to cp3 and w1.
+With --keep, each step can run alone:
 
-    python3 -m tests.faults adoption-kubespray --keep --points 1-4
+    python3 -m tests.faults adoption-kubespray --keep --points 1-6
+    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-13
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterator, Mapping
+import re
+import shutil
+import time
+from collections.abc import Callable, Collection, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import release_for
-from tests.e2e.observer import ADMIN_CONF
+from lab import faults, inventory, nodes
+from lab.podman import inside
+from lab.releases import release
 from tests.e2e.support import Site
-from tests.faults import adoption, adoption_cluster, numbered_steps, report_rows
-from tests.faults.adoption import play, unchanged
-from tests.faults.adoption_cluster import MACHINES, PLANE, PREFLIGHT, WAIT_SECONDS, WORKER, shell
+from tests.faults import (
+    adoption,
+    adoption_ha,
+    adoption_kubespray_cluster,
+    adoption_workload,
+    numbered_steps,
+    report_rows,
+)
+from tests.faults.adoption import VIP_PORT, play, unchanged
+from tests.faults.adoption_cluster import PLANE, WAIT_SECONDS, WORKER, shell
+from tests.faults.adoption_ha import INSTALLED, UPGRADED
+from tests.faults.adoption_ha_cluster import NODES, OLD_SECRET, PLANES, PORT
+from tests.faults.adoption_kubespray_cluster import API_FLAGS, ETC, ETCD_SSL, ETCD_TUNING, KUBECTL, PROXY_POD, SSL
+from tests.faults.cases import UNSEEN_SECONDS
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
-from tests.faults.steps import problem_of
+from tests.faults.steps import Passed, StepAction, problem_of
 
-Document = dict[str, Any]
-VERSION, ETC = "1.33.4", "/etc/kubernetes"
-SSL, SCHEDULER_FILE = f"{ETC}/ssl", f"{ETC}/kubescheduler-config.yaml"
-KUBECTL = f"kubectl --kubeconfig {ADMIN_CONF}"
-SHARED_FLAGS = {"bind-address": "::", "profiling": "False"}
-# Both nodes are converted, and the worker still runs with kubespray's unit for the kubelet.
-KILL = Point("on the worker", r"TASK \[.*Kubelet \| Configure the service")
-PROXY = {"hostnameOverride": PLANE, "clientConnection": {"burst": 10, "qps": 5}, "configSyncPeriod": "15m0s"}
-SCHEDULER_CONFIG = {
-    "apiVersion": "kubescheduler.config.k8s.io/v1",
-    "kind": "KubeSchedulerConfiguration",
-    "clientConnection": {"kubeconfig": f"{ETC}/scheduler.conf"},
-    "leaderElection": {"leaseDuration": "30s", "renewDeadline": "25s"},
-}
-
-
-def _args(flags: Mapping[str, str]) -> list[dict[str, str]]:
-    return [{"name": name, "value": value} for name, value in flags.items()]
-
-
-def _cluster_settings(address: str) -> Document:
-    names = ["etcd.kube-system.svc.cluster.local", "etcd.kube-system.svc", "etcd.kube-system", "etcd"]
-    tuning = {"election-timeout": "5000", "heartbeat-interval": "250", "auto-compaction-retention": "8"}
-    etcd = {
-        "imageRepository": "quay.io/coreos",
-        "imageTag": f"v{release_for(VERSION).etcd}",
-        "extraArgs": _args(tuning | {"metrics": "basic", "quota-backend-bytes": "2147483648", "log-level": "info"}),
-        "serverCertSANs": names,
-        "peerCertSANs": names,
-    }
-    api = {"anonymous-auth": "True", "apiserver-count": "1", "service-account-lookup": "True", "event-ttl": "1h0m0s"}
-    volume = {"name": "kubescheduler-config", "hostPath": SCHEDULER_FILE, "mountPath": SCHEDULER_FILE, "readOnly": True}
-    return {
-        "clusterName": "cluster.local",
-        "certificatesDir": SSL,
-        "controlPlaneEndpoint": f"{address}:6443",
-        "etcd": {"local": etcd},
-        "apiServer": {
-            "extraArgs": _args(SHARED_FLAGS | api),
-            "certSANs": [
-                "kubernetes",
-                "localhost",
-                "127.0.0.1",
-                "::1",
-                "lb-apiserver.kubernetes.local",
-                address,
-                PLANE,
-            ],
-        },
-        "controllerManager": {"extraArgs": _args(SHARED_FLAGS) + adoption_cluster.PATIENT["extraArgs"]},
-        "scheduler": {"extraArgs": _args(SHARED_FLAGS | {"config": SCHEDULER_FILE}), "extraVolumes": [volume]},
-    }
-
-
-def _kubelet_config(shared: Document, address: str) -> Document:
-    return shared | {
-        "authentication": {
-            "anonymous": {"enabled": False},
-            "webhook": {"enabled": True},
-            "x509": {"clientCAFile": f"{SSL}/ca.crt"},
-        },
-        "authorization": {"mode": "Webhook"},
-        "staticPodPath": f"{ETC}/manifests",
-        "cgroupDriver": "systemd",
-        "containerRuntimeEndpoint": "unix:///var/run/containerd/containerd.sock",
-        "address": address,
-        "readOnlyPort": 0,
-        "healthzPort": 10248,
-        "healthzBindAddress": "127.0.0.1",
-        "clusterDomain": "cluster.local",
-        "clusterDNS": ["10.96.0.10"],
-        "rotateCertificates": True,
-        "kubeReserved": {"cpu": "100m", "memory": "256Mi", "pid": "1000"},
-        "podPidsLimit": -1,
-        "resolvConf": "/etc/resolv.conf",
-        "shutdownGracePeriod": "60s",
-        "shutdownGracePeriodCriticalPods": "20s",
-        "maxParallelImagePulls": 1,
-    }
-
-
-def _use_local_proxies(site: Site, address: str) -> None:
-    container = {"name": "nginx-proxy", "image": f"registry.k8s.io/pause:{release_for(VERSION).pause}"}
-    pod = {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": "nginx-proxy", "namespace": "kube-system"},
-        "spec": {"hostNetwork": True, "containers": [container]},
-    }
-    shell(site, WORKER, f"cat >{ETC}/manifests/nginx-proxy.yml", yaml.safe_dump(pod))
-    shell(site, WORKER, f"systemd-run -q socat TCP-LISTEN:6443,bind=127.0.0.1,fork,reuseaddr TCP:{address}:6443")
-    edit = "sed 's|server: .*|server: https://{}:6443|'"
-    for node, host, files in ((WORKER, "localhost", "kubelet"), (PLANE, "127.0.0.1", "{admin,kubelet}")):
-        shell(site, node, f"{edit.format(host)} -i {ETC}/{files}.conf; systemctl restart kubelet")
-    kubectl = f"{KUBECTL} -n kube-system"
-    shell(site, PLANE, f"{kubectl} get cm kube-proxy -o yaml | {edit.format('127.0.0.1')} | {kubectl} replace -f -")
-    site.kubectl("-n", "kube-system", "delete", "pod", "-l", "k8s-app=kube-proxy")
+# One member is converted, and the next one is being restarted.
+KILL = Point("on the second etcd member", r"TASK \[.*etcd_member \| Restart the member", seconds=3, nth=2)
+PRINTED = ("set up with kubespray", "nginx-proxy.yml stays", "member etcd1 becomes kubeadm's static pod, named cp1")
+# The lab's values would hide those that adopt derives.
+DERIVED = ("kube_control_plane_kubelet_config", "kube_control_plane_kube_proxy_config")
+KUBELET_FIELDS = ("kubeReserved", "clusterDNS", "evictionHard", "maxPods", "podPidsLimit", "shutdownGracePeriod")
+ETCD_SETTINGS = "cat /proc/$(pgrep -xo etcd)/cmdline /proc/$(pgrep -xo etcd)/environ | tr '\\0' '\\n'"
+ETCD_CA = f"cat {ETC}/pki/etcd/ca.crt 2>/dev/null || cat {ETCD_SSL}/ca.pem"
 
 
 def build(site: Site) -> str:
+    site.version = INSTALLED
+    shutil.rmtree(site.inventory, ignore_errors=True)
     site.cluster.recreate()
-    (site.inventory / "adopted.yml").unlink(missing_ok=True)
-    address, (cluster, kubelet, proxy) = site.settings.node(PLANE).address, adoption_cluster.init_documents(VERSION)
-    script = (Path(__file__).parent / "adoption_kubespray_node.sh").read_text(encoding="utf-8")
-    for node in MACHINES:
-        own = site.settings.node(node).address
-        shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{VERSION} {VERSION} {own}", script)
-        shell(site, node, f"cat >{ETC}/kubelet-config.yaml", yaml.safe_dump(_kubelet_config(kubelet, own)))
-    shell(site, PLANE, f"cat >{SCHEDULER_FILE}", yaml.safe_dump(SCHEDULER_CONFIG))
-    cluster |= _cluster_settings(address)
-    proxy |= PROXY
-    kubeadm = "cat >/run/kubeadm.yaml; kubeadm {} --config /run/kubeadm.yaml"
-    documents = [cluster, kubelet, proxy]
-    shell(site, PLANE, kubeadm.format(f"init --skip-token-print {PREFLIGHT}"), yaml.safe_dump_all(documents))
-    cluster["dns"] = {"disabled": True, "imageRepository": "registry.k8s.io/coredns", "imageTag": "v1.12.0"}
-    shell(site, PLANE, kubeadm.format("init phase upload-config kubeadm"), yaml.safe_dump_all(documents))
-    shell(site, PLANE, f"{KUBECTL} apply -f -", adoption_cluster.flannel(VERSION))
-    join = json.dumps(json.loads(adoption_cluster.join_document(site)) | {"caCertPath": f"{SSL}/ca.crt"})
-    shell(site, WORKER, f"umask 077; {kubeadm.format(f'join {PREFLIGHT}')}; rm /run/kubeadm.yaml", join)
-    _use_local_proxies(site, address)
-    shell(site, PLANE, f"{KUBECTL} apply -f -", json.dumps(adoption_cluster.workload(VERSION)))
-    site.kubectl("rollout", "status", "deployment/ledger", f"--timeout={WAIT_SECONDS}s")
-    site.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", f"--timeout={WAIT_SECONDS}s")
-    return ""
+    return adoption_kubespray_cluster.build(site)
 
 
-def write_proxy_settings(site: Site) -> None:
-    """The lab's group variables would hide the kube-proxy settings in adopted.yml."""
-    settings = {"conntrack": adoption_cluster.init_documents(VERSION)[2]["conntrack"], **PROXY}
-    (site.inventory / "host_vars").mkdir(exist_ok=True)
-    for node in MACHINES:
-        text = yaml.safe_dump({"kube_control_plane_kube_proxy_config": settings})
-        (site.inventory / "host_vars" / f"{node}.yml").write_text(text, encoding="utf-8")
+def _originals(site: Site) -> Path:
+    return site.cluster.work / "kubespray-settings.json"
+
+
+def _settings(site: Site) -> dict[str, Any]:
+    """The values that depend on the tool that built the cluster."""
+    settings: dict[str, Any] = {"the old Secret": site.kubectl("get", "secret", OLD_SECRET, "-ojsonpath={.data}")}
+    for node in NODES:
+        kubelet = json.loads(site.kubectl("get", "--raw", f"/api/v1/nodes/{node}/proxy/configz"))["kubeletconfig"]
+        settings |= {f"{node}: the kubelet's {field}": kubelet.get(field) for field in KUBELET_FIELDS}
+    return settings | {f"{node}: etcd's CA": site.on(node, "sh", "-c", ETCD_CA).strip() for node in PLANES}
+
+
+def lost_settings(site: Site) -> str:
+    """The original settings that are no longer in effect, or ""."""
+    before, now = json.loads(_originals(site).read_text(encoding="utf-8")), _settings(site)
+    lost = [name for name in before if before[name] != now[name]]
+    for node in PLANES:
+        api = site.on(node, "ps", "-ww", "-o", "args=", "-C", "kube-apiserver").split()
+        lost += [f"{node}: --{name}" for name, value in API_FLAGS.items() if f"--{name}={value}" not in api]
+        text = site.on(node, "sh", "-c", ETCD_SETTINGS).lower().replace("_", "-")
+        etcd = re.sub(r"(?m)^(?:etcd-|--)", "", text).split()
+        lost += [f"{node}: etcd's {name}" for name, value in ETCD_TUNING.items() if f"{name}={value}" not in etcd]
+    return f"no longer in effect: {', '.join(lost)}" if lost else ""
+
+
+def prepare(site: Site) -> str:
+    """Write an inventory that lists only the nodes, start the workloads, and record the settings."""
+    site.version = INSTALLED
+    shutil.rmtree(site.inventory, ignore_errors=True)
+    path, variables = inventory.write(site.settings, site.inventory), site.inventory / "group_vars" / "all.yml"
+    hosts, lab = (yaml.safe_load(file.read_text(encoding="utf-8")) for file in (path, variables))
+    variables.parent.unlink()
+    variables.parent.mkdir()
+    variables.write_text(yaml.safe_dump({name: lab[name] for name in lab if name not in DERIVED}), encoding="utf-8")
+    del hosts["all"]["vars"]["kube_vip"], hosts["all"]["children"]
+    hosts["all"]["vars"] |= {"kube_kubeconfig": str(site.cluster.kubeconfig), "kube_timeout_factor": 3}
+    hosts["all"]["hosts"] = {name: {"ansible_host": site.settings.node(name).address} for name in NODES}
+    path.write_text(yaml.safe_dump(hosts), encoding="utf-8")
+    site.cluster.kubeconfig.parent.mkdir(mode=0o700)
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": OLD_SECRET}, "stringData": {"value": "old"}}
+    documents = [secret, *adoption_workload.documents(release(site.version).test_image, WORKER)]
+    shell(site, site.admin, f"{KUBECTL} apply -f -", yaml.safe_dump_all(documents))
+    wait = partial(site.kubectl, "wait", "--all", "--all-namespaces", f"--timeout={WAIT_SECONDS}s")
+    wait("--for=condition=Available", "deployments")
+    wait("--for=condition=Ready", "pods")
+    _originals(site).write_text(json.dumps(_settings(site)), encoding="utf-8")
+    adoption.record_baseline(site)
+    is_real = inside(site.settings, PLANE, f"ls {ETC}/kubeadm-config.yaml", check=False).strip()
+    return lost_settings(site) or Passed("built by kubespray" if is_real else "an imitation")
 
 
 def check(site: Site) -> str:
-    write_proxy_settings(site)
-    adoption.record_baseline(site)
     run = play(site, "adopt", "--check")
-    missing = [text for text in ("set up with kubespray", "nginx-proxy.yml stays") if text not in run.text]
+    missing = [text for text in PRINTED if text not in " ".join(run.text.split())]
     return run.problem() or (f"not printed: {missing}" if missing else unchanged(site, "containers", "files"))
 
 
@@ -177,50 +125,98 @@ def killed(site: Site) -> str:
     return unchanged(site, "containers") if run.reached else f"not killed: {run.text[-1500:]}"
 
 
-def leave_proxy(site: Site) -> str:
-    """The inventory keeps the control plane's address as its endpoint."""
-    if problem := problem_of(play(site, "change_endpoint")):
+def move_to_vip(site: Site) -> str:
+    """The worker's proxy is deleted afterwards, as the documentation says."""
+    if problem := adoption.first_vip(site):
         return problem
-    texts = (
-        site.on(WORKER, "cat", f"{ETC}/kubelet.conf"),
-        site.kubectl("get", "cm", "kube-proxy", "-nkube-system", "-oyaml"),
-    )
-    if not all(f"server: https://{site.settings.node(PLANE).address}:6443" in text for text in texts):
+    texts = [site.on(WORKER, "cat", f"{ETC}/kubelet.conf")]
+    texts.append(site.kubectl("get", "cm", "kube-proxy", "-nkube-system", "-oyaml"))
+    if not all(f"server: https://{site.settings.vip}:{VIP_PORT}" in text for text in texts):
         return "the kubelet or kube-proxy still uses the local proxy"
-    shell(site, WORKER, f"rm {ETC}/manifests/nginx-proxy.yml")
+    shell(site, WORKER, f"rm -f {PROXY_POD}; systemctl stop api-proxy || true")
     return ""
 
 
-def converge(site: Site) -> str:
-    if problem := play(site, "rolling_restart", "-e", "allow_downtime=true").problem():
+def replace(site: Site) -> str:
+    """Destroy the first control plane. A second attempt keeps the fresh machine."""
+    if inside(site.settings, PLANE, "ls /etc/etcd.env", check=False).strip():
+        faults.kill(site.settings, [PLANE])
+        recreate_at = time.monotonic() + UNSEEN_SECONDS
+        nodes.recreate(site.settings, [PLANE])
+        time.sleep(max(0.0, recreate_at - time.monotonic()))
+    return problem_of(play(site, "replace_node", "-e", f"nodes={PLANE}"))
+
+
+def upgrade(site: Site) -> str:
+    if problem := adoption_ha.upgrade(site):
         return problem
-    if SSL in site.on(PLANE, "sh", "-c", f"cat {ETC}/manifests/*"):
-        return f"a manifest still has {SSL}"
+    manifests = "".join(site.on(node, "sh", "-c", f"cat {ETC}/manifests/*") for node in PLANES)
+    if SSL in manifests or ETCD_SSL in manifests:
+        return "a manifest still has one of kubespray's certificate directories"
     return play(site, "diff", "-e", "diff_fail=true").problem()
 
 
+def renew(site: Site) -> str:
+    return problem_of(play(site, "renew_certificates", "-e", "renew_all=true"))
+
+
+def restore(site: Site) -> str:
+    """An object that is newer than the backup must be gone afterwards."""
+    if problem := play(site, "backup_etcd").problem():
+        return problem
+    listing = "ls /var/backups/kubernetes/*.db 2>/dev/null"
+    found = [(path, node) for node in PLANES for path in inside(site.settings, node, listing, check=False).split()]
+    snapshot, host = max(found, key=lambda entry: entry[0].rpartition("-")[2])
+    marker = f"newer-{time.time_ns()}"
+    site.kubectl("create", "configmap", marker)
+    run = partial(play, site, "restore_etcd", "-e", f"snapshot={snapshot} snapshot_host={host}")
+    asked = run()
+    words = re.search(r"confirm=\S+", asked.text)
+    if not words:
+        return f"no confirmation is printed: {asked.text[-1500:]}"
+    if problem := run("-e", words[0]).problem():
+        return problem
+    return "the newer object still exists" if site.kubectl("get", "cm", marker, "--ignore-not-found").strip() else ""
+
+
 def steps(site: Site) -> Steps:
+    def checked(work: Callable[[Site], str]) -> StepAction:
+        def action() -> str:
+            result = work(site)
+            return result or lost_settings(site) or result
+
+        return action
+
+    first = partial(adoption.under_prober, site, f"{site.settings.node(PLANE).address}:{PORT}")
+    vip = partial(adoption.under_prober, site, f"{site.settings.vip}:{VIP_PORT}")
     return [
         ("kubeadm builds a cluster with kubespray's layout", partial(build, site)),
-        ("`adopt` refuses an inventory that contradicts the cluster", partial(adoption.refuses, site)),
-        ("`adopt --check` changes nothing", partial(check, site)),
-        ("`adopt` is killed after it has converted the nodes", partial(killed, site)),
-        ("`adopt` resumes, and no container restarts", partial(adoption.adopt, site)),
-        ("`adopt` and `site` change nothing", partial(adoption.changes_nothing, site)),
-        ("the rollback restores every file, and no container restarts", partial(adoption.roll_back, site)),
-        ("`adopt` takes the cluster over again", partial(adoption.adopt, site)),
-        ("`change_endpoint` moves the worker and kube-proxy off the local proxy", partial(leave_proxy, site)),
-        ("`rolling_restart` leaves no difference", partial(converge, site)),
+        ("the workloads start", partial(prepare, site)),
+        ("`adopt --check` prints the conversion of etcd and changes nothing", partial(check, site)),
+        ("`adopt` is killed while it converts etcd", partial(first, checked(killed))),
+        ("`adopt` resumes, and no container restarts", partial(first, checked(adoption.adopt))),
+        ("`adopt` and `site` change nothing", checked(adoption.changes_nothing)),
+        ("the rollback restores every file, and no container restarts", partial(first, checked(adoption.roll_back))),
+        ("`adopt` takes the cluster over again", partial(first, checked(adoption.adopt))),
+        ("`change_endpoint` moves the cluster from the local proxies to a VIP", checked(move_to_vip)),
+        ("the first control plane is destroyed and replaced", partial(vip, checked(replace))),
+        (f"`upgrade` to {UPGRADED} leaves no difference", partial(vip, checked(upgrade), drains=True)),
+        ("`renew_certificates` renews everything", partial(vip, checked(renew))),
+        ("`restore_etcd` restores a new backup", checked(restore)),
     ]
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
-    site.minutes, site.admin, site.version = adoption.MINUTES, PLANE, VERSION
+    site.minutes, site.admin = adoption.MINUTES, PLANES[1]
+    site.version = adoption.resumed_version(site, only) or INSTALLED
     return numbered_steps.run(site, {1: steps(site)}, only)
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    setup = "1 control plane and 1 worker with an imitation of kubespray's layout. The times are not a benchmark."
+    setup = (
+        "3 control planes with etcd as a host service, and 1 worker. Step 2 says whether kubespray built them or they "
+        "imitate its layout. The times are not a benchmark."
+    )
     return numbered_steps.section("Adoption of kubespray's layout", setup, data)

@@ -54,7 +54,7 @@ ENV
 
 # Only the lab needs restrict_oom_score_adj: its containers lack CAP_SYS_RESOURCE.
 cat >/etc/containerd/config.toml <<TOML
-version = 3
+version = 4
 root = "/var/lib/containerd"
 [grpc]
   max_recv_message_size = 16777216
@@ -69,8 +69,12 @@ root = "/var/lib/containerd"
 [plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
   SystemdCgroup = true
   BinaryName = "/usr/local/bin/runc"
+[plugins."io.containerd.nri.v1.nri"]
+  disable = true
 [plugins."io.containerd.cri.v1.images"]
   image_pull_progress_timeout = "5m"
+[plugins."io.containerd.cri.v1.images".registry]
+  config_path = "/etc/containerd/certs.d"
 [plugins."io.containerd.cri.v1.images".pinned_images]
   sandbox = "$(kubeadm config images list --kubernetes-version "$VERSION" | grep /pause:)"
 TOML
@@ -85,6 +89,3 @@ systemctl restart containerd.service
 for archive in "$BUNDLE"/images/*.tar; do
     ctr -n k8s.io images import --local "$archive" >/dev/null
 done
-ETCD=$(ctr -n k8s.io images list -q | grep -m1 '/etcd:')
-TAG=${ETCD##*:}
-ctr -n k8s.io images tag "$ETCD" "quay.io/coreos/etcd:v${TAG%-0}" >/dev/null

@@ -18,7 +18,8 @@ TUNING = {
     "auto-compaction-retention": "8",
     "snapshot-count": "100000",
     "quota-backend-bytes": "2147483648",
-    "metrics": "basic",
+    "metrics": "extensive",
+    "max-snapshots": "5",
     "experimental-initial-corrupt-check": "True",
     "experimental-watch-progress-notify-interval": "5s",
 }

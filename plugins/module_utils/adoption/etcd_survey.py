@@ -34,6 +34,14 @@ ONE_AT_A_TIME = "on one member at a time, and wait until it is healthy again"
 CERTIFICATE_RULES = re.compile(r"(?:peer|client)-cert-allowed-.*|(?:peer-)?client-(?:cert|key)-file")
 # The collection sets these under the name that the etcd version needs, and etcd refuses both names at once.
 CORRUPT_CHECK, PROGRESS = "experimental-initial-corrupt-check", "experimental-watch-progress-notify-interval"
+# Later versions of etcd lack these flags. The survey refuses a member that serves the v2 API.
+GONE = ("proxy", "enable-v2")
+# kubespray spells out these defaults of etcd. As flags, they would outlive their support or hide a variable.
+DEFAULTS = {
+    "auto-compaction-mode": "periodic", "auto-compaction-retention": "0", "election-timeout": "1000",
+    "heartbeat-interval": "100", "log-level": "info", "max-request-bytes": "1572864", "max-snapshots": "5",
+    "max-wals": "5", "metrics": "basic", "quota-backend-bytes": "2147483648",
+}  # fmt: skip
 # kubeadm mounts the directories of an external etcd's client certificates.
 CERTIFICATE_VOLUME = re.compile(
     r"^ *- mountPath: .*\n +name: etcd-certs-\d+\n(?: +readOnly: .*\n)?"
@@ -82,7 +90,7 @@ def carried_flags(member: Mapping[str, Any], *, is_stacked: bool) -> dict[str, s
     for name, (_variable_name, unit) in ETCD_TUNING.items():
         if unit and flags.get(name, "").isdigit():
             flags[name] = str(math.ceil(int(flags[name]) / unit) * unit)
-    return {name: value for name, value in flags.items() if name not in ("proxy", "enable-v2")}
+    return {name: value for name, value in flags.items() if name not in GONE and value != DEFAULTS.get(name)}
 
 
 def _refusals(member: Mapping[str, Any], installed_ca: str) -> Iterator[list[str]]:
@@ -197,6 +205,8 @@ def as_stacked(files: Mapping[str, Any]) -> Mapping[str, Any]:
     stored["ClusterConfiguration"] = json.dumps(cluster | {"etcd": {"local": {}}})
     # The members have the key, and the plan checks that.
     plane["missing_keys"] = [path for path in plane["missing_keys"] if path != CA_KEY]
+    client = files["etcd"]["client"]
+    plane["named_files"] = [path for path in plane.get("named_files", ()) if path not in client.values()]
     if not plane["plain"]:
         plane["running"][ETCD] = ""
         return converted

@@ -36,6 +36,7 @@ def request(etcd: Readings, state: str = "foreign", **more: Any) -> Any:
     node.add_flags(API, *(f"--{name}={value}" for name, value in etcd["cp1"]["client"].items()))
     node.mount(API, "etcd-certs-0", foreign_etcd.SSL, readOnly=True)
     node.plane["missing_keys"] = ["/etc/kubernetes/pki/etcd/ca.key"]
+    node.plane["named_files"] = [etcd["cp1"]["client"]["etcd-keyfile"]]
     node.top |= {"etcd": etcd["cp1"], "state": state}
     worker.top["state"] = state
     machines = {name: {"state": "none", "tool": "kubeadm", "etcd": etcd[name]} for name in etcd if name != "cp1"}
@@ -59,7 +60,8 @@ def test_a_service_on_the_control_planes_becomes_stacked_and_keeps_its_tuning() 
     variables = given.seed.cluster_variables
     assert refusals(given) == ""
     assert (variables["etcd_election_ms"], variables["etcd_heartbeat_ms"]) == (5000, 250)
-    assert variables["kube_control_plane_etcd_args"] == {"snapshot-count": "100000", "metrics": "basic"}
+    assert variables["kube_control_plane_etcd_args"] == {"snapshot-count": "100000", "metrics": "extensive"}
+    assert not {"kube_control_plane_patches", "etcd_backup_pki_paths"} & set(variables)
     assert "etcd-" not in str({name: value for name, value in variables.items() if name.startswith("kube_control")})
     assert "etcd" not in plan.inventory_of(given, {})["all"]["children"]
     printed = "\n".join(report.step_lines(given, plan.plan_adoption(given)))
