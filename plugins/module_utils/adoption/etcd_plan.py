@@ -170,9 +170,9 @@ class EtcdConversion:
         for name in self.clients:
             if self.surveys[name].etcd["is_moved"]:
                 yield fatal(name, CHECK, "its API server's etcd flags have changed since the adoption", NO_ROLLBACK)
-        for member in self._unlisted():
+        for unlisted in self._unlisted():
             yield fatal(
-                "", CHECK, f"no host of the inventory has saved files for the etcd member {member}", NO_ROLLBACK
+                "", CHECK, f"no host of the inventory has saved files for the etcd member {unlisted}", NO_ROLLBACK
             )
         for name, member in self.hosts.items():
             running = self.member_of(name).version
