@@ -125,6 +125,13 @@ def test_every_effective_setting_is_carried(tmp_path: Path, text: str, names: li
     assert carried(version_2(tmp_path, text)) == names
 
 
+def test_server_settings_that_a_version_4_file_ignores_are_neither_carried_nor_refused(tmp_path: Path) -> None:
+    plain = containerd("config", "default").out.replace("SystemdCgroup = false", "SystemdCgroup = true")
+    assert "version = 4" in plain
+    ignored = '[grpc]\nmax_recv_message_size = 16777216\n[metrics]\naddress = "127.0.0.1:1338"\n'
+    assert carried(node(tmp_path, plain + ignored)) == []
+
+
 def test_a_login_stays_on_the_node(tmp_path: Path) -> None:
     host = version_2(tmp_path, f'[{CRI}.registry.configs."r.example".auth]\nusername = "me"\npassword = "{SECRET}"\n')
     assert carried(host) == []

@@ -44,6 +44,8 @@ ROLE_SETTINGS: Settings = {
     BIN_DIRS: ["/opt/cni/bin"],
     (*RUNTIME, "cni", "conf_dir"): "/etc/cni/net.d",
 }
+# From this version on, plugins have these settings. containerd ignores the old keys, which kubespray still writes.
+SERVER_PLUGINS_VERSION, SERVER_KEY = 4, re.compile(r"(?:grpc|ttrpc|metrics)\..+|debug\.(?:address|uid|gid)")
 SECRET = re.compile(r"passw|secret|token|(?:api|access|private)[-_ ]?key|authorization|://[^/\s]*@", re.IGNORECASE)
 
 
@@ -77,6 +79,8 @@ def effective(dump: Mapping[str, Any], *, has_docker_certs: bool = False) -> Set
     has_mirrors = any(key[: len(MIRRORS)] == MIRRORS for key in settings)
     if settings.get(HOSTS_DIR) in ("", DEFAULT_HOSTS_DIRS) and not has_mirrors:
         settings[HOSTS_DIR] = DEFAULT_HOSTS_DIRS if has_docker_certs else CERTS_D
+    if dump.get("version", 0) >= SERVER_PLUGINS_VERSION:
+        settings = {key: value for key, value in settings.items() if not SERVER_KEY.fullmatch(".".join(key))}
     ignored = (("version",), ("imports",), BIN_DIR)
     return {key: value for key, value in settings.items() if key not in ignored and value not in IMPLIED_VALUES}
 
