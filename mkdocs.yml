@@ -45,6 +45,7 @@ nav:
       - requirements.md
       - install.md
       - adopt.md
+      - adopt-installers.md
       - adopt-walkthrough.md
       - applications.md
       - topologies.md
