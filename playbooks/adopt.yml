@@ -158,6 +158,10 @@
       vars:
         etcd_ca_host: "{{ __inputs.etcd_ca_host }}"
         __etcd_key_group: "{{ 'etcd' if __cluster.external_etcd else '' }}"
+        # The cipher suites of a stacked member may allow only the cluster's key type.
+        etcd_encryption_algorithm: >-
+          {{ hostvars[inventory_hostname].etcd_encryption_algorithm | default('ECDSA-P256') if __cluster.external_etcd
+             else kube_control_plane_encryption_algorithm | default('RSA-2048') }}
 
 - name: Backup | Back up etcd and the PKI
   hosts: "{{ groups['kube_adopt_backup'] | default([]) }}"

@@ -82,6 +82,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import etcd_steps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.etcd_switch import fetch_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import connect
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import STATES, NodeSteps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
@@ -94,7 +95,11 @@ KUBEADM_SECONDS = 120.0
 
 
 def etcd_manifest(config: list[dict[str, Any]]) -> str:
-    return StaticPodHost().generate_manifests("/usr/bin/kubeadm", config, KUBEADM_SECONDS)["etcd"] if config else ""
+    if not config:
+        return ""
+    manifest = StaticPodHost().generate_manifests("/usr/bin/kubeadm", config, KUBEADM_SECONDS)["etcd"]
+    fetch_image(Host(), manifest)
+    return manifest
 
 
 def main() -> None:

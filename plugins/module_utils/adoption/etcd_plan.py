@@ -221,7 +221,8 @@ class EtcdConversion:
             if rollback:
                 yield f"  {name}: back to its original {member.kind}, with etcd {member.version}"
                 continue
-            release = f", with etcd {_release_etcd(version)}" if self.machines else ""
+            pinned = self.surveys[name].cluster_variables.get("kube_control_plane_etcd_image_tag", "")
+            release = f", with etcd {pinned.removesuffix('-0') or _release_etcd(version)}"
             yield f"  {name}: the {member.kind} with the member {current} becomes {target}, named {name}{release}"
             yield from (f"    {text}" for text in member.differences)
         if len(self.hosts) <= 2:

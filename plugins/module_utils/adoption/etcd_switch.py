@@ -18,7 +18,7 @@ from typing import Any
 from ..common import polling
 from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
 from ..common.timeouts import scaled
-from ..errors import CommandError, KubeadmError
+from ..errors import CommandError, KubeadmError, UnreachableError
 from ..etcd.environment import DATA_DIR
 from ..etcd.health import observe
 from ..etcd.options import OPTIONS, connector
@@ -26,15 +26,19 @@ from ..host.atomic_write import new_file, write_file
 from ..host.etcd_manifest import with_guard
 from ..host.etcd_start import MANIFEST, find_process
 from ..host.host import Host
+from ..host.kubernetes import manifest_image
 from ..host.software_origin import ETCD_UNIT
-from ..reset.owned import ETC, KUBELET, KUBELET_CONF
+from ..reset.owned import CERTS_D, ETC, KUBELET, KUBELET_CONF, NAMESPACE
 from ..reset.owned import ETCD as UNIT
+from ..software.bundle_images import Containerd
+from ..software.release_images import pull_image
 from . import record
 from .etcd_files import CA, CA_KEY, CONVERTED, OWNER_DROP_IN, PHASE_FILE, POD, REVERTING, ROLE_FILES, SWITCHING
 from .etcd_plan import PKI_FILES
 
 # The kubelet waits up to five minutes before it restarts a pod that an interrupted switch has left failing.
 START_SECONDS, BACKOFF_SECONDS = scaled(120.0), 300.0
+CTR, PULL_SECONDS = "/usr/bin/ctr", 300.0
 # systemd runs this once the old process has exited. The role's service does not run as root.
 CHANGE_OWNER = f"[Service]\nExecStartPre=+/bin/chown -R etcd:etcd {DATA_DIR}/member\n"
 
@@ -68,6 +72,16 @@ def missing_files(host: Host, etcd: Mapping[str, Any]) -> dict[str, str]:
 def copy_files(host: Host, files: Mapping[str, str]) -> None:
     for target, source in files.items():
         _write(host, target, host.read_text(source) or "", 0o600 if target.endswith(".key") else 0o644)
+
+
+def fetch_image(host: Host, manifest: str) -> None:
+    """The node has only the collection's etcd image, and the inventory may pin another one."""
+    containerd, image = Containerd(host, CTR, NAMESPACE, PULL_SECONDS), manifest_image(manifest) or ""
+    if image not in containerd.images() and (error := pull_image(containerd, image, CERTS_D)):
+        step = NextStep(Manual("Import the image into containerd, or add it to your registry"), ", ", THEN_RERUN)
+        raise UnreachableError(
+            "etcd's image cannot be pulled; the member was not stopped", where=image, found=error, next_step=step
+        )
 
 
 def member_problem(host: Host, url: str, name: str) -> str:

@@ -6,15 +6,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import plan, report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.etcd_files import parse_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.etcd_switch import fetch_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from tests.unit import foreign_etcd
 from tests.unit.hand_built import ADDRESSES, API, ETCD, HandBuiltNode
+from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
 MACHINES = {"e1": "10.0.0.61", "e2": "10.0.0.62", "e3": "10.0.0.63"}
 STACKED = {"cp1": ADDRESSES["cp1"]}
@@ -109,6 +114,15 @@ def test_an_etcd_of_another_application_is_left_alone() -> None:
     given = request(etcd)
     assert (refusals(given), given.etcd.machines) == ("", list(MACHINES))
     assert "runs no member" in refusals(request(etcd, groups={"etcd": [*MACHINES, "db"]}))
+
+
+def test_a_pinned_image_that_cannot_be_pulled_stops_the_conversion(tmp_path: Path) -> None:
+    def ctr(argv: list[str]) -> Result:
+        return Result(1, "", "not found") if "pull" in argv else ok("")
+
+    with pytest.raises(UnreachableError) as caught:
+        fetch_image(FakeHost(tmp_path, {"/usr/bin/ctr": ctr}), "    image: registry.k8s.io/etcd:3.5.32-0\n")
+    assert caught.value.where == "registry.k8s.io/etcd:3.5.32-0"
 
 
 def setting(name: str, value: str) -> Callable[[Readings], None]:
