@@ -13,14 +13,14 @@ import base64
 import hashlib
 import json
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError
 from ..host.atomic_write import sync_path, write_file
 from ..host.host import Host
-from .mounted_files import additional_pods
+from .mounted_files import additional_pods, copied_paths
 from .static_pods import COMPONENTS, ETCD, SAVED_MANIFESTS
 
 ROOT = "/etc/kubernetes/component-files"
@@ -67,12 +67,13 @@ def find_changes(host: Host, desired: Mapping[str, str]) -> dict[str, str]:
     }
 
 
-def compare_files(host: Host, desired: Mapping[str, str] | None, paths: Iterable[str]) -> dict[str, Any] | None:
-    """The files that differ, the volumes' missing host paths, and any other static pods. No hash leaves the host."""
+def compare_files(host: Host, desired: Mapping[str, str] | None, paths: Sequence[str]) -> dict[str, Any] | None:
+    """The files that differ, the volumes' missing host paths, and what a join copies. No hash leaves the host."""
     if desired is None:
         return None
     compared = {"changes": find_changes(host, desired), "missing": [path for path in paths if not host.exists(path)]}
-    return {**compared, "other_pods": pods} if (pods := additional_pods(host)) else compared
+    for_joins = {"copied": copied_paths(host, paths), "other_pods": additional_pods(host)}
+    return compared | {key: value for key, value in for_joins.items() if value}
 
 
 class ComponentFileUpdate:

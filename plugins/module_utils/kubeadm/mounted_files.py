@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ..common.unchecked import mapping, rows
 from ..host.host import Host
@@ -106,6 +106,13 @@ def used_paths(host: Host, manifest: str) -> list[str]:
         # So many files are data, not configuration.
         paths.update(path for path in files if len(files) <= MAX_FILES and not (log and path.startswith(log)))
     return sorted(paths)
+
+
+def copied_paths(host: Host, paths: Sequence[str]) -> list[str]:
+    """Those of the volumes' host paths that a joining control plane gets from this one."""
+    manifests = (host.read_text(f"{MANIFESTS}/{name}.yaml") or "" for name in COMPONENTS if paths)
+    used = {path for manifest in manifests for path in used_paths(host, manifest)}
+    return [path for path in paths if posixpath.normpath(path) in used]
 
 
 def used_sockets(host: Host, manifest: str) -> list[str]:

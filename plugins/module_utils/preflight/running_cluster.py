@@ -5,11 +5,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
 from ..common.addresses import is_address
-from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.findings import Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.unchecked import mapping
@@ -29,7 +28,6 @@ from .context import Check, PreflightContext
 
 # The kubelet puts the name in a label value, which is limited to 63 characters. Linux allows 64.
 LONGEST_NAME = 63
-RUNTIME_PATH = re.compile(r"(?:/var)?/run/.*|.*\.sock(?:et)?")
 
 
 def identities(context: PreflightContext) -> Iterator[Finding]:
@@ -112,28 +110,6 @@ def stored_settings(context: PreflightContext) -> Iterator[Finding]:
         yield fatal(joining[0], "stored-settings", found, step)
 
 
-def copied_settings(context: PreflightContext) -> Iterator[Finding]:
-    """A joining control plane gets copies of files, but not what another service provides."""
-    seeds = [node.settings for host, node in context.joined_control_planes() if host.name == context.plan.seed]
-    pods = [path for seed in seeds if seed for path in seed.running.other_pods]
-    for host, node in context.hosts_with_facts():
-        if context.plan.hosts.get(host.name) != JOIN_CONTROL_PLANE or not node.settings:
-            continue
-        if pods:
-            found = (
-                f"it gets {', '.join(pods)} and their files from {context.plan.seed}, with its own name and address, "
-                "but with the same interface names, priority and backends"
-            )
-            own = SetVariable("kube_control_plane_host_files").saying("set kube_control_plane_host_files for this host")
-            step = NextStep("If those must differ, ", own, ". Add a new address to the other hosts' peers and backends")
-            yield Finding(host.name, "static-pods", WARNING, found, step)
-        for path in filter(RUNTIME_PATH.fullmatch, node.settings.running.missing_paths):
-            found = f"the control plane mounts {path}, which does not exist here and cannot be copied"
-            step = NextStep("Install the service that provides it, such as a KMS plugin, ", THEN_RERUN)
-            # A static pod may provide it.
-            yield Finding(host.name, "static-pods", WARNING if pods else FATAL, found, step)
-
-
 def _address(endpoint: str) -> str:
     return split_endpoint(endpoint)[0].lower()
 
@@ -192,7 +168,6 @@ CHECKS: tuple[Check, ...] = (
     names,
     settings,
     stored_settings,
-    copied_settings,
     join_endpoint,
     local_proxies,
 )

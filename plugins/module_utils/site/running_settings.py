@@ -77,6 +77,8 @@ class RunningSettings:
     file_changes: Mapping[str, str] = field(default_factory=dict)
     # Host paths of the inventory's volumes that do not exist.
     missing_paths: tuple[str, ...] = ()
+    # Those that exist, and that a joining control plane gets a copy of.
+    copied_paths: tuple[str, ...] = ()
     # The manifests of other static pods than kubeadm's.
     other_pods: tuple[str, ...] = ()
     # The size in bytes of the largest etcd database, 0 if unknown.
@@ -180,6 +182,7 @@ def _parse_running(node: Document) -> RunningSettings:
         pod_pool=_running_pool(mapping(stored.get("cilium"))),
         file_changes=mapping(files.get("changes")),
         missing_paths=tuple(items(files.get("missing"))),
+        copied_paths=tuple(items(files.get("copied"))),
         other_pods=tuple(items(files.get("other_pods"))),
         etcd_size=max((number(member.get("db_size")) or 0 for member in members), default=0),
     )
