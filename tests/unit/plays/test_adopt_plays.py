@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import yaml
+
 from tests.unit.plays.test_validate_first_plays import changes, hand_built
 
 
@@ -22,3 +24,13 @@ def test_the_first_check_runs_preflight_with_the_inventory_that_it_does_not_writ
     assert "10.0.0.100 is in kube_pod_cidr" in plays.output
     assert changes(plays) == []
     assert not (tmp_path / "adopted.yml").exists()
+
+
+def test_an_inventory_without_groups_has_its_options_read_and_validated(tmp_path: Path) -> None:
+    plays = hand_built(tmp_path)
+    (tmp_path / "nodes.yml").write_text(yaml.safe_dump({"all": {"hosts": dict.fromkeys(plays.world.hosts)}}))
+    plays.inventory_file = str(tmp_path / "nodes.yml")
+    assert plays.play("adopt", "--check", "-e", "adopt_rollback=perhaps") != 0
+    assert "Start | Validate the options" in plays.output
+    assert "perhaps" in plays.output
+    assert "Plan | Read the node" not in plays.output

@@ -191,3 +191,21 @@ def test_pending_settings_and_manual_flags_do_not_stop_a_join() -> None:
     for name in ("cp1", "cp2"):
         world.nodes[name]["running"]["static_pods"]["kube-apiserver"]["args"].append("--goaway-chance=0.001")
     assert not world.findings("stored-settings")
+
+
+@pytest.mark.parametrize(
+    ("missing", "seed", "expected"),
+    [
+        ("/etc/audit.yaml", {"copied": ["/etc/audit.yaml"]}, []),
+        ("/var/log/audit.log", {"copied": ["/etc/audit.yaml"]}, [("control-plane", "fatal")]),
+        ("/run/kms", {"copied": ["/run/kms"]}, [("static-pods", "fatal")]),
+        ("/run/kms", {"other_pods": ["kms.yaml"]}, [("static-pods", "warning")] * 2),
+    ],
+)
+def test_a_joining_control_plane_needs_only_the_paths_that_it_gets_no_copy_of(missing, seed, expected) -> None:
+    world = compared(blank().running("cp1", "cp2", "w1", "w2"))
+    world.nodes["cp3"]["component_files"] = {"missing": [missing]}
+    for name in ("cp1", "cp2"):
+        world.nodes[name]["component_files"] = seed
+    findings = [finding for finding in world.ask().findings if finding.host == "cp3"]
+    assert [(finding.check, finding.level) for finding in findings] == expected

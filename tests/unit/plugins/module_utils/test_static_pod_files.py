@@ -18,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.plan imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components, config, host_files, patches
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.mounted_files import copied_paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import format_documents
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import listed_files
 from tests.unit.hand_built import API, as_yaml
@@ -65,6 +66,8 @@ def test_a_joining_control_plane_gets_what_the_static_pods_use(tmp_path: Path) -
     }
     seed, new = machine(tmp_path / "seed", same | own), Host(str(tmp_path / "new"))
     Path(seed.real(ENCRYPTION)).chmod(0o400)
+    volumes = ["/data/audit/", "/data/audit/events", "/srv/keys"]
+    assert copied_paths(seed, volumes) == ["/data/audit/", "/srv/keys"]
     files = host_files.unpack(host_files.pack(host_files.read_host_files(seed)))
     planned = host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=False)
     assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=True) == planned
