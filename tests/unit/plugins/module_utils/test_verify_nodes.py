@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import nodes as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster, has_failed
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster import CheckProgress
 
 WANT = ExpectedCluster("1.36.3", ("cp1", "cp2"), ("w1",))
 NODES = [Node(name, True, "v1.36.3", zone=zone) for name, zone in (("cp1", "a"), ("cp2", "b"), ("w1", "a"))]
@@ -109,3 +110,11 @@ def test_zones(zones: tuple[str, str], rows: list[tuple[str, str, str]]) -> None
 
 def test_one_control_plane_has_no_zones_to_be_spread_over() -> None:
     assert subject.check_zones(NODES, ExpectedCluster("1.36.3", ("cp1",), ("w1",))) == []
+
+
+@pytest.mark.parametrize("is_installed", [True, False])
+def test_a_new_node_waits_for_a_custom_pod_network_that_runs_elsewhere(is_installed: bool) -> None:
+    waiting = [replace(node, ready=False, reason="NetworkPluginNotReady") for node in NODES]
+    nodes = [*(NODES if is_installed else waiting)[:2], waiting[2]]
+    row = subject.check_nodes(nodes, replace(WANT, pod_network=False))[-1]
+    assert (row.subject, row.status, CheckProgress().may_recover(row, 30.0)) == ("w1", "warn", is_installed)
