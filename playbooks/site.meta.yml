@@ -11,7 +11,7 @@ argument_specs:
     changes: >-
       Only what is missing, and the add-ons in C(kube_addons), which it updates and prunes. It never upgrades, removes or
       resets a node, and never restarts one that is in service.
-    check_mode: Print all findings and the plan.
+    check_mode: Print all findings and the plan. If machines are new, the run ends there. Otherwise it also shows what would change.
     imports: [verify, monitoring]
     examples: ansible-playbook quorum.kubeadm.site -i INVENTORY
     option_sets: [serving]

@@ -3,7 +3,7 @@
 # runs verify.
 # Changes: Only what is missing, and the add-ons in kube_addons, which it updates and prunes. It never upgrades, removes or resets
 # a node, and never restarts one that is in service.
-#   --check                        Print all findings and the plan
+#   --check                        Print all findings and the plan. If machines are new, the run ends there. Otherwise it also shows what would change
 #   -e roll_batch=N                Number or percentage of workers that join in parallel (100)
 #   -e addon_wait_seconds=SECONDS  How long to wait for an add-on that makes no progress (600)
 #   -e serving_deny_others=true    Deny kubelet serving certificate requests that do not match the inventory (false)
@@ -38,6 +38,8 @@
   ansible.builtin.import_playbook: verify.yml
   vars:
     __imported: true
+    # With new machines, --check ends after the plan.
+    verify_skipped: "{{ ansible_check_mode and groups['kube_site_present'] is undefined }}"
     # The plan has read the facts of all hosts, and this run has just configured the load balancers.
     verify_hosts: "{{ groups['kube_site_changed'] | default([]) }}"
     verify_balancers: []

@@ -16,7 +16,7 @@ from ..common.urls import host_port
 from .etcd_actions import KEEP as ETCD_KEEP
 from .etcd_plan import STACKED
 from .node_actions import INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP
-from .plan import EXISTING, UNREACHABLE
+from .plan import EXISTING, NEW, UNREACHABLE
 from .run_groups import BEGIN, PREFIX, PREPARE, PRESENT, SHARE, SoftwareDelivery, run_groups
 
 Facts = Mapping[str, Any]
@@ -56,11 +56,19 @@ class SiteSchedule:
 
     def groups(self) -> dict[str, list[str]]:
         """The groups of each host, in the order in which the plays take the hosts."""
+        if self._ends_after_plan():
+            return {}
         found = {name: list(groups) for name, groups in self._groups.items()}
         for group, names in self._derived_groups().items():
             for name in sorted(names):
                 found.setdefault(name, []).append(f"{PREFIX}{group}")
         return found
+
+    def _ends_after_plan(self) -> bool:
+        """Check mode installs nothing, so no later step could run on a machine that is not in the cluster yet."""
+        plan = self._plan
+        has_new_machines = plan["state"] == NEW or plan["joined"] or plan["etcd_joining_addresses"]
+        return bool(self._request.check_mode and has_new_machines and not self._request.restores)
 
     def _in(self, *groups: str) -> set[str]:
         return set().union(*(self._hosts.get(group, ()) for group in groups))

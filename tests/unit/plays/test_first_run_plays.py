@@ -36,3 +36,11 @@ def test_another_clusters_kubeconfig_is_refused_before_any_change(fresh: Rehears
     assert fresh.play("site") != 0
     assert "it is for another cluster" in " ".join(fresh.output.split())
     assert fresh.order() == []
+
+
+def test_check_mode_succeeds_and_ends_after_the_plan(fresh: Rehearsal) -> None:
+    assert fresh.play("site", "--check") == 0, fresh.output[-3000:]
+    assert "Assign the work to the hosts" in fresh.output
+    assert fresh.order() == []
+    assert not fresh.of("host_config")
+    assert not fresh.of("cluster_verify")

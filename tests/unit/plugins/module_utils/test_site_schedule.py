@@ -157,3 +157,11 @@ def test_a_running_cluster_is_not_started() -> None:
     found = schedule(existing())
     assert not any("kube_site_start" in groups for groups in found.groups().values())
     assert found.inputs("w1")["preparations"] == ["site/prepare_node", "software/load_images"]
+
+
+def test_check_mode_ends_after_the_plan_only_if_machines_are_new() -> None:
+    assert schedule(blank(), check_mode=True).groups() == {}
+    world = existing()
+    assert hosts_of(schedule(world, check_mode=True), "present")
+    world.add("w3", "worker", "10.0.0.43")
+    assert schedule(world, check_mode=True).groups() == {}
