@@ -73,7 +73,7 @@ def facts(addon: AddonRelease) -> Iterator[tuple[str, str]]:
     needs += ["Helm on the controller"] if any(step.chart for step in addon.steps) else []
     needs += [f"the kernel module `{name}`" for name in addon.kernel_modules]
     ports = [f"{one['port']}/{one.get('protocol', 'tcp')} from {one['from']}" for one in addon.ports]
-    images = [f"`{one.by_tag}`" + " (pinned by digest)" * bool(one.digest) for one in addon.images]
+    images = [f"`{one.by_tag}`" + " (digest-pinned)" * bool(one.digest) for one in addon.images]
     yield "Requires", ", ".join(needs)
     yield "Namespace", addon.namespace and f"`{addon.namespace}`"
     yield "Node ports", ", ".join(ports)
@@ -90,11 +90,13 @@ def description(addon: AddonRelease) -> str:
 def section(addon: AddonRelease, note: Notes) -> list[str]:
     """The section of one add-on."""
     status = f"**Tested:** {note['tested']}" if "tested" in note else "**Untested.**"
+    # The overview has the first sentence.
+    details = description(addon).partition(". ")[2]
     settings = [setting_row(*one) for one in addon.settings.items()]
     return [
         f"## {addon.name}\n",
-        f"{description(addon)}\n\n{status}\n",
-        *table(("Version", addon.version), [row for row in facts(addon) if row[1]]),
+        f"{details}\n\n{status}\n",
+        " ".join(f"{label}: {value}." for label, value in facts(addon) if value) + "\n",
         *table(("Setting", "Type", "Default", "Description"), settings),
         *(f"- {text}" for text in note["pitfalls"]),
         "",

@@ -38,8 +38,9 @@ ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
 The command is the same in a clone and with the installed collection. The first task validates the
 [options](#options) and reports all invalid ones at once.
 
-A playbook that changes a cluster inspects it first, prints its findings and its plan, and can be run again after a
-failure. Only one such run is allowed at a time: a second one exits immediately and names the first.
+A playbook that changes a cluster inspects it first, and prints its findings and its plan. `--check` stops there, unless
+the playbook's section says otherwise. If a run fails or is interrupted, run the same command again to resume. Only one
+such run is allowed at a time: a second one exits immediately and names the first.
 
 `make docs` generates this page from `playbooks/*.meta.yml` and `playbooks/options/`.
 """
@@ -71,6 +72,9 @@ An unknown extra variable that looks like a selector, such as `rolling_restart -
 ignoring it would run the playbook on every machine. It is accepted if the playbook's own selector is set too, or if it
 is in a file and the playbook has no selector. Other unknown options get a warning with the right name.
 """
+# The introduction says these once, for all playbooks.
+USUAL_CHECK = "Print all findings and the plan."
+USUAL_NOTE = "If the run is interrupted, run the same command again to resume."
 COMMENT_WIDTH = 130
 # The document marker and the comment that directly follows it.
 USAGE_COMMENT = re.compile(r"\A---\n(?:#.*\n)*\n?")
@@ -148,8 +152,8 @@ def playbook(name: str) -> Playbook:
     )
 
 
-def _also_accepts(one: Playbook, link: str) -> str:
-    others = [link.format(name=name) for name in one.includes if playbook(name).options]
+def _also_accepts(one: Playbook) -> str:
+    others = [name for name in one.includes if playbook(name).options]
     return f"It also accepts the options of {' and '.join(others)}." if others else ""
 
 
@@ -177,37 +181,34 @@ def _old_names(one: Playbook) -> str:
     return f"Old names: {', '.join(listed)}." if listed else ""
 
 
+def _is_common(option: Option) -> bool:
+    """Whether the table of common options already says everything about it."""
+    return option in _options(specs.option_sets()["common"]["options"])
+
+
 def section(one: Playbook) -> list[str]:
-    listed = specs.entry(one.name)["options"]
-    sets = [_link(option_set["title"]) for option_set in _documented_sets(one.name)]
-    more = (f"Shared options: {', '.join(sets)}." if sets else "", _also_accepts(one, "[{name}](#{name})"))
+    listed = [option for option in one.options if option.name in specs.entry(one.name)["options"]]
+    shared = [
+        *(f"[`{option.name}`](#common-options)" for option in listed if _is_common(option)),
+        *(_link(option_set["title"]) for option_set in _documented_sets(one.name)),
+        *(f"[{name}'s options](#{name})" for name in one.includes if playbook(name).options),
+    ]
+    accepts = f"Also accepts: {', '.join(shared)}." if shared else ""
     return [
         f"### {one.name}\n",
         f"{one.summary}\n",
         f"```sh\n{one.command}\n```\n",
         f"**Changes:** {one.changes}\n",
-        f"**With `--check`:** {one.check}\n" if one.check else "",
-        *_option_table(option for option in one.options if option.name in listed),
-        " ".join(filter(None, (*more, _old_names(one)))) + "\n",
-        f"{one.notes}\n",
+        f"**With `--check`:** {one.check}\n" if one.check not in ("", USUAL_CHECK) else "",
+        *_option_table(option for option in listed if not _is_common(option)),
+        f"{accepts} {_old_names(one)}".strip() + "\n",
+        " ".join(one.notes.replace(USUAL_NOTE, "").split()) + "\n",
     ]
 
 
-def _common_section(option_set: Mapping[str, Any]) -> list[str]:
-    rows = []
-    for name, option in option_set["options"].items():
-        declared = [specs.own_options(user)[name] for user in names() if name in specs.own_options(user)]
-        aliases = dict.fromkeys(f"`{alias}`" for own in declared for alias in own.get("aliases", ()))
-        rows.append((f"`{name}`", plain(option["description"]), ", ".join(aliases)))
-    return [*table(("Option", "Meaning", "Old names"), rows)]
-
-
-def _set_section(set_name: str, option_set: Mapping[str, Any]) -> list[str]:
-    lines = [f"### {option_set['title']}\n", f"{plain(option_set['description'])}\n"]
-    if set_name == "common":
-        return lines + _common_section(option_set)
-    users = [f"[{name}](#{name})" for name in names() if set_name in specs.entry(name).get("option_sets", ())]
-    return [*lines, *_option_table(_options(option_set["options"])), f"Playbooks: {', '.join(users)}.\n"]
+def _set_section(option_set: Mapping[str, Any]) -> list[str]:
+    heading = [f"### {option_set['title']}\n", f"{plain(option_set['description'])}\n"]
+    return [*heading, *_option_table(_options(option_set["options"]))]
 
 
 def render() -> str:
@@ -218,8 +219,8 @@ def render() -> str:
         for name in members:
             lines += section(playbook(name))
     lines.append(OPTIONS_INTRO)
-    for set_name, option_set in specs.option_sets().items():
-        lines += _set_section(set_name, option_set) if "title" in option_set else []
+    for option_set in specs.option_sets().values():
+        lines += _set_section(option_set) if "title" in option_set else []
     return page(lines)
 
 
@@ -241,7 +242,7 @@ def usage_comment(one: Playbook) -> str:
         *_wrapped(one.summary),
         *_wrapped(f"Changes: {one.changes}"),
         *(f"#   {flag:{width}}  {text.replace('`', '').rstrip('.')}" for flag, text in usage.items()),
-        *_wrapped(f"{_also_accepts(one, '{name}')} {one.notes}".strip()),
+        *_wrapped(f"{_also_accepts(one)} {one.notes}".strip()),
         f"# `make docs` generates this comment from {one.name}.meta.yml.",
     ]
     return "\n".join(lines) + "\n"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from fnmatch import fnmatchcase
 from typing import Any
 
 from .source import INTERNAL, ROOT, load, page, plain, public, set_by_plays, table
@@ -27,6 +28,7 @@ ROLES = (
 )
 # The plays pass these to roles, but take their values from the inventory.
 USERS_TOO = {
+    "kube_addons",
     "kube_api_via",
     "kube_control_plane_endpoint",
     "kube_control_plane_schedulable",
@@ -36,6 +38,36 @@ USERS_TOO = {
 # These are derived from other variables, so overriding them would break the cluster.
 PLAYS_ONLY = {"kube_worker_endpoint", "kube_preflight_packages", "kube_node_address"}
 HEAD = ("Variable", "Type", "Default", "Description")
+# The sections of the page. A variable is in the one with its longest matching pattern.
+TOPICS = {
+    "Common variables": (
+        "kube_vip kube_version kube_cluster_name kube_api_port kube_node_ip kube_node_labels kube_pod_cidr "
+        "kube_service_cidr kube_cni kube_addons kube_source kube_control_plane_schedulable kube_host_firewall "
+        "etcd_backup_enabled kube_certificates_renewal_timer"
+    ),
+    "API endpoint and load balancers": (
+        "kube_lb_* kube_vip_* kube_api_* kube_kubeconfig kube_control_plane_endpoint kube_control_plane_cert_sans"
+    ),
+    "Control plane": "kube_control_plane_*",
+    "Etcd": "etcd_* kube_control_plane_etcd_*",
+    "Nodes and kubelets": "kubelet_* kube_node_* kube_kubelet_* kube_control_plane_kubelet_config",
+    "Container runtime": "containerd_*",
+    "Hosts and firewalls": "kube_host_*",
+    "Pod network and DNS": (
+        "kube_cni_* kube_proxy kube_dns_domain kube_control_plane_coredns* kube_control_plane_kube_proxy_config"
+    ),
+    "Software sources": "kube_source_* kube_bundle_* kube_image_repository",
+    "Certificates and CAs": (
+        "kube_certificates_* kube_ca_* kube_front_proxy_ca_* etcd_ca_* etcd_encryption_algorithm "
+        "kube_control_plane_encryption_algorithm"
+    ),
+    "Backups": "etcd_backup_* etcd_snapshot_*",
+    "Monitoring": "kube_monitor_*",
+    "Preflight and timeouts": (
+        "kube_preflight_* kube_ignore_preflight_errors kube_timeout_factor kube_worker_* kube_control_plane_timeout "
+        "kube_control_plane_pods_timeout"
+    ),
+}
 
 USERS_INTRO = """\
 # Variables
@@ -44,18 +76,16 @@ These are all the variables that you can set in the inventory, for example in `g
 `kube_vip` is required. [Configuration](configuration.md) has examples, and says which playbook applies a change to a
 running cluster.
 
-- Shared variables are under [kube_inputs](#kube_inputs). Every other variable starts with the name of its role.
-- Playbook options, which you pass with `-e`, are under [Playbooks](playbooks.md).
-- Variables that a custom playbook must pass to a role are under [Roles](variables-roles.md).
+Options that you pass with `-e` are under [Playbooks](playbooks.md).
 
 `make docs` generates this page from `roles/*/meta/argument_specs.yml`.
 """
 ROLES_INTRO = """\
 # Roles
 
-These roles work in custom playbooks. This page lists their public entry points (`tasks_from`) and the variables that a
-playbook passes to them. Inventory settings are under [Variables](variables.md), and
-`ansible-doc -t role quorum.kubeadm.kube_lb` shows both.
+These roles work in custom playbooks. This page names their public entry points (`tasks_from`) and the parameters that a
+playbook passes to them. `ansible-doc -t role quorum.kubeadm.NAME` describes both. Inventory settings are under
+[Variables](variables.md).
 
 A role validates its own variables and the shared ones that it uses. To validate all shared variables, import
 `quorum.kubeadm.kube_inputs` first. Entry points that are not listed here are internal steps of the playbooks.
@@ -103,11 +133,6 @@ def shown(option: Mapping[str, Any]) -> str:
     return "**required**" if option.get("required") else "none"
 
 
-def sentence(text: str) -> str:
-    """Add a period if the text has no final punctuation."""
-    return text if text.endswith((".", "?")) else text + "."
-
-
 def kind(option: Mapping[str, Any]) -> str:
     """Return the type, including the element type and the choices."""
     text = str(option.get("type", "str"))
@@ -126,27 +151,49 @@ def rows(given: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str,
         yield from rows(option.get("options") or {}, f"{label}.")
 
 
+def topic(name: str) -> str:
+    """Return the section of a variable."""
+    matches = {
+        pattern: title
+        for title, patterns in TOPICS.items()
+        for pattern in patterns.split()
+        if fnmatchcase(name, pattern)
+    }
+    if not matches:
+        raise LookupError(f"{name} has no section. Add it to TOPICS in docs/reference/variables.py.")
+    return matches[max(matches, key=len)]
+
+
+def role_anchors(title: str) -> str:
+    """Links name a role, and lead to the section with its variables. The heading Etcd is already such an anchor."""
+    roles = [role for role in ROLES if topic("kube_vip" if role == SHARED else f"{role}_") == title]
+    return "".join(f'<a id="{role}"></a>' for role in roles if role != title.lower())
+
+
 def render_variables() -> str:
+    settings = {name: option for role in ROLES for name, option in options(role).items() if is_for_users(name, option)}
     lines = [USERS_INTRO]
-    for role in ROLES:
-        found = {name: option for name, option in options(role).items() if is_for_users(name, option)}
-        lines += [f"## {role}\n", f"{describes(role).split(';')[0]}.\n", *table(HEAD, rows(found))]
+    for title in TOPICS:
+        section = {name: option for name, option in settings.items() if topic(name) == title}
+        required_first = dict(sorted(section.items(), key=lambda item: not item[1].get("required")))
+        lines += [f"{role_anchors(title)}\n", f"## {title}\n", *table(HEAD, rows(required_first))]
     return page(lines)
 
 
 def render_roles() -> str:
     roles = public("roles")
-    overview = ((f"[`{role}`](#{role})", describes(role)) for role in ROLES if role in roles)
-    lines = [ROLES_INTRO, *table(("Role", "Purpose"), overview)]
+    lines = [ROLES_INTRO]
     for role in (role for role in ROLES if role in roles):
         entries = [
-            (f"`{name}`", f"{sentence(plain(spec['short_description']))} {plain(spec.get('description'))}".strip())
+            f"- `{name}`: {plain(spec['short_description'])}"
             for name, spec in specs(role).items()
             if name in roles[role]
         ]
-        given = {name: option for name, option in options(role, roles[role]).items() if not is_for_users(name, option)}
-        lines += [f"## {role}\n", f"{describes(role)}. See also its [inventory variables](variables.md#{role}).\n"]
-        lines += [*table(("Entry point", "Description"), entries), *table(HEAD, rows(given))]
+        parameters = [
+            f"`{name}`" for name, option in options(role, roles[role]).items() if not is_for_users(name, option)
+        ]
+        lines += [f"## {role}\n", f"{describes(role)}.\n", *entries, ""]
+        lines += [f"Parameters: {', '.join(parameters)}.\n"] if parameters else []
     lines.append("## Internal roles\n\nThese roles cannot be used alone. Run the [playbooks](playbooks.md) instead.\n")
     for role in (role for role in (*ROLES, "kube") if role not in roles):
         lines += [f"### {role}\n", f"{describes(role)}.\n"]

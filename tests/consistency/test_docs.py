@@ -29,7 +29,8 @@ def test_figures_of_the_readme_are_fresh() -> None:
 
 
 def anchors(path: Path) -> set[str]:
-    titles = re.findall(r"^#+ (.*)$", path.read_text(), re.MULTILINE)
+    text = path.read_text()
+    titles = re.findall(r"^#+ (.*)$", text, re.MULTILINE) + re.findall(r'<a id="([\w-]+)"></a>', text)
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
@@ -112,12 +113,13 @@ def test_measured_times_stand_in_the_measurements_alone(path: Path) -> None:
 
 def test_every_variable_is_in_one_page() -> None:
     users, plays = ((DOCS / name).read_text() for name in ("variables.md", "variables-roles.md"))
+    parameters = " ".join(re.findall(r"^Parameters: .*", plays, re.MULTILINE))
     for role in ROLES:
         for name in variables.options(role):
             is_public = name in variables.options(role, public("roles").get(role, ()))
             is_for_users = variables.is_for_users(name, variables.options(role)[name])
             assert (f"| `{name}` |" in users) == is_for_users, name
-            assert (f"| `{name}` |" in plays) == (is_public and not is_for_users), name
+            assert (f"`{name}`" in parameters) == (is_public and not is_for_users), name
 
 
 @pytest.mark.parametrize("path", [*sorted(DOCS.glob("*.md")), ROOT / "README.md"], ids=lambda path: path.stem)
