@@ -26,13 +26,14 @@ action_groups:
     - pod_network_removal
     - pod_network_rollout
     - user_kubeconfig
+# Ansible requires a removal version for each deprecation. Released names are never removed, so 99.0.0 is out of reach.
 plugin_routing:
   action:
     # These steps were released as plugins. A new step needs no entry.
     adopt_plan: &step
       redirect: quorum.kubeadm.step
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the options `name` and `args` instead.
     api_host: *step
     api_route: *step
@@ -81,65 +82,65 @@ plugin_routing:
   callback:
     call_budget:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use the ansible.posix.profile_tasks callback instead.
   filter:
     addon_apis:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use the quorum.kubeadm.addon_verify module instead.
     api_via:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step api_host instead.
     changed_hosts:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step site_outcome instead.
     cluster_layout:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step cluster_layout instead.
     control_plane_schedulable:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step site_schedule instead.
     etcd_from_plan:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step verify_plan instead.
     etcd_seen:
       redirect: quorum.kubeadm.etcd_from_plan
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step verify_plan instead.
     etcd_upgrade_refusal:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step upgrade_etcd_plan instead.
     fixed_differences:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step settings_check instead.
     foreign_refusal:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step stage_check instead.
     monitored_hosts:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step monitoring_plan instead.
     node_settings:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step site_outcome instead.
     site_groups:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step site_schedule instead.
     staying_scope:
       deprecation:
-        removal_version: 1.0.0
+        removal_version: 99.0.0
         warning_text: Use quorum.kubeadm.step with the step removal_plan instead.
   modules:
     # Not action redirects: Ansible would then treat these modules as one, and mix up their module_defaults.

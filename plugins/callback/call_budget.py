@@ -13,7 +13,7 @@ version_added: 0.1.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 deprecated:
-  removed_in: 1.0.0
+  removed_in: 99.0.0
   why: Ansible's callback API does not expose connection activity, so remote calls can only be estimated.
   alternative: Use the C(ansible.posix.profile_tasks) and C(ansible.posix.profile_roles) callbacks for timings.
 description:

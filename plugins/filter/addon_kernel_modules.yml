@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: addon_kernel_modules
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.3.0
   short_description: (Internal) List the kernel modules that the add-ons need
   description:
     - Returns an empty list if C(kube_addons) is invalid, because preflight reports that.

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: alertmanager_config
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Render the Alertmanager configuration
   description:
     - Routes each alert to the receiver for its severity, and inhibits alerts that are a consequence of another.

@@ -5,10 +5,10 @@
 DOCUMENTATION:
   name: api_via
   author: quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Choose the host that sends requests to the Kubernetes API
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(api_host).
   description:

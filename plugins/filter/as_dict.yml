@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: as_dict
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Convert a value or a string to a dictionary
   description:
     - In INI inventories and after C(-e), every value is a string. This filter parses JSON and V(a=b,c=d).

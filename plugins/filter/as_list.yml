@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: as_list
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Convert a value or a string to a list
   description:
     - In INI inventories and after C(-e), every value is a string. This filter parses V(a,b) and V([a, b]).

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: as_pem
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Normalize a PEM certificate or key
   description:
     - Removes a byte order mark, Windows line endings and whitespace around lines. Also accepts UTF-16.

@@ -5,10 +5,10 @@
 DOCUMENTATION:
   name: changed_hosts
   author: quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) List the hosts that this site run changed
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(site_outcome).
   description:

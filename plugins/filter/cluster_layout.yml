@@ -5,10 +5,10 @@
 DOCUMENTATION:
   name: cluster_layout
   author: quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Derive the layout of the cluster from the inventory
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(cluster_layout).
   description:

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: containerd_runtimes
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Render the containerd configuration for additional runtimes
   description:
     - Returns the text of a file for C(/etc/containerd/conf.d).

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: control_plane_components
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.3.0
   short_description: (Internal) Derive the files and volumes of the control plane components
   description:
     - Validates the settings, and fails with a message that does not quote any file.

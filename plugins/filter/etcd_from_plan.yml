@@ -5,10 +5,10 @@
 DOCUMENTATION:
   name: etcd_from_plan
   author: quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Return the state of etcd as read for this run's plan
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(verify_plan).
   description:

@@ -6,11 +6,11 @@ DOCUMENTATION:
   name: fixed_differences
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   positional: playbook
   short_description: (Internal) Find changed settings that a running cluster cannot change
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(settings_check).
   description:

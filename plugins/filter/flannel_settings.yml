@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: flannel_settings
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Build the flannel configuration
   description:
     - Supports IPv4, IPv6-only and dual-stack clusters.

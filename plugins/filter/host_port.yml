@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: host_port
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: Join a host and a port
   description:
     - Wraps an IPv6 address in brackets, as URLs and most settings require.

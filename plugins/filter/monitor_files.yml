@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: monitor_files
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Render the Prometheus files for a monitor
   description:
     - Returns its configuration, targets, rules and dashboards, as O(quorum.kubeadm.host_config#module:files).

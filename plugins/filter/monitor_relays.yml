@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: monitor_relays
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Render relays for metrics that are served only on loopback
   description:
     - Returns systemd sockets that forward the metrics of etcd, the controller manager, the scheduler and HAProxy. Only the

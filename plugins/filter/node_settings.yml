@@ -8,7 +8,7 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: (Internal) Collect the nodes' labels and taints from the inventory
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(site_outcome).
   description:

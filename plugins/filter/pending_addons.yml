@@ -5,7 +5,7 @@
 DOCUMENTATION:
   name: pending_addons
   short_description: (Internal) List the add-ons whose upgrade has not finished
-  version_added: 0.1.0
+  version_added: 0.3.0
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
   description:

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: require_hosts
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Fail if a play would have no host
   description:
     - For the C(hosts) of a playbook's first play. Returns its input, without the groups C(etcd) and C(kube_monitor) if the

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: source_proxy
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.2.0
   short_description: (Internal) Prepare an HTTP proxy for modules and for the services of a node
   description:
     - Computes which hosts are reached without the proxy, so that the cluster's own traffic does not go through it.

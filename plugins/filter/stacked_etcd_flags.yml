@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: stacked_etcd_flags
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.3.0
   short_description: (Internal) Build the flags of a stacked etcd
   description:
     - Omits values that equal etcd's defaults. Fails on invalid values, and on flags that the collection manages.

@@ -8,7 +8,7 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: (Internal) List the hosts to report on after removing these machines
   deprecated:
-    removed_in: 1.0.0
+    removed_in: 99.0.0
     why: The playbooks no longer use this filter.
     alternative: Use the step C(removal_plan).
   description:

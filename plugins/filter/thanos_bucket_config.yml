@@ -3,7 +3,7 @@ DOCUMENTATION:
   name: thanos_bucket_config
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.1.0
+  version_added: 0.3.0
   short_description: (Internal) Render the object storage configuration of Thanos
   description:
     - The result contains the credentials.

@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: addons
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.2.0
 short_description: (Internal) Render the Kubernetes objects of a cluster's add-ons
 description:
   - Downloads the manifests and charts to the controller, verifies them, and adapts them to the cluster.

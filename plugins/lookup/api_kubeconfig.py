@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: api_kubeconfig
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.3.0
 short_description: (Internal) Return the path of the kubeconfig that this run uses
 description:
   - Returns the copy that the step C(run_credentials) has fetched for this run, or else the given path.

@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: kubeconfig_path
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.3.0
 short_description: Return the default path of the admin kubeconfig
 description:
   - Provides the default of C(kube_kubeconfig), a file in C(.kube/) next to the inventory.

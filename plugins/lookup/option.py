@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: option
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.4.0
 short_description: (Internal) Read an option of the running playbook
 description:
   - Returns the value that the user has set under the option's name or one of its aliases, and otherwise the default

@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: pod_network
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.2.0
 short_description: (Internal) Render the Kubernetes objects of Cilium or Calico
 description:
   - Downloads the upstream chart or manifest to the controller, verifies its checksum, and adapts it to the cluster.

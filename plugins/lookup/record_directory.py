@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: record_directory
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.3.0
 short_description: (Internal) Return a writable directory for a run's records
 description:
   - Returns the directory next to the inventory. If the project is read-only, returns one in

@@ -9,7 +9,7 @@ DOCUMENTATION = r"""
 name: renamed
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
-version_added: 0.1.0
+version_added: 0.2.0
 short_description: (Internal) Resolve the old name of a role variable or entry point
 description:
   - Used by the roles of this collection, so that playbooks with old names keep working. Shows a deprecation warning

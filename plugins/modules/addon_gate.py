@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: addon_gate
 short_description: (Internal) Wait until the installed add-ons allow a drain
-version_added: 0.1.0
+version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: adopt_node
 short_description: (Internal) Record the progress of a node's adoption, or roll it back
-version_added: 0.1.0
+version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

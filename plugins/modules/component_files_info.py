@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: component_files_info
 short_description: (Internal) Read the files of a control plane's components
-version_added: 0.1.0
+version_added: 0.3.0
 description:
   - Returns the files in C(/etc/kubernetes/component-files) and the default audit policy. A control plane that joins
     needs them, because it starts from the cluster's stored configuration and not from the inventory.

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: drill_failure
 short_description: (Internal) Inject a drill's failure on a host, and roll it back
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: drill_probe
 short_description: (Internal) Measure API availability during a drill or a pod network change
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: encryption_enable
 short_description: (Internal) Take one control plane through the steps of enabling encryption at rest
-version_added: 0.1.0
+version_added: 0.3.0
 description:
   - Adds only the encryption flag and volume to the API server's manifest, and rolls back if the API server does not
     become healthy with them. Results, logs and diffs never contain a key.

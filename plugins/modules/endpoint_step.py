@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: endpoint_step
 short_description: (Internal) Run one step of an endpoint change on a host
-version_added: 0.1.0
+version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: etcd_guard
 short_description: (Internal) Keep a stacked etcd member from starting without its data
-version_added: 0.1.0
+version_added: 0.3.0
 description:
   - Sets C(--initial-cluster-state=existing) in C(/etc/kubernetes/manifests/etcd.yaml), and lists only this member in
     C(--initial-cluster). A member whose data directory is empty then exits. Without this guard it could bootstrap a

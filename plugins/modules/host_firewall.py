@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: host_firewall
 short_description: (Internal) Open ports in a host's existing firewall
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: monitor_certificate
 short_description: (Internal) Create and renew the client certificate that a monitor uses to scrape metrics
-version_added: 0.1.0
+version_added: 0.2.0
 description:
   - The certificate is issued for the group C(system:monitoring), which may read the metrics and health endpoints of
     Kubernetes components, and nothing else.

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: move_host
 short_description: (Internal) Change a node's address in its files, static pods and etcd member
-version_added: 0.1.0
+version_added: 0.3.0
 description:
   - Replaces the address in the kubelet's flags. On a control plane, it also replaces it in the certificates,
     kubeconfigs and manifests, updates the peer URL of a stacked etcd member, and restarts the static pods.

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: move_pods
 short_description: (Internal) Recreate the host-network pods of a node that has a new address
-version_added: 0.1.0
+version_added: 0.3.0
 description:
   - Waits until the Node no longer has an old address, deletes its host-network pods, and waits until those of
     DaemonSets are ready again. Static pods and pods without a controller are left alone.

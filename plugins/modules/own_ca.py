@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: own_ca
 short_description: (Internal) Install the CAs that the user supplies in variables
-version_added: 0.1.0
+version_added: 0.3.0
 description:
   - Reads C(kube_ca_cert), C(kube_front_proxy_ca_cert), C(etcd_ca_cert), their keys and C(kube_ca_chain) from the host's
     variables, and writes the files that are missing in C(/etc/kubernetes/pki). Fails if the host has a different CA.

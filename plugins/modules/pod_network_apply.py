@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: pod_network_apply
 short_description: (Internal) Apply Cilium or Calico, and prune the objects that have left it
-version_added: 0.1.0
+version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: pod_network_node
 short_description: (Internal) Move a node's pods to the other pod network
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

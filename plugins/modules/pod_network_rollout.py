@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: pod_network_rollout
 short_description: (Internal) Wait until a changed pod network runs on all nodes
-version_added: 0.1.0
+version_added: 0.2.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

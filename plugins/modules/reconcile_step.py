@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: reconcile_step
 short_description: (Internal) Run one step of making a restored cluster match its hosts
-version_added: 0.1.0
+version_added: 0.4.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

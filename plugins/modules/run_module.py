@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: run_module
 short_description: (Internal) The action plugin that most modules share
-version_added: 0.1.0
+version_added: 0.4.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

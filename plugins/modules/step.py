@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: step
 short_description: (Internal) Run a controller-only step of a playbook
-version_added: 0.1.0
+version_added: 0.4.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

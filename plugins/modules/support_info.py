@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: support_info
 short_description: (Internal) Collect a host's logs and configuration, or the API's objects, for a support bundle
-version_added: 0.1.0
+version_added: 0.4.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: thanos_bucket
 short_description: (Internal) Check that Thanos can list a bucket
-version_added: 0.1.0
+version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

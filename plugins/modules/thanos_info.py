@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: thanos_info
 short_description: (Internal) Read whether a monitor has the Thanos compactor, and which of its peers run Thanos
-version_added: 0.1.0
+version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -139,6 +139,14 @@ def test_galaxy_metadata() -> None:
     assert galaxy["dependencies"] == {}, "the roles need only ansible-core"
 
 
+def test_the_changelog_starts_with_this_version_and_has_every_version_added() -> None:
+    releases = re.findall(r"^## (\d+\.\d+\.\d+)\b", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
+    assert releases[0] == load(ROOT / "galaxy.yml")["version"]
+    assert len(releases) == len(set(releases))
+    sources = [path.read_text() for pattern in ("*/*.py", "*/*.yml") for path in (ROOT / "plugins").glob(pattern)]
+    assert set(re.findall(r"version_added: (\S+)", "\n".join(sources))) <= set(releases)
+
+
 def test_playbooks_use_the_full_names_of_our_roles_and_modules() -> None:
     for path in playbook_files("**/*.yml"):
         text = path.read_text()

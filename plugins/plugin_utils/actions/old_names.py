@@ -82,7 +82,8 @@ ENTRY_POINTS = {
 
 def deprecate(old: str, new: str) -> None:
     """Ansible shows it once in a run, however many hosts use the old name."""
-    Display().deprecated(f"{old} is now called `{new}`.", version="1.0.0", collection_name="quorum.kubeadm")
+    # Ansible requires a removal version. Old names are never removed, so this one is out of reach.
+    Display().deprecated(f"{old} is now called `{new}`.", version="99.0.0", collection_name="quorum.kubeadm")
 
 
 def new_arguments(module: str, arguments: Mapping[str, Any]) -> dict[str, Any]:

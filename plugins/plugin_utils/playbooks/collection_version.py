@@ -38,7 +38,7 @@ def _commit(root: Path) -> str:
 
 @cache
 def collection_version(root: Path = ROOT) -> str:
-    """Such as 0.1.0, or 0.1.0+1a2b3c4d in a Git clone."""
+    """Such as 0.4.0, or 0.4.0+1a2b3c4d in a Git clone."""
     return "+".join(filter(None, (_release(root), _commit(root))))
 
 

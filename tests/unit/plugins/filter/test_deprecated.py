@@ -66,7 +66,7 @@ def test_ansible_warns_about_each_of_them(tmp_path: Path) -> None:
     }
     warnings = [line for line in play(tmp_path, [task]).splitlines() if "[DEPRECATION WARNING]" in line]
     for name in CALLS:
-        assert any(f'"quorum.kubeadm.{name}"' in line and "version 1.0.0" in line for line in warnings), name
+        assert any(f'"quorum.kubeadm.{name}"' in line and "version 99.0.0" in line for line in warnings), name
 
 
 def test_cluster_layout_reuses_a_layout_while_the_same_hosts_are_leaving() -> None:

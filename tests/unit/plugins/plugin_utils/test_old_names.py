@@ -94,7 +94,7 @@ def test_ansible_shows_the_deprecations_of_modules_and_filters(tmp_path: Path) -
     )
     for old in ("`wanted`", "`state: seen`", "quorum.kubeadm.etcd_seen"):
         (line,) = [line for line in printed.splitlines() if "[DEPRECATION WARNING]" in line and old in line]
-        assert "removed from collection 'quorum.kubeadm' version 1.0.0" in line
+        assert "removed from collection 'quorum.kubeadm' version 99.0.0" in line
 
 
 # The variables that the entry points require.
