@@ -30,9 +30,10 @@ filters: [
   require_hosts, serving_names, site_groups, source_proxy, stacked_etcd_flags, staying_scope, thanos_bucket_config,
   unknown_names, vip_interface, vrid,
 ]
-lookups: [addons, api_kubeconfig, host_program, kubeconfig_path, pod_network, record_directory, renamed]
+lookups: [addons, api_kubeconfig, host_program, kubeconfig_path, option, pod_network, record_directory, renamed]
 callbacks: [call_budget, progress]
 playbooks: [
+  reconcile, repair_node, status, support_bundle,
   add_nodes, adopt, approve_serving_certificates, backup_etcd, bundle, certificates, change_endpoint, diff, drill,
   enable_encryption, free_etcd_space, kubeconfig, migrate_cni, monitoring, move_node, reboot, recover_quorum,
   remove_addon, remove_node, renew_certificates, replace_node, reset, restore_cluster, restore_etcd, rolling_restart,

@@ -202,7 +202,9 @@ def test_pending_settings_and_manual_flags_do_not_stop_a_join() -> None:
         ("/run/kms", {"other_pods": ["kms.yaml"]}, [("static-pods", "warning")] * 2),
     ],
 )
-def test_a_joining_control_plane_needs_only_the_paths_that_it_gets_no_copy_of(missing, seed, expected) -> None:
+def test_a_joining_control_plane_needs_only_the_paths_that_it_gets_no_copy_of(
+    missing: str, seed: dict[str, list[str]], expected: list[tuple[str, str]]
+) -> None:
     world = compared(blank().running("cp1", "cp2", "w1", "w2"))
     world.nodes["cp3"]["component_files"] = {"missing": [missing]}
     for name in ("cp1", "cp2"):
