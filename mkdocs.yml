@@ -21,6 +21,7 @@ theme:
 
 hooks:
   - docs/reference/site_links.py
+  - docs/reference/redirects.py
 
 exclude_docs: |
   /generate.py
@@ -42,16 +43,13 @@ validation:
 nav:
   - Get started:
       - Overview: index.md
+      - test-status.md
       - requirements.md
       - install.md
       - adopt.md
       - adopt-installers.md
-      - adopt-walkthrough.md
       - applications.md
       - topologies.md
-      - faq.md
-      - comparison.md
-      - other-clusters.md
   - Configure:
       - configuration.md
       - control-plane.md
@@ -61,17 +59,14 @@ nav:
       - addons.md
       - addon-recipes.md
       - sources.md
-      - zones.md
-      - red-hat.md
       - security.md
   - Operate:
+      - runs.md
       - nodes.md
       - endpoint.md
       - upgrade.md
       - maintenance.md
-      - pools.md
       - drains.md
-      - checks.md
       - unfinished.md
       - drift.md
       - certificates.md
@@ -85,10 +80,8 @@ nav:
   - Recover:
       - troubleshooting.md
       - diagnosis.md
-      - status.md
       - alerts.md
       - disaster-recovery.md
-      - faults.md
   - Reference:
       - playbooks.md
       - variables.md
@@ -97,6 +90,7 @@ nav:
       - addon-catalog.md
       - addon-format.md
       - bundle-format.md
+      - security-reference.md
       - measurements.md
       - design.md
       - releases.md

@@ -9,6 +9,7 @@ writes nothing. Files that are no longer used by any release in versions.py are 
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Mapping
 from pathlib import Path
@@ -27,13 +28,20 @@ TARGET = ROOT / "plugins" / "module_utils" / "releases" / "checksums.py"
 ROLES = ("control_plane", "worker", "etcd")
 
 
+def versions() -> list[str]:
+    """The newest patch of each supported series, and its older patches that the table already pins."""
+    pinned = re.findall(r"/release/v((\d+\.\d+)\.\d+)/", " ".join(CHECKSUMS))
+    newest = {release.newest_patch for release in RELEASES.values()}
+    return sorted(newest | {version for version, series in pinned if series in RELEASES})
+
+
 def wanted() -> dict[str, Download]:
     """Every file that a release needs, keyed by upstream URL, without a checksum."""
     found = {}
-    for release in RELEASES.values():
+    for version in versions():
         for arch in download_sources.ARCHITECTURES:
             for family in ("", *download_sources.STATIC_FAMILIES):
-                for row in download_sources.files_of(release.newest_patch, arch, ROLES, family=family):
+                for row in download_sources.files_of(version, arch, ROLES, family=family):
                     found[row["urls"][0]] = Download(row["path"], tuple(row["urls"]), "", 0, tuple(row["sums_urls"]))
     return found
 

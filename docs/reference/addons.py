@@ -19,7 +19,7 @@ INTRO = """\
 `make docs` generates this page from the [add-on files](../playbooks/addons). To install an add-on, see
 [add-ons](addons.md).
 
-*Tested* add-ons have run in the [lab](requirements.md#test-coverage), with images built from upstream's source code.
+*Tested* add-ons have run in the [lab](test-status.md), with images built from upstream's source code.
 *Untested* add-ons have not passed their proofs on a cluster. Preflight warns about those that the lab cannot run.
 """
 Notes = Mapping[str, Any]

@@ -213,7 +213,7 @@ Routine operations:
       row: "`reset` of all hosts"
 Adoption:
   intro: |-
-    The cluster of the [walkthrough](adopt-walkthrough.md). Clients send one request a second to the API,
+    A hand-built cluster with one control plane and one worker. Clients send one request a second to the API,
     so a gap of 1 s means that no answer was late. The limit is 5 s.
     The load is the host's five-minute average on two cores. A Service with two replicas answers throughout. The pod with a local
     volume stops while the only worker is drained. No acknowledged write to the API or to that volume was lost.
@@ -278,7 +278,7 @@ Adoption:
 Reboots and latency:
   intro: |-
     The cluster has 2 load balancers, 3 control planes and 2 workers, which keep both cores of the host busy. During `reboot`, clients
-    send three requests a second, and the gap target is 1 s. The targets of [`verify`](checks.md#latency-figures) are 500 ms and 5 s.
+    send three requests a second, and the gap target is 1 s. The targets of [`verify`](diagnosis.md#latency-figures) are 500 ms and 5 s.
   figures:
     reboot:
       text: "API availability while all machines reboot, with the run killed halfway and resumed"

@@ -1,5 +1,5 @@
 ---
-# Which tests and campaigns show what happens in each fault of docs/faults.md, by its number there.
+# Which tests and campaigns show what happens in each fault of tests/faults/FAULTS.md, by its number there.
 # tests/consistency/test_faults.py checks that each of them exists.
 1:
   - python3 -m tests.faults anywhere-site

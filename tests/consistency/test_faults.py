@@ -1,4 +1,4 @@
-"""Each fault has a row in docs/faults.md, and faults.yml lists its tests and campaigns, all of which must exist."""
+"""Each fault has a row in tests/faults/FAULTS.md, and faults.yml lists its tests and campaigns, which must exist."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def functions(path: Path) -> set[str]:
 
 def test_every_fault_has_its_row_and_its_tests() -> None:
     numbers = list(range(1, COUNT + 1))
-    assert [int(number) for number in ROW.findall((ROOT / "docs" / "faults.md").read_text())] == numbers
+    assert [int(number) for number in ROW.findall((ROOT / "tests" / "faults" / "FAULTS.md").read_text())] == numbers
     assert list(COVERAGE) == numbers
 
 

@@ -16,7 +16,7 @@ INTRO = """\
 
 Each row is the latest run of `python3 -m tests.faults NAME` in the container lab. For upgrades, the version is the
 target. The command writes this page, and keeps the per-case data in `results/`. See also the
-[measurements](../../docs/measurements.md) and the [test coverage](../../docs/requirements.md#test-coverage).
+[measurements](../../docs/measurements.md) and the [test coverage](../../docs/test-status.md).
 
 A failed case has broken an assertion or exceeded a limit for API availability. In an inconclusive case, the playbook
 finished before the campaign could kill it.

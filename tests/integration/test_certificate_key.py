@@ -129,7 +129,7 @@ def test_a_secret_whose_token_is_gone_has_expired(cluster: Cluster, module: Run,
 def test_the_token_of_the_joins_is_looked_at_too_and_both_have_to_live_on(
     cluster: Cluster, module: Run, uploaded: str
 ) -> None:
-    """Fault 5 in docs/faults.md: a join credential expires or is deleted after it was created."""
+    """Fault 5 in tests/faults/FAULTS.md: a join credential expires or is deleted after it was created."""
     ask = {"state": "verified", "key": uploaded, "ttl_minutes": 10}
     token = module("bootstrap_token", ttl_minutes=7)["token_id"]
     assert module("certificate_key", token_id=token, least_minutes=5, **ask)["expires"]

@@ -144,7 +144,7 @@ def test_the_leadership_goes_where_it_is_wanted(make: Make) -> None:
 
 
 def test_nospace_is_healed_and_writes_go_on(make: Make) -> None:
-    """Fault 20 in docs/faults.md."""
+    """Fault 20 in tests/faults/FAULTS.md."""
     cluster = make(*NAMES, flags=SMALL_QUOTA)
     fill(cluster)
     assert "NOSPACE" in raised(cluster)

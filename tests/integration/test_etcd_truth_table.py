@@ -39,7 +39,7 @@ def test_every_row_of_a_cluster(tmp_path: Path, voters: int, lost: int) -> None:
 
 
 def test_a_member_with_other_data_is_named_and_every_change_refused(make: Make) -> None:
-    """Fault 21 in docs/faults.md."""
+    """Fault 21 in tests/faults/FAULTS.md."""
     cluster = make(*NAMES)
     cluster.put("cp1", "gone", 65536)
     cluster.api("cp1").call("kv/deleterange", {"key": to_base64("gone")})
@@ -85,7 +85,7 @@ def process(cluster: EtcdCluster, name: str) -> subprocess.Popen[bytes]:
 
 
 def test_a_full_disk_stops_one_member_and_no_other(tmp_path: Path) -> None:
-    """Fault 22 in docs/faults.md."""
+    """Fault 22 in tests/faults/FAULTS.md."""
     with breakable(tmp_path / "cluster", NAMES, ["cp2"]) as ways:
         cluster = ways.cluster
         processes = {name: process(cluster, name).pid for name in ("cp1", "cp3")}

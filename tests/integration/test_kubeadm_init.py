@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A resumed init (fault 2 in docs/faults.md) relies on kubeadm keeping existing CAs and signing with them."""
+"""A resumed init (fault 2 in tests/faults/FAULTS.md) relies on kubeadm keeping existing CAs and signing with them."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from ..common.next_steps import read_step, step_entries
 
 # A node's progress. MANAGED: it has this collection's files, and no record of an adoption.
 NOT_A_NODE, FOREIGN, STARTED, TAKEN, ADOPTED, MANAGED = "none", "foreign", "started", "taken", "adopted", "managed"
-MIGRATE = "Build a new cluster and move the workloads: see docs/other-clusters.md"
+MIGRATE = "Build a new cluster and move the workloads: see docs/install.md#migrate"
 
 
 @dataclass

@@ -18,6 +18,7 @@ from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, names
 from ..common.times import parse_time
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
+from .host_renewal_plan import API_SERVER_CERTIFICATE
 from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY, MONITORING, NOT_RENEWED, ON_ETCD
 from .unfinished_rotation import EXTEND
 
@@ -211,6 +212,10 @@ def _names(certificate: CertificateStatus) -> Iterator[Problem]:
         )
         if certificate.renewed_by == KUBELET:
             step = f"move {path} aside and restart the kubelet, which requests a new one"
+        elif certificate.name == API_SERVER_CERTIFICATE:
+            step = NextStep(
+                RENEWAL[KUBEADM], ". It adds the VIP; first list any other name in kube_control_plane_cert_sans"
+            )
         yield FAIL, f"is not valid for {names(certificate.lacks)}", step
 
 

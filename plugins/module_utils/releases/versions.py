@@ -102,7 +102,7 @@ RELEASES = {
         coredns="1.12.1",
         pause="3.10.1",
         agnhost="2.59",
-        newest_patch="1.34.4",
+        newest_patch="1.34.13",
         **{**_COMMON, "containerd_min": "1.7.28"},
     ),
     # Both have an etcd that can be upgraded to 3.6, which kubeadm's default cannot. etcd_min is that of kubeadm 1.32.2,

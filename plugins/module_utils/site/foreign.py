@@ -28,7 +28,7 @@ from .inputs import CONTROL_PLANE, ETCD, WORKER
 CHECK = "other-tool"
 # Every release of this collection sets this API server flag.
 OWN_FLAG = "shutdown-watch-termination-grace-period"
-PAGE = "docs/other-clusters.md"
+PAGE = "docs/install.md#migrate"
 UNFINISHED = "its adoption or the rollback was interrupted"
 # The damage that each operation would do.
 HARM = {

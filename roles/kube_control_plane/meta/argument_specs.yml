@@ -33,8 +33,8 @@ argument_specs:
         default: false
       kube_control_plane_coredns:
         description:
-          - Let kubeadm install and upgrade CoreDNS. This takes effect when the cluster is created. If you disable it, provide
-            another DNS server at the tenth address of C(kube_service_cidr).
+          - Let kubeadm install and upgrade CoreDNS. If you disable it, provide another DNS server at the tenth address of
+            C(kube_service_cidr). On a running cluster, the next C(rolling_restart) or C(upgrade) stores that choice.
         type: bool
         default: true
       kube_control_plane_coredns_replicas:

@@ -41,7 +41,7 @@ def test_a_cluster_by_kubeadm_alone_is_left_untouched(tmp_path: Path) -> None:
         assert plays.play(playbook, *words) != 0
         assert plays.order() == [], plays.output
         assert "was set up with kubeadm, not with quorum.kubeadm" in plays.output
-        assert "docs/other-clusters.md" in plays.output
+        assert "docs/install.md#migrate" in plays.output
     assert plays.play("verify") == 0, plays.output
 
 

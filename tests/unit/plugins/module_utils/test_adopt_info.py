@@ -246,7 +246,7 @@ def test_other_paths_than_kubeadms_and_kubesprays_are_refused() -> None:
     node.kubelet["command"] = ["/opt/bin/kubelet", "--config=/etc/kubernetes/kubelet-config.yaml"]
     for words in ("certificatesDir: /srv/ssl", "/opt/bin/kubelet"):
         assert words in refusals(node)
-    assert "docs/other-clusters.md" in str(node.survey().refusals)
+    assert "docs/install.md#migrate" in str(node.survey().refusals)
 
 
 def test_a_distribution_without_kubeadm_is_refused() -> None:

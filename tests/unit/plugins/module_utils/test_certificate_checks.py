@@ -245,6 +245,8 @@ def test_self_signed_certificates_only_warn(name: str) -> None:
 def test_missing_names() -> None:
     row = the_row("cp1", "apiserver", lacks=("192.0.2.10",))
     assert (row.status, row.found) == ("fail", "is not valid for 192.0.2.10")
+    assert "quorum.kubeadm.renew_certificates" in row.next_step
+    assert "kubeadm init" not in row.next_step
 
 
 def test_blank_host_is_one_row() -> None:

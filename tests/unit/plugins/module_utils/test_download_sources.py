@@ -84,7 +84,7 @@ def test_given_checksums_come_before_the_table() -> None:
 def test_checksums_are_of_files_that_are_published() -> None:
     published = {
         url
-        for version in VERSIONS
+        for version in (*VERSIONS, "1.34.4")  # an older patch that is still pinned
         for arch in subject.ARCHITECTURES
         for family in ("", *subject.STATIC_FAMILIES)
         for row in subject.files_of(version, arch, subject.NODES, family=family)

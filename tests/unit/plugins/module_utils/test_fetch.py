@@ -1,4 +1,4 @@
-"""Downloads from a server with every failure listed under fault 10 in docs/faults.md. Partial files are never used."""
+"""Downloads from a server with every failure under fault 10 in tests/faults/FAULTS.md. No partial file is used."""
 
 from __future__ import annotations
 

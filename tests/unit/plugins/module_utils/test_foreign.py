@@ -47,7 +47,7 @@ def test_a_control_plane_of_another_tool(tmp_path: Path, tool: str) -> None:
     assert finding.level == "fatal"
     assert f"was set up with {tool}, not with quorum.kubeadm" in finding.found
     assert "second pod network" in finding.found
-    assert "docs/other-clusters.md" in finding.next_step
+    assert "docs/install.md#migrate" in finding.next_step
     assert ("backup_etcd also work" in finding.next_step) == (tool in ("kubeadm", "KubeOne"))
 
 

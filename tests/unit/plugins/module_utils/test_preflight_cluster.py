@@ -143,8 +143,8 @@ def test_fault_30_skipped_minor_gives_the_path() -> None:
         world.node_of(name, version="1.34.2")
     world.answers("10.0.0.21", "10.0.0.22", "10.0.0.23", "10.0.0.100")
     finding = world.only_finding("version")
-    assert f"1.34.4 -> {NEWEST_1_35} -> 1.36.3" in finding.found
-    assert finding.next_step.index("kube_version=1.34.4") < finding.next_step.index(f"kube_version={NEWEST_1_35}")
+    assert f"1.34.13 -> {NEWEST_1_35} -> 1.36.3" in finding.found
+    assert finding.next_step.index("kube_version=1.34.13") < finding.next_step.index(f"kube_version={NEWEST_1_35}")
 
 
 def test_fault_30_unfinished_upgrade() -> None:

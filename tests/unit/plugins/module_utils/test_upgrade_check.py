@@ -85,9 +85,9 @@ def test_at_the_target_only_hosts_and_versions_are_looked_at() -> None:
 
 
 def test_fault_30_a_minor_version_that_is_skipped_is_refused_with_the_path() -> None:
-    found = only(findings_of(case(*every(version="1.34.4", etcd="3.6.5"))))
+    found = only(findings_of(case(*every(version="1.34.13", etcd="3.6.5"))))
     assert (found.level, found.host, found.check) == (FATAL, "cp1, cp2, cp3", "version")
-    assert found.found == "the API server: 1.34.4 to 1.36.3 skips 1 minor version(s)"
+    assert found.found == "the API server: 1.34.13 to 1.36.3 skips 1 minor version(s)"
     assert found.next_step == (
         f"Upgrade {NEWEST_1_35} -> 1.36.3: "
         f"ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version={NEWEST_1_35}, then "
@@ -126,7 +126,7 @@ def test_fault_30_one_api_server_that_is_newer_is_enough() -> None:
         (
             worker("w1", "1.32.9"),
             "the kubelet (1.32.9) is 4 minor versions older than the API server (1.36.3)",
-            f"Upgrade this node first, one minor version at a time: 1.32.13 -> 1.33.13 -> 1.34.4 -> {NEWEST_1_35}",
+            f"Upgrade this node first, one minor version at a time: 1.32.13 -> 1.33.13 -> 1.34.13 -> {NEWEST_1_35}",
         ),
         (
             worker("w1", "1.36.4"),
