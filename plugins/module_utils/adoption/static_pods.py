@@ -95,7 +95,7 @@ def _fits_variable(component: str, name: str, value: str) -> bool:
 
 
 def _etcd_tuning(flags: Mapping[str, str]) -> dict[str, Any]:
-    """The values of the dedicated variables, by flag, if they give exactly that flag."""
+    """The values of the dedicated variables, by flag, if they give exactly that flag or it has etcd's default."""
     values: dict[str, Any] = {}
     for name, (_variable, unit) in ETCD_TUNING.items():
         if name in flags and (not unit or (flags[name].isdigit() and int(flags[name]) % unit == 0)):
@@ -104,7 +104,7 @@ def _etcd_tuning(flags: Mapping[str, str]) -> dict[str, Any]:
         given = stacked_flags({ETCD_TUNING[name][0].removeprefix("etcd_"): values[name] for name in values}, {})
     except InputError:
         return {}
-    return {name: value for name, value in values.items() if given.get(name) == flags[name]}
+    return {name: value for name, value in values.items() if given.get(name, flags[name]) == flags[name]}
 
 
 def _flags(survey: Survey, running: Manifest, plain: Manifest, values: Placeholders) -> CarriedFlags:
@@ -196,6 +196,17 @@ def _note_changes(survey: Survey, running: Manifest, plain: Manifest, *, is_ipv6
     return [*added, *changes]
 
 
+def _note_defaults(survey: Survey, tuning: Mapping[str, Any]) -> list[str]:
+    """Print etcd's flags that only spell out a default, which the dedicated variables omit. Returns their names."""
+    written = stacked_flags({variable.removeprefix("etcd_"): value for variable, value in tuning.items()}, {})
+    names = [
+        f"--{name}" for name, (variable, _unit) in ETCD_TUNING.items() if variable in tuning and name not in written
+    ]
+    if names:
+        survey.differs(f"etcd spells out the default of {', '.join(names)}", "rolling_restart")
+    return names
+
+
 def _note_stored(survey: Survey, running: Manifest, stored: Mapping[str, Any]) -> None:
     for name in (name for name in extra_args(stored, running.component) if f"--{name}" not in running.settings):
         found = f"{running.component} runs without --{name}, so the flag is removed from kubeadm-config too"
@@ -250,7 +261,8 @@ def survey_static_pods(survey: Survey, manifests: Mapping[str, Any], stored: Map
         variables |= flags.tuning | non_empty({FLAG_VARIABLES[component]: flags.shared})
         _check_missing(survey, running, plain)
         _note_stored(survey, running, stored)
-        printed |= {(component, name) for name in _note_changes(survey, running, plain, is_ipv6=is_ipv6)}
+        changes = [*_note_changes(survey, running, plain, is_ipv6=is_ipv6), *_note_defaults(survey, flags.tuning)]
+        printed |= {(component, name) for name in changes}
     variables |= non_empty({components.VOLUMES: non_empty(volumes), patches.VARIABLE: non_empty(entries)})
     if values.kept:
         found = f"{', '.join(values.kept)} may be secret, so the inventory only refers to the running value"

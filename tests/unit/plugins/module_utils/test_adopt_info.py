@@ -52,6 +52,15 @@ def test_edited_flags_and_volumes_are_carried_over() -> None:
     assert (volume["name"], volume["readOnly"], volume["pathType"]) == ("adopted-audit-log", False, "Directory")
 
 
+def test_a_default_of_etcd_does_not_become_a_patch_that_would_override_its_variable() -> None:
+    node = HandBuiltNode("cp1")
+    node.add_flags(ETCD, "--quota-backend-bytes=2147483648")
+    survey = node.survey()
+    assert (survey.refusals, survey.cluster_variables["etcd_quota_mib"]) == ([], 2048)
+    assert "kube_control_plane_patches" not in survey.cluster_variables
+    assert "the default of --quota-backend-bytes" in str(survey.differences)
+
+
 def test_encryption_and_the_audit_log_are_kept_and_backed_up() -> None:
     node, files = HandBuiltNode("cp1"), ["/etc/kubernetes/audit/policy.yaml", "/etc/kubernetes/enc/enc.yaml"]
     node.add_flags(API, f"--audit-policy-file={files[0]}", f"--encryption-provider-config={files[1]}")
