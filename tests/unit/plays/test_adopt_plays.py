@@ -21,7 +21,8 @@ def test_the_first_check_runs_preflight_with_the_inventory_that_it_does_not_writ
         survey["cluster"]["advertise_address"] = plays.world.hosts[name]["ansible_host"]
         survey["cluster_variables"] = derived
     assert plays.play("adopt", "--check") == 0, plays.output[-3000:]
-    assert "10.0.0.100 is in kube_pod_cidr" in plays.output
+    assert "Preflight of 5 hosts: 0 fatal" in plays.output
+    assert "kube_vip 10.0.0.100 is in" in plays.output
     assert changes(plays) == []
     assert not (tmp_path / "adopted.yml").exists()
 

@@ -148,7 +148,10 @@ REFUSED: dict[str, tuple[Change, tuple[str, ...]]] = {
             "If etcd has lost its quorum: ansible-playbook quorum.kubeadm.recover_quorum -i /",
         ),
     ),
-    "fault 31: machine-id": (same("machine_id", "w1", "w2"), ("w1 and w2 have the same machine-id",)),
+    "fault 31: machine-id": (
+        both(new(("w3", "worker", "10.0.0.43")), same("machine_id", "w1", "w3")),
+        ("w1 and w3 have the same machine-id",),
+    ),
     "fault 35": (
         etcd_data,
         ("cp5: /var/lib/etcd is not empty, but the host is not a node", "-e nodes=cp5 -e confirm="),

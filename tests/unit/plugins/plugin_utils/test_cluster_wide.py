@@ -33,7 +33,8 @@ def test_every_cluster_wide_variable_is_compared(name: str) -> None:
 
 def test_every_input_that_is_compared_with_the_cluster_is_cluster_wide() -> None:
     compared = {name for entry in INPUTS for name in entry.variables if not name.startswith("kube_node_")}
-    assert compared - set(cluster_wide(stacked=True)) <= {"etcd", "kube_control_plane_schedulable"}
+    per_host = {f"kube_control_plane_{name}" for name in ("schedulable", "patches", "host_files")}
+    assert compared - set(cluster_wide(stacked=True)) <= {"etcd", *per_host}
 
 
 @pytest.mark.parametrize(
