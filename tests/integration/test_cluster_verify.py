@@ -173,7 +173,8 @@ def test_leftovers_of_a_join_are_found_and_their_secrets_are_not_shown(verify: R
 
 
 def test_a_dead_vip_over_a_living_api_server(verify: Run, cluster: Cluster) -> None:
-    closed_url = f"https://{LOOPBACK}:{free_port()}"
+    # 127.0.0.1 would stand for a proxy on each node, which the controller cannot test.
+    closed_url = f"https://127.0.0.100:{free_port()}"
     (row,) = failing(verify(vip_url=closed_url, endpoints=[closed_url, cluster.url], timeout=2))
     assert row[:2] == ("api", "VIP")
     assert "the VIP does not work, but the API servers do" in row[2]
