@@ -116,11 +116,12 @@ class Site:
     def inventory(self) -> Path:
         return self.cluster.work / "inventory"
 
-    def edit(self, change: Callable[[dict[str, Any]], None]) -> Path:
+    def edit(self, *changes: Callable[[dict[str, Any]], None]) -> Path:
         """Write a modified copy of the inventory to a new directory. It uses the same kubeconfig."""
         content = yaml.safe_load((self.inventory / "hosts.yml").read_text(encoding="utf-8"))
         content["all"]["vars"]["kube_kubeconfig"] = str(self.cluster.kubeconfig)
-        change(content["all"]["children"])
+        for change in changes:
+            change(content["all"]["children"])
         directory = Path(tempfile.mkdtemp(dir=self.work))
         (directory / "group_vars").symlink_to(CHECKOUT / "inventories" / "lab" / "group_vars")
         (directory / "hosts.yml").write_text(yaml.safe_dump(content, sort_keys=False), encoding="utf-8")

@@ -62,6 +62,13 @@ def first(site: Site) -> tuple[Run, ProcessWatch]:
     return run, watch
 
 
+def test_check_mode_ends_after_the_plan_on_fresh_machines(site: Site) -> None:
+    run = site.play("site.yml", "--check")
+    assert run.status == 0, run.end()
+    assert "cp1 starts a new cluster" in run.text
+    assert run.changed() == {}
+
+
 def test_fresh_machines_become_a_verified_cluster(site: Site, first: tuple[Run, ProcessWatch]) -> None:
     run, _watch = first
     assert run.status == 0, run.end()
@@ -150,7 +157,7 @@ def test_the_second_run_changes_and_restarts_nothing(site: Site) -> None:
 def test_reordering_or_omitting_hosts_never_starts_a_second_cluster(site: Site) -> None:
     uid = cluster_uid(site)
     shortened = ("-e", "verify_probe_pods=false", "-e", "verify_timeout=5")
-    run = site.play("site.yml", "--check", *shortened, inventory=site.edit(reordered("cp3", "cp2")))
+    run = site.play("site.yml", "--check", *shortened, inventory=site.edit(reordered("cp3", "cp2"), without("w2")))
     assert "starts the cluster" not in run.text, run.end()
     assert "joins as a control plane" not in run.text, run.end()
     extra = [row for row in run.verify["rows"] if row["status"] != "ok"]
