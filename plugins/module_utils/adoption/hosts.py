@@ -124,7 +124,8 @@ def _survey_control_plane(
             kubespray.carry_scheduler_config(survey.cluster_variables, files["found"])
     else:
         step = NextStep("Find the reason with: ", Shell("kubeadm init phase control-plane all --dry-run"))
-        survey.refuse("kubeadm cannot generate manifests to compare the running ones with", step)
+        reasons = ("kubeadm cannot generate manifests to compare the running ones with", plane.get("plain_problem"))
+        survey.refuse(": ".join(filter(None, reasons)), step)
 
 
 def _irreversible(survey: Survey, files: Mapping[str, Any]) -> Iterator[str]:

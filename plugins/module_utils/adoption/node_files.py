@@ -206,13 +206,14 @@ def _read_control_plane(host: Host, node: str, found: Mapping[str, Any], api: Ku
     running = {os.path.basename(path).removesuffix(".yaml"): text for path, text in texts.items()}
     try:
         configuration = mapping(load_yaml(stored["kubeadm-config"].get("ClusterConfiguration", "")))
-        plain = generate(plain_documents(node, configuration, running, etcd))
-    except (KubeadmError, ValueError):
-        # The survey names the reason, such as an old kubeadm or a missing ConfigMap.
-        plain = {}
+        plain, problem = generate(plain_documents(node, configuration, running, etcd)), ""
+    except (KubeadmError, ValueError) as exc:
+        # The survey first looks for a simpler reason, such as an old kubeadm or a missing ConfigMap.
+        plain, problem = {}, (exc.found if isinstance(exc, KubeadmError) else str(exc))[-500:]
     return {
         "running": running,
         "plain": plain,
+        "plain_problem": problem,
         "named_files": sorted({path for text in running.values() for path in named_files(host, text)}),
         "sockets": used_sockets(host, running[API]),
         "has_audit_policy": host.exists(AUDIT_POLICY),
