@@ -31,6 +31,9 @@ _NUMERIC = re.compile(
     r"|[0-9]+(?:\.[0-9]+)?(?:[KMGTPE]i|[kMGTPE%])"
     r"|[0-9]+(?:\.[0-9]+){2}(?:[-+][0-9A-Za-z.+-]+)?"
 )
+# Other text that starts with a digit, such as a port range, unless a parser might take it for a number or a date.
+_NUMBER_OR_DATE = r"[0-9_.:]+(?:[eE][-+]?[0-9_]+)?|0[xXoObB][0-9a-fA-F_]+|[0-9]{4}-[0-9]{1,2}-[0-9].*"
+_DIGIT_TEXT = re.compile(rf"(?!(?:{_NUMBER_OR_DATE})$)[0-9][A-Za-z0-9/_.,=%+-]*")
 _SINGLE = re.compile(r"'((?:[^'\x00-\x1f\x7f-\xa0\ufeff]|'')*)'")
 _DOUBLE = re.compile(r'"(?:[^"\\\x00-\x1f\x7f-\xa0\ufeff]|\\["\\/bfnrt])*"')
 _QUOTED = r"""(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"""
@@ -227,7 +230,11 @@ def _scalar(text: str, number: int) -> Any:
         return _WORDS[text]
     if _INT.fullmatch(text) or _FLOAT.fullmatch(text):
         return float(text) if "." in text else int(text)
-    if _NUMERIC.fullmatch(text) or (_PLAIN.fullmatch(text) and not _RESERVED.fullmatch(text)):
+    if (
+        _NUMERIC.fullmatch(text)
+        or _DIGIT_TEXT.fullmatch(text)
+        or (_PLAIN.fullmatch(text) and not _RESERVED.fullmatch(text))
+    ):
         return text
     single = _SINGLE.fullmatch(text)
     if single:
