@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-_KEY = re.compile(r"([A-Za-z_][A-Za-z0-9_./-]*):(?: +(.*))?")
+_KEY = re.compile(r"([A-Za-z_][A-Za-z0-9_./-]*) *:(?: +(.*))?")
 _INT = re.compile(r"-?(?:0|[1-9][0-9]{0,17})")
 _FLOAT = re.compile(r"-?(?:0|[1-9][0-9]{0,8})\.[0-9]{1,9}")
 # Plain scalars. _PLAIN: words, paths, URLs, base64, flags. _NUMERIC: addresses, networks, durations, sizes, versions.
@@ -43,7 +43,7 @@ _FLOW_WORD = re.compile(rf""" *([\[\]{{}},]|:(?= )|{_QUOTED}|(?![ :])(?:[^\[\]{{
 _ODD = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029\\ufeff]")
 _UNPRINTABLE = re.compile(rf"{_ODD.pattern}|[\ufffe\uffff]")
 _RESERVED = re.compile(r"null|true|false|yes|no|on|off", re.IGNORECASE)
-_WORDS: dict[str, Any] = {"null": None, "~": None, "true": True, "false": False}
+_WORDS: dict[str, Any] = {"null": None, "~": None, "true": True, "True": True, "false": False, "False": False}
 
 
 class UnsupportedYamlError(ValueError):

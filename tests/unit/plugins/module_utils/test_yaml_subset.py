@@ -101,6 +101,7 @@ def test_flow_collections_and_comments_match_pyyaml_or_are_refused(start: str, m
         "env: [{name: A, value: b-c}, {name: 'B', value: \"1, 2]\"},] # two",
         'a: {"b": [1, true, null, [], {}], c: https://example.org:6443}',
         "- [--a=b, 10.0.0.1, 100Mi]",
+        "failSwapOn: False\nenabled: True\ncontainerRuntimeEndpoint : unix:///run/containerd.sock",
         "- value: 30000-32767\n- value: 1.5h\n- value: 80,443",
         "\ufeffa: b\r\nc:\r\n- d\r\n",
     ],
