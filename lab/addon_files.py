@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The add-ons' manifests and charts, on a machine that cannot download them."""
+"""The add-ons' manifests, charts and image archives, on a machine that cannot download them."""
 
 from __future__ import annotations
 
@@ -51,6 +51,13 @@ def local_copy(cache: Path, file: Wanted) -> Path:
             raise LabError(f"{path} has the checksum {found}, but {file.url} has {file.sha256}.", "Replace the file")
         say(f"{path} is not upstream's archive, so the lab uses its checksum instead of the pinned one.")
     return path
+
+
+def given_images(name: str) -> Path | None:
+    """The image archive that the user supplies for an add-on or a pod network, if there is one."""
+    folder = os.environ.get(VARIABLE, "")
+    path = Path(folder, "images", f"{name}.tar").absolute()
+    return path if folder and path.is_file() else None
 
 
 def _sources(cache: Path, file: Wanted) -> Path:

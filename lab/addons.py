@@ -24,11 +24,13 @@ from lab.shell import run, say
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import AddonRelease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networks import RELEASES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 
 WEB = ("metallb", "traefik", "local-path")
 ALL = ("metallb", "gateway-api", "traefik", "local-path", "velero", "gatekeeper", "argo-rollouts")
 GROUPS = {"web": WEB, "all": ALL}
+# The lab builds these. Any other add-on of the catalog needs an image archive from the user.
 KNOWN = (*ALL, "metrics-server")
 INVENTORY_FILE = "addons.json"
 DOMAIN = "lab.test"
@@ -42,8 +44,11 @@ def selected(text: str) -> list[str]:
     """Expand a list of add-ons and groups, separated by commas or spaces, and check their dependencies."""
     words = text.replace(",", " ").split()
     names = list(dict.fromkeys(name for word in words for name in GROUPS.get(word, (word,))))
-    if not names or set(names) - set(KNOWN):
-        raise LabError(f"The lab cannot run the add-ons {text!r}.", f"Choose from {', '.join((*GROUPS, *KNOWN))}")
+    if not names or not all(name in KNOWN or addon_files.given_images(name) for name in names):
+        raise LabError(
+            f"The lab cannot run the add-ons {text!r}.",
+            f"Choose from {', '.join((*GROUPS, *KNOWN))}, or supply images/NAME.tar in {addon_files.VARIABLE}",
+        )
     try:
         catalog.chosen(names)
     except KubeadmError as exc:
@@ -87,8 +92,27 @@ def wanted_files(addon: AddonRelease, given: Mapping[str, Any]) -> list[Wanted]:
     return [Wanted(addon.name, addon.version, file.url, file.sha256) for step in steps for file in step.files]
 
 
+def _given_images(cache: Path, name: str) -> Path:
+    archive = addon_files.given_images(name)
+    if not archive:
+        raise LabError(
+            f"The lab cannot build the images of {name}.",
+            f"Save them as images/{name}.tar in the directory that {addon_files.VARIABLE} names",
+        )
+    return extended.given_archive(cache, name, archive)
+
+
+def _network_variables(cache: Path, network: str) -> dict[str, str]:
+    """Select a pod network in its VXLAN mode, with upstream's file from the user's directory."""
+    pinned = RELEASES[network]
+    path = addon_files.local_copy(cache, Wanted(network, pinned.version, *pinned.files["vxlan"]))
+    return {"kube_cni": network, "kube_cni_release_file": str(path)}
+
+
 def _images(cache: Path, addon: AddonRelease, *, download: bool) -> Path:
     name = f"{addon.name}-{addon.version}"
+    if addon_files.given_images(addon.name) or not (download or addon.name in KNOWN):
+        return _given_images(cache, addon.name)
     if download:
         return published.image_archive(cache, name, {image.by_tag: image.source for image in addon.images})
     images = [addon_images.image(cache, image.by_tag) for image in addon.images]
@@ -102,12 +126,14 @@ def prepare(
     inventory: Path,
     more: AddonSettings = MappingProxyType({}),
     *,
+    network: str = "",
     prefer_published: bool = False,
     answer: Callable[[], bool] = published.answer,
 ) -> Path:
     """Build or reuse a bundle for each Kubernetes version, and write the add-ons into the inventory directory.
 
     more: further settings, by add-on. prefer_published: download from upstream instead, if it is reachable.
+    network: a pod network whose manifest and images the user supplies. The default is the inventory's.
     """
     cache, addons = settings.cache, [catalog.load(name) for name in names]
     download = prefer_published and answer()
@@ -116,7 +142,9 @@ def prepare(
     find = published.addon_file if download else addon_files.local_copy
     # Look for the files first, so that a missing one is reported before the long builds.
     files = {file: find(cache, file) for addon in addons for file in wanted_files(addon, more.get(addon.name, {}))}
-    archives = [_images(cache, addon, download=download) for addon in addons if addon.images]
+    network_variables = _network_variables(cache, network) if network else {}
+    archives = [_given_images(cache, network)] if network else []
+    archives += [_images(cache, addon, download=download) for addon in addons if addon.images]
     rows = [
         (
             {
@@ -129,7 +157,7 @@ def prepare(
         )
         for file, path in files.items()
     ]
-    suffix = f"addons-{content_key(sorted(names))}"
+    suffix = f"addons-{content_key(sorted([*names, network] if network else names))}"
     plain = artifacts.build_all(settings, versions, prefer_published=prefer_published)
     bundles = [
         extended.extend(cache, one, f"{version}-{suffix}", archives, rows)
@@ -148,6 +176,7 @@ def prepare(
     variables: dict[str, Any] = {
         "kube_bundle_dir": f"/srv/bundles/{{{{ kube_version }}}}-{suffix}",
         "kube_addons": entries,
+        **network_variables,
     }
     if repacked := {file.url: found for file, path in files.items() if (found := file_sha256(path)) != file.sha256}:
         variables["kube_source_checksums"] = repacked

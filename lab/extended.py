@@ -5,14 +5,17 @@
 
 from __future__ import annotations
 
+import io
 import json
 import os
 import shutil
+import tarfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from lab.bundle import MANIFEST, NODES
 from lab.cache import cached, content_key, file_sha256, point
+from lab.errors import LabError
 from lab.images import Image, Layer, write_archive
 from lab.prebuilt import bundle_of
 from lab.releases import Release
@@ -31,6 +34,35 @@ def image_archive(cache: Path, name: str, images: Sequence[Image], base: Layer) 
     # The paths of the binaries already contain their cache keys.
     key = content_key([repr(image) for image in images], base.digest, LAB_DIR / "images.py")
     return cached(cache, "images", name, key, make)
+
+
+def given_archive(cache: Path, name: str, source: Path) -> Path:
+    """Copy or reuse an archive in the format of `docker save`. Returns its directory, like image_archive."""
+
+    def make(work: Path) -> None:
+        (work / REFERENCES).write_text(json.dumps(_references(source)), encoding="utf-8")
+        # A hard link would let a later write to the source change the cached bundles.
+        shutil.copyfile(source, work / ARCHIVE)
+
+    return cached(cache, "images", f"{name}-given", content_key(source), make)
+
+
+def _references(source: Path) -> list[dict[str, str]]:
+    """Each tag in the archive with its image ID, which is the name of the image's configuration file."""
+    how = f"Write it with: podman save --multi-image-archive --output {source} IMAGE:TAG ..."
+    try:
+        with tarfile.open(source, "r:") as archive:
+            images = json.load(archive.extractfile("manifest.json") or io.BytesIO())
+        refs = [
+            {"ref": ref, "id": f"sha256:{Path(image['Config']).stem}"}
+            for image in images
+            for ref in image["RepoTags"] or ()
+        ]
+    except (tarfile.TarError, KeyError, TypeError, ValueError) as exc:
+        raise LabError(f"{source} is not an uncompressed image archive: {exc}", how) from exc
+    if not refs:
+        raise LabError(f"{source} has no tagged image.", how)
+    return refs
 
 
 def bundle_name(release: Release, name: str) -> str:

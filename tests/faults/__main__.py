@@ -68,6 +68,8 @@ from tests.faults import (
     secret_search,
     snapshot_flips,
     soak,
+    supplied,
+    supplied_cluster,
     untested_addons,
     upgrades,
     vm,
@@ -256,6 +258,12 @@ def with_addons(settings: lab_settings.Settings, work: Path, args: argparse.Name
     yield from map(asdict, addons.AddonCampaign(site, args.points or (), reuse=kept(settings, args)).steps())
 
 
+def with_supplied(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Run Calico and the add-ons whose images the user supplies."""
+    site = addons.AddonLab(settings, supplied_cluster.MACHINES, work)
+    yield from map(asdict, supplied.rows(site, args.points or (), reuse=kept(settings, args)))
+
+
 def operated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Change settings, reboot, upgrade and replace nodes."""
     site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), operations.MACHINES, work)
@@ -344,6 +352,7 @@ CAMPAIGNS: dict[str, Campaign] = {
         metrics_server.MACHINES, metrics_server.CPUS, lambda site: metrics_server.MetricsServerCampaign(site).steps()
     ),
     "addons": with_addons,
+    "supplied": with_supplied,
     "untested-addons": validated_addons,
     "operations": operated,
     "endpoint": endpoint_changed,

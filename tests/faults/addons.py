@@ -64,6 +64,10 @@ class AddonLab(Site):
 class AddonCampaign:
     """`only` selects steps by number (empty means all). `reuse` means that the cluster is already running."""
 
+    machines: Sequence[str] = MACHINES
+    # See lab.addons.prepare.
+    network = ""
+
     def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
         self.site, self.only, self.reuse = site, only, reuse
         site.admin, site.minutes = "cp1", MINUTES
@@ -114,7 +118,8 @@ class AddonCampaign:
     def choose(self, names: Sequence[str], settings: Mapping[str, Mapping[str, Any]] | None = None) -> None:
         """Put these add-ons into the inventory, with bundles for the running version and for the upgrade."""
         versions = dict.fromkeys((self.site.version, KUBE_VERSION))
-        addons.prepare(self.site.settings, names, list(versions), self.site.inventory, settings or {})
+        site = self.site
+        addons.prepare(site.settings, names, list(versions), site.inventory, settings or {}, network=self.network)
 
     def play(self, label: str, playbook: str, *arguments: str) -> Run:
         run = self.site.play(playbook, *arguments)
@@ -176,7 +181,7 @@ class AddonCampaign:
     def recreate_machines(self) -> None:
         nodes.down(self.site.settings)
         shutil.rmtree(self.site.inventory / ".kube", ignore_errors=True)
-        nodes.up(self.site.settings, MACHINES)
+        nodes.up(self.site.settings, self.machines)
 
     def install_web(self) -> str:
         if not self.reuse:

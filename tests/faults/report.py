@@ -32,6 +32,7 @@ from tests.faults import (
     rotate_ca,
     soak,
     summary,
+    supplied,
     untested_addons,
     vm,
 )
@@ -59,6 +60,7 @@ LONG = (
     "operations",
     "own_ca",
     "queries",
+    "supplied",
     "untested-addons",
 )
 COMMITTED = TARGET.parent
@@ -476,6 +478,7 @@ SECTIONS: dict[str, Section] = {
     "drills": report_runs.drills,
     "metrics-server": report_runs.metrics_server,
     "addons": addons.section,
+    "supplied": supplied.section,
     "untested-addons": untested_addons.section,
     "operations": operations.section,
     "endpoint": endpoint.section,

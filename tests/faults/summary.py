@@ -61,6 +61,7 @@ SUBJECTS = {
     "drills": "Every drill, and recovery without the controller",
     "metrics-server": "metrics-server and an autoscaler",
     "addons": "The add-on catalog: proofs, pruning, removal, restores and availability",
+    "supplied": "Calico and the add-ons that the lab does not build, from supplied images",
     "untested-addons": "The add-ons that the lab cannot run, applied to an API server without nodes",
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
@@ -80,7 +81,7 @@ SUBJECTS = {
 }
 WITHOUT_KUBERNETES = ("etcd-truth", "snapshot-flips", "model")
 # Each row of these campaigns has its own Kubernetes version.
-MIXED_VERSIONS = ("addons", "operations", "untested-addons")
+MIXED_VERSIONS = ("addons", "operations", "supplied", "untested-addons")
 PLANNED = re.compile(r"(\d+) of (\d+) planned points")
 PENDING = re.compile(r"not (?:run|caused) yet", re.IGNORECASE)
 

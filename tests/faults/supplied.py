@@ -1,0 +1,43 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Calico and the add-ons that the lab does not build, from the files and image archives in ADDON_FILES.
+
+See lab/README.md for the directory's layout. Step 1 builds the cluster, and each group needs only that step:
+
+    python3 -m tests.faults supplied --keep --points 1
+    python3 -m tests.faults supplied --keep --points 10-19
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+
+from tests.e2e.support import Site
+from tests.faults import (
+    numbered_steps,
+    report_rows,
+    supplied_calico,
+)
+from tests.faults.numbered_steps import NumberedStep, Steps
+from tests.faults.supplied_cluster import SuppliedCluster
+
+# The groups, by the number of their first step.
+GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
+    1: supplied_calico.steps,
+}
+
+
+def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
+    """Run the steps with these numbers, or all. `reuse` means that the machines are already running."""
+    cluster = SuppliedCluster(site, only, reuse=reuse)
+    return numbered_steps.run(site, {first: GROUPS[first](cluster) for first in sorted(GROUPS)}, only)
+
+
+def section(data: report_rows.Run) -> list[str]:
+    """The campaign's section of results/details.md."""
+    setup = (
+        "1 load balancer, 1 control plane and 2 workers, with Calico in VXLAN mode. The images come from the archives "
+        "in `ADDON_FILES`. The times are not a benchmark."
+    )
+    return numbered_steps.section("Calico and add-ons from supplied images", setup, data)

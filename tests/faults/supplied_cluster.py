@@ -1,0 +1,40 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cluster that all groups of the `supplied` campaign share."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from lab import addons
+from tests.faults.addons import AddonCampaign
+
+MACHINES = ("lb1", "cp1", "w1", "w2")
+
+
+class SuppliedCluster(AddonCampaign):
+    """A cluster with Calico. Each group adds its add-ons and leaves those of the other groups installed."""
+
+    machines = MACHINES
+    network = "calico"
+
+    def chosen(self) -> dict[str, dict[str, Any]]:
+        """The settings of the add-ons in the inventory, by name."""
+        return {entry["name"]: entry["settings"] for entry in addons.listed(self.site.inventory)}
+
+    def add(self, names: Sequence[str], settings: addons.AddonSettings | None = None) -> None:
+        """Add these add-ons to the inventory. An add-on keeps its settings unless `settings` replaces them."""
+        chosen = self.chosen()
+        self.choose(list(dict.fromkeys([*chosen, *names])), {**chosen, **(settings or {})})
+
+    def drop(self, *names: str) -> None:
+        """Take these add-ons out of the inventory. `remove` uninstalls them."""
+        rest = {name: settings for name, settings in self.chosen().items() if name not in names}
+        self.choose(list(rest), rest)
+
+    def install(self, label: str, names: Sequence[str], settings: addons.AddonSettings | None = None) -> str:
+        """Add these add-ons and run site. Returns the problem, or ""."""
+        self.add(names, settings)
+        return self.installed(label, list(self.chosen()))
