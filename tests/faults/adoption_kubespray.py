@@ -7,7 +7,7 @@ Step 1 builds an imitation. The other steps also accept a lab on which kubespray
 With --keep, each step can run alone:
 
     python3 -m tests.faults adoption-kubespray --keep --points 1-6
-    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-13
+    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-14
 """
 
 from __future__ import annotations
@@ -33,6 +33,7 @@ from tests.faults import (
     adoption_kubespray_cluster,
     adoption_workload,
     numbered_steps,
+    operations_drift,
     report_rows,
 )
 from tests.faults.adoption import VIP_PORT, play, unchanged
@@ -50,7 +51,10 @@ KILL = Point("on the second etcd member", r"TASK \[.*etcd_member \| Restart the 
 PRINTED = ("set up with kubespray", "nginx-proxy.yml stays", "member etcd1 becomes kubeadm's static pod, named cp1")
 # The lab's values would hide those that adopt derives.
 DERIVED = ("kube_control_plane_kubelet_config", "kube_control_plane_kube_proxy_config")
-KUBELET_FIELDS = ("kubeReserved", "clusterDNS", "evictionHard", "maxPods", "podPidsLimit", "shutdownGracePeriod")
+KUBELET_FIELDS = (
+    "clusterDNS", "evictionHard", "kubeReserved", "maxPods", "nodeStatusReportFrequency", "podPidsLimit",
+    "serializeImagePulls", "shutdownGracePeriod", "systemReserved",
+)  # fmt: skip
 ETCD_SETTINGS = "cat /proc/$(pgrep -xo etcd)/cmdline /proc/$(pgrep -xo etcd)/environ | tr '\\0' '\\n'"
 ETCD_CA = f"cat {ETC}/pki/etcd/ca.crt 2>/dev/null || cat {ETCD_SSL}/ca.pem"
 
@@ -179,6 +183,17 @@ def restore(site: Site) -> str:
     return "the newer object still exists" if site.kubectl("get", "cm", marker, "--ignore-not-found").strip() else ""
 
 
+def move(site: Site) -> str:
+    """The kubelet listens only on its node's address, so the run is refused until its setting has the new one too."""
+    adopted, old = site.inventory / "adopted.yml", f" address: {site.settings.node(WORKER).address}\n"
+    if old in (text := adopted.read_text(encoding="utf-8")):
+        if "its kubelet would listen only on" not in (answer := adoption_ha.move(site, WORKER)):
+            return f"not refused: {answer}"
+        new = operations_drift.address_of(site, WORKER).ip
+        adopted.write_text(text.replace(old, f" address: {new}\n"), encoding="utf-8")
+    return adoption_ha.move(site, WORKER)
+
+
 def steps(site: Site) -> Steps:
     def checked(work: Callable[[Site], str]) -> StepAction:
         def action() -> str:
@@ -203,6 +218,7 @@ def steps(site: Site) -> Steps:
         (f"`upgrade` to {UPGRADED} leaves no difference", partial(vip, checked(upgrade), drains=True)),
         ("`renew_certificates` renews everything", partial(vip, checked(renew))),
         ("`restore_etcd` restores a new backup", checked(restore)),
+        ("`move_node` moves the worker", checked(move)),
     ]
 
 

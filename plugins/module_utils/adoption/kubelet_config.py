@@ -11,7 +11,7 @@ from typing import Any
 from ..common.kubelet_checks import overriding_flag
 from ..common.kubelet_fields import FIELDS
 from ..common.kubelet_labels import VARIABLE
-from ..common.kubelet_settings import KubeletSettings, merge
+from ..common.kubelet_settings import KubeletSettings, with_drop_ins
 from ..drift.kubelet import JOIN_FLAGS, RUNTIME_ENDPOINT
 from ..host.kubeadm_files import KUBELET_CONFIG
 from ..host.kubelet_files import joined_flags, parse_environment
@@ -51,7 +51,7 @@ def running_flags(kubelet: Mapping[str, Any]) -> list[str]:
 
 def running_config(kubelet: Mapping[str, Any]) -> dict[str, Any]:
     texts = (kubelet["files"].get(KUBELET_CONFIG), *kubelet.get("drop_ins", ()))
-    return merge(*map(document_of, texts))
+    return with_drop_ins(*map(document_of, texts))
 
 
 def effective_fields(config: Mapping[str, Any], flags: Sequence[str]) -> Settings:

@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.kubelet_checks import CLUSTER_OWNED
+from ..common.kubelet_settings import with_drop_ins
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.secret_flags import shown_flag
 from ..common.version import known_version, parse_version
@@ -76,10 +77,12 @@ def _kubelet_config(survey: Survey, found: Mapping[str, Any]) -> dict[str, Any]:
         effective_fields(config, running_flags(kubelet))
         for config in (
             running_config(kubelet),
-            document_of(kubelet["files"].get(KUBELET_CONFIG)),
-            document_of(found["stored"]["kubelet-config"].get("kubelet")),
+            with_drop_ins(document_of(kubelet["files"].get(KUBELET_CONFIG))),
+            with_drop_ins(document_of(found["stored"]["kubelet-config"].get("kubelet"))),
         )
     )
+    # A signal that the node does not watch must not come back from a lower layer.
+    own |= {key: None for key in (*shared, *in_file) if key[0] == "evictionHard" and key not in own}
     for path in sorted(".".join(key) for key in shared.keys() - own.keys()):
         text = f"the kubelet lacks {path}, which the ConfigMap kubelet-config sets"
         if found.get("kubespray"):

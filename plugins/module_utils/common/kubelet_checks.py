@@ -16,7 +16,7 @@ from .kubelet_settings import (
     KubeletSettings,
     MachineSize,
     defaults_layer,
-    merge,
+    with_drop_ins,
 )
 from .next_steps import OR, NextStep, SetVariable
 
@@ -120,7 +120,7 @@ def _reserved(config: Mapping[str, Any], resource: str) -> float:
 
 def _capacity(config: Mapping[str, Any], machine: MachineSize) -> Iterator[FieldProblem]:
     step = "Lower kubeReserved or systemReserved for this host"
-    threshold = config.get("evictionHard", {"memory.available": "100Mi"}).get("memory.available")
+    threshold = config.get("evictionHard", {}).get("memory.available")
     eviction = (quantity(threshold) or 0) / MIB + (percentage(threshold) or 0) * machine.memory_mib / 100
     memory = _reserved(config, "memory") / MIB + eviction
     if 0 < machine.memory_mib <= memory:
@@ -138,9 +138,7 @@ def _combined(
     if (defaults or settings.config) and "config-dir" in settings.flags:
         found = f"--config-dir in kubelet_extra_args would hide {NODE}, the reservations and graceful shutdown"
         yield FieldProblem(found, SetVariable(NODE).saying(f"Remove the flag, and move the settings to {NODE}"))
-    # The kubelet chooses this default before it reads the drop-in files.
-    serialized = {"serializeImagePulls": settings.cluster_config.get("maxParallelImagePulls", 1) <= 1}
-    config = merge(serialized, settings.cluster_config, defaults, settings.config)
+    config = with_drop_ins(settings.cluster_config, defaults, settings.config)
     problems = [*_images(config), *_requirements(config), *_shutdown(config), *_capacity(config, machine)]
     # A flag overrides its field, and may have a value that solves the problem.
     by_flag = [name for name in FIELDS if overriding_flag(name, settings)] if problems else []

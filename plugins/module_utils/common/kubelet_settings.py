@@ -17,6 +17,8 @@ from typing import Any
 from ..errors import InputError
 from .input_types import as_dict, as_list
 from .kubelet_fields import seconds
+from .kubelet_values import EVICTION
+from .unchecked import number
 from .validators import truth
 
 Config = dict[str, Any]
@@ -82,6 +84,19 @@ def merge(*layers: Mapping[str, Any]) -> Config:
         else:
             merged[name] = value
     return merged
+
+
+def with_drop_ins(config: Mapping[str, Any], *drop_ins: Mapping[str, Any]) -> Config:
+    """The kubelet derives some defaults from its main file before it reads the drop-ins, which cannot undo that."""
+    loaded = merge(config)
+    thresholds = loaded.get("evictionHard")
+    if loaded.pop("mergeDefaultEvictionSettings", False) is True or thresholds is None:
+        loaded = merge({"evictionHard": EVICTION}, loaded)
+    loaded.setdefault("serializeImagePulls", (number(loaded.get("maxParallelImagePulls")) or 1) <= 1)
+    if not seconds(loaded.get("nodeStatusReportFrequency")):
+        update = loaded.get("nodeStatusUpdateFrequency")
+        loaded["nodeStatusReportFrequency"] = update if seconds(update) else "5m0s"
+    return merge(loaded, *drop_ins)
 
 
 def parse_flags(value: Any) -> list[str]:

@@ -19,6 +19,7 @@ QUANTITY = re.compile(r"(\d{1,15})(Ki|Mi|Gi|Ti|k|M|G|T)?", re.ASCII)
 UNITS = {"": 1, "k": 10**3, "M": 10**6, "G": 10**9, "T": 10**12, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
 # The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
 EVICTION = {
+    "memory.available": "100Mi",
     "nodefs.available": "10%",
     "nodefs.inodesFree": "5%",
     "imagefs.available": "15%",
@@ -30,6 +31,7 @@ KUBELET_DEFAULTS: dict[str, Any] = {
     "failSwapOn": True,
     "failCgroupV1": True,
     "resolvConf": "",
+    "address": "",
     "maxPods": 110,
 }
 MAX_PODS_FLAG = re.compile(r"--max[-_]pods[= ](\d+)", re.ASCII)
@@ -76,6 +78,7 @@ def kubelet_config(value: Any) -> dict[str, Any]:
         "failSwapOn": truth(config["failSwapOn"]),
         "failCgroupV1": truth(config["failCgroupV1"]),
         "resolvConf": str(config["resolvConf"] or ""),
+        "address": str(config["address"] or ""),
         # The kubelet reads 0 as its default. The checks of its fields report a value that is not a number.
         "maxPods": number(config["maxPods"]) or KUBELET_DEFAULTS["maxPods"],
     }

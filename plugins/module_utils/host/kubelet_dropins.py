@@ -22,6 +22,7 @@ from ..common.kubelet_settings import (
     merge,
     parse_settings,
     shutdown_seconds,
+    with_drop_ins,
 )
 from ..errors import InputError
 from .facts import parse_meminfo
@@ -74,7 +75,7 @@ def _read_layers(host: Host) -> list[Config]:
 def read_effective_config(host: Host) -> Config | None:
     """kubeadm's file with the drop-ins. None if that file is missing or unreadable."""
     config, layers = read_kubelet_config(host), _read_layers(host)
-    return merge(config, *layers) if config is not None and layers else config
+    return with_drop_ins(config, *layers) if config is not None and layers else config
 
 
 def _file(path: str, text: str, mode: int = 0o600) -> FileSpec:

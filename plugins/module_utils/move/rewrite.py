@@ -29,6 +29,8 @@ _FLAGS = (
 # kubeadm's annotations, the host of each probe, and the comment with the members at the time of the join.
 OTHER_LINE = re.compile(r"^ *(?:kubeadm\.kubernetes\.io/\S*advertise\S*: |host: |# Joined with ).*$", re.MULTILINE)
 NODE_IP = re.compile(r"(?<=--node-ip=)[0-9A-Fa-f.:,]+")
+# The address on which the kubelet listens, in YAML or in a drop-in's JSON.
+KUBELET_ADDRESS = re.compile(r'^(?:address|  "address"): .*$', re.MULTILINE)
 # An IPv6 address in a URL, an IPv4 address, or an IPv6 address that is a whole value.
 ADDRESS = re.compile(
     r"(?<=\[)[0-9A-Fa-f:]+(?=\])|(?<![\w.])\d+(?:\.\d+){3}(?![\w.])|(?<![\w:])[0-9A-Fa-f]*(?::[0-9A-Fa-f]*){2,}(?![\w:])"
@@ -87,6 +89,10 @@ def moved_kubeconfig(text: str, move: Move) -> str:
 
 def moved_kubelet_flags(text: str, move: Move) -> str:
     return _within(NODE_IP, text, move)
+
+
+def moved_kubelet_config(text: str, move: Move) -> str:
+    return _within(KUBELET_ADDRESS, text, move)
 
 
 def moved_peer(manifest: str, move: Move) -> str:

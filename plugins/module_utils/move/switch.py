@@ -13,11 +13,22 @@ from typing import Protocol
 from ..common.addresses import split
 from ..errors import CommandError, KubeadmError
 from ..host.etcd_manifest import PEER_FLAG
+from ..host.kubeadm_files import KUBELET_CONFIG
+from ..host.kubelet_dropins import INVENTORY
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.manifest_flags import flag
 from ..kubeadm.static_pods import COMPONENTS, ETCD, StaticPodRunner, plan_static_pods
 from ..kubeadm.static_pods_hold import stop_pods
-from .rewrite import NODE_IP, Move, canonical, certificate_names, moved_kubeconfig, moved_kubelet_flags, moved_manifest
+from .rewrite import (
+    NODE_IP,
+    Move,
+    canonical,
+    certificate_names,
+    moved_kubeconfig,
+    moved_kubelet_config,
+    moved_kubelet_flags,
+    moved_manifest,
+)
 
 KUBECONFIGS = tuple(
     f"/etc/kubernetes/{name}.conf" for name in ("controller-manager", "scheduler", "kubelet", "admin", "super-admin")
@@ -76,8 +87,9 @@ class AddressSwitch:
         return outdated or bool(self.runner.pods.saved_manifests())
 
     def files(self, move: Move) -> dict[str, str]:
-        """The kubeconfigs and kubelet flags that change. The flags are last, because they mark the node as moved."""
+        """The kubeconfigs and kubelet files that change. The flags are last, because they mark the node as moved."""
         moved = {path: moved_kubeconfig(self.io.read(path), move) for path in KUBECONFIGS}
+        moved |= {path: moved_kubelet_config(self.io.read(path), move) for path in (KUBELET_CONFIG, INVENTORY)}
         moved[KUBEADM_FLAGS] = moved_kubelet_flags(self.io.read(KUBEADM_FLAGS), move)
         return {path: text for path, text in moved.items() if text != self.io.read(path)}
 

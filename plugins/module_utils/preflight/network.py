@@ -130,6 +130,20 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
                 yield fatal(host.name, "node-ip", found, host.address_step)
 
 
+def kubelet_addresses(context: PreflightContext) -> Iterator[Finding]:
+    """A kubelet that listens on one address needs the new one when its node moves or is replaced."""
+    for host, node in context.kubernetes_hosts():
+        given = context.kubelet_config(host.name).get("address", "")
+        if not (host.node_ip and node.addresses and is_address(given)) or parse_address(given).is_unspecified:
+            continue
+        address = parse_address(given)
+        is_gone = not (address.is_loopback or node.interface_with(str(address)))
+        if str(address) not in (host.node_ip, host.second_ip) and (is_gone or str(address) in joined_addresses(node)):
+            found = f"its kubelet would listen only on {address}, but its address is {host.node_ip}"
+            step = SetVariable("kubelet_config").saying(f"Set address in its kubelet_config to {host.node_ip}")
+            yield fatal(host.name, "kubelet", found, step)
+
+
 def _addresses_like(address: str, node: NodeInfo) -> list[str]:
     """The host's addresses in the same IP family."""
     version = parse_address(address).version
@@ -330,6 +344,7 @@ CHECKS: tuple[Check, ...] = (
     overlaps,
     other_networks,
     node_addresses,
+    kubelet_addresses,
     load_balancers,
     balancer_ports,
     vip_interface,

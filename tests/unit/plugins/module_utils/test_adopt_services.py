@@ -14,9 +14,14 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import equivalence, host_settings, record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.group_variables import group_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.kubelet_config import UNIT_FLAGS, joined_text
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import read_node_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.kubelet_config import (
+    UNIT_FLAGS,
+    changed_names,
+    joined_text,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import read_found, read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import NodeSteps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge, with_drop_ins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import read_kubelet_service
@@ -98,6 +103,44 @@ def test_drop_ins_and_meaningful_empty_values_become_kubelet_config(node: GuideW
     variables = node.survey().host_variables
     assert variables["kubelet_config"] == {"resolvConf": "", "enforceNodeAllocatable": [], "maxPods": 70}
     assert variables["kubelet_extra_args"] == ["--pod-max-pids=9"]
+    node.compare()
+
+
+@pytest.mark.parametrize(
+    ("own", "carried", "derived"),
+    [
+        (
+            {"evictionHard": {"memory.available": "100Mi", "nodefs.available": "1Gi", "nodefs.inodesFree": "5%"}},
+            {"evictionHard": {"nodefs.available": "1Gi", "imagefs.available": None, "imagefs.inodesFree": None}},
+            "evictionHard.imagefs.available",
+        ),
+        (
+            {"nodeStatusUpdateFrequency": "4s"},
+            {"nodeStatusUpdateFrequency": "4s", "nodeStatusReportFrequency": "4s"},
+            "nodeStatusReportFrequency",
+        ),
+        (
+            {"maxParallelImagePulls": 3, "serializeImagePulls": None},
+            {"maxParallelImagePulls": 3, "serializeImagePulls": False},
+            "serializeImagePulls",
+        ),
+    ],
+)
+def test_defaults_that_depend_on_the_main_file_survive_the_move_to_a_drop_in(
+    node: GuideWorker, own: dict[str, Any], carried: dict[str, Any], derived: str
+) -> None:
+    node.host.write(CONFIG, as_yaml(merge(node.shared, own)))
+    assert node.survey().host_variables["kubelet_config"] == carried
+    kubelet = read_found(node.host, node.steps.connect())["kubelet"]
+    assert changed_names(kubelet, with_drop_ins(node.shared, carried), []) == []
+    assert derived in changed_names(kubelet, with_drop_ins(node.shared, own), [])
+    node.compare()
+
+
+def test_merged_default_thresholds_are_carried_as_their_result(node: GuideWorker) -> None:
+    own = {"evictionHard": {"nodefs.available": "1Gi"}, "mergeDefaultEvictionSettings": True}
+    node.host.write(CONFIG, as_yaml(node.shared | own))
+    assert node.survey().host_variables["kubelet_config"] == {"evictionHard": own["evictionHard"]}
     node.compare()
 
 

@@ -14,6 +14,8 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_uid
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeadm_files import KUBELET_CONFIG
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_dropins import INVENTORY, render
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_files import KUBEADM_FLAGS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import StaticPodIo, StaticPodRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move import rewrite
@@ -53,6 +55,8 @@ def manifests(address: str) -> dict[str, str]:
 def files(address: str) -> dict[str, str]:
     return {
         KUBEADM_FLAGS: f'KUBELET_KUBEADM_ARGS="--node-ip={address} --node-labels=a=b"\n',
+        KUBELET_CONFIG: f"address: {address}\nclusterDNS:\n- {OLD}\n",
+        INVENTORY: render({"address": address, "maxPods": 50}),
         "/etc/kubernetes/kubelet.conf": f"    server: https://{address}:6443\n",
         "/etc/kubernetes/admin.conf": "    server: https://10.0.0.200:6443\n",
         **dict.fromkeys(PHASES, f"{address} cp1"),

@@ -54,6 +54,17 @@ def test_max_pods_must_fit_the_subnet(mask: int, cluster: dict[str, int], host: 
     assert [finding.level for finding in world.findings("max-pods")] == ["warning"] * warned
 
 
+def test_a_kubelet_must_not_listen_only_on_an_address_that_its_node_lacks() -> None:
+    world = existing()
+    own = world.hosts["w1"].get("kube_node_ip") or world.hosts["w1"]["ansible_host"]
+    for address in (own, "::", "127.0.0.1"):
+        world.hosts["w1"]["kubelet_config"] = {"address": address}
+        assert not world.findings("kubelet")
+    world.hosts["w1"]["kubelet_config"] = {"address": "192.0.2.9"}
+    finding = world.only_finding("kubelet")
+    assert (finding.level, finding.next_step) == ("fatal", f"Set address in its kubelet_config to {own}")
+
+
 def test_calico_does_not_use_the_subnet_of_a_node() -> None:
     world = blank()
     world.cluster["kube_cni"] = "calico"
