@@ -150,6 +150,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain 
     append_chain,
     with_certificate_phases,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
@@ -173,7 +174,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet_bootstrap import prompt_bootstrap
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import Patches, files_in
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import KUBELET_CONF, stopped_kubelet
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import stopped_kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
     COMMANDS,
     KubeadmPlan,

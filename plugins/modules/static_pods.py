@@ -114,13 +114,14 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain import append_chain, read_chain
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, Manual, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host import take_over
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import CERTS_D
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ComponentFileUpdate, decode
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
@@ -136,15 +137,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
     API,
     COMPONENTS,
+    ETCD,
     StaticPodPlan,
     StaticPodRunner,
     marked,
     plan_static_pods,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import Containerd
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_images import pull_image
 
 CTR = "/usr/bin/ctr"
-CTR_SECONDS = 60.0
+CTR_SECONDS, PULL_SECONDS = 60.0, 300.0
 KUBEADM_SECONDS = scaled(60.0)
 CA_KEY = "/etc/kubernetes/pki/ca.key"
 # Recorded in the host's marker file while the pods are replaced.
@@ -154,15 +157,18 @@ ACTION = "upgrade"
 def require_images(plan: StaticPodPlan) -> None:
     """Without its image, a component would be stopped and never come back."""
     current = Containerd(Host(), CTR, "k8s.io", CTR_SECONDS).images()
-    missing = sorted(
-        {found for name in plan.start if (found := manifest_image(plan.manifests[name]) or "") not in current}
-    )
+    images = {name: manifest_image(plan.manifests[name]) or "" for name in plan.start}
+    missing = sorted({image for image in images.values() if image not in current})
+    # The playbooks install the release's images, but the inventory may pin another etcd.
+    if missing == [images.get(ETCD)]:
+        error = pull_image(Containerd(Host(), CTR, "k8s.io", PULL_SECONDS), images[ETCD], CERTS_D)
+        missing = [f"{images[ETCD]}: {error}"] if error else []
     if missing:
         raise RefusedError(
             "Images for the new manifests are missing on this host; nothing was stopped",
             where="containerd, namespace k8s.io",
             found=", ".join(missing),
-            next_step=NextStep(Rerun(), ": it installs the images before it stops anything"),
+            next_step=NextStep(Manual("Import or pull these images on this host"), ", ", THEN_RERUN),
         )
 
 

@@ -14,6 +14,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..common.secret_flags import mentions_secret
 from ..host.containerd_runtimes import HIGHEST_VERSION, IMPORTED, MARK, MOVED
 from ..host.containerd_toml import IMAGES_PLUGIN, RUNTIME_PLUGIN, Key, toml_lines, version_3_key
 from ..reset.owned import CERTS_D
@@ -46,7 +47,6 @@ ROLE_SETTINGS: Settings = {
 }
 # From this version on, plugins have these settings. containerd ignores the old keys, which kubespray still writes.
 SERVER_PLUGINS_VERSION, SERVER_KEY = 4, re.compile(r"(?:grpc|ttrpc|metrics)\..+|debug\.(?:address|uid|gid)")
-SECRET = re.compile(r"passw|secret|token|(?:api|access|private)[-_ ]?key|authorization|://[^/\s]*@", re.IGNORECASE)
 
 
 def by_key(document: Mapping[str, Any], table: Key = ()) -> Settings:
@@ -100,7 +100,7 @@ def changed_settings(before: Mapping[str, Any], after: Mapping[str, Any], *, has
 
 
 def is_secret(key: Key, value: Any) -> bool:
-    return not {"auth", "auths", "headers"}.isdisjoint(key) or bool(SECRET.search(f"{key[-1]} {json.dumps(value)}"))
+    return not {"auth", "auths", "headers"}.isdisjoint(key) or mentions_secret(f"{key[-1]} {json.dumps(value)}")
 
 
 def main_file() -> str:

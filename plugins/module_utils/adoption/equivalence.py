@@ -66,6 +66,6 @@ def compare_kubelet(host: Host, connect: Callable[[], KubeApi], options: Mapping
         files |= kubespray.new_files(found)
         found = kubespray.as_kubeadm(Survey(), {"found": found, "static_pods": []})["found"]
     plan = plan_dropins(host, options)
-    config = with_drop_ins(document_of(files[KUBELET_CONFIG]), *plan.layers.values())
+    config = with_drop_ins(document_of(files[KUBELET_CONFIG], KUBELET_CONFIG), *plan.layers.values())
     flags = [*join_flags(files[KUBEADM_FLAGS]), *joined_flags(list(plan.settings.extra_args))]
     _refuse("the kubelet", changed_names(found["kubelet"], config, flags))

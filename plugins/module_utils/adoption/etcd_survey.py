@@ -18,13 +18,13 @@ from urllib.parse import urlsplit
 from ..common.addresses import LOOPBACKS, is_address
 from ..common.secret_flags import shown_value
 from ..etcd.cluster_status import client_url, peer_url
-from ..etcd.environment import DATA_DIR, FORBIDDEN, NOT_SUPPORTED, etcd_inputs, problems
-from ..etcd.stacked_flags import OWNED
+from ..etcd.environment import DATA_DIR, NOT_SUPPORTED, etcd_inputs, problems
+from ..etcd.stacked_flags import DEFAULTS, OWNED, TUNING, environment_name, is_managed_flag, tuning_inputs
 from ..host.manifest_flags import flag, with_flag, with_lines_after, without_flags
+from ..kubeadm.mounted_files import ETCD_CERTIFICATE_VOLUME
 from ..site.running_settings import API, ETCD
 from .etcd_files import CA, CA_KEY, CLIENT_FLAGS, POD, UNCHANGED
-from .static_pods import ETCD_TUNING
-from .stored import document_of
+from .stored import cluster_document
 from .survey import MIGRATE, Survey, non_empty
 
 Document = dict[str, Any]
@@ -36,18 +36,6 @@ CERTIFICATE_RULES = re.compile(r"(?:peer|client)-cert-allowed-.*|(?:peer-)?clien
 CORRUPT_CHECK, PROGRESS = "experimental-initial-corrupt-check", "experimental-watch-progress-notify-interval"
 # Later versions of etcd lack these flags. The survey refuses a member that serves the v2 API.
 GONE = ("proxy", "enable-v2")
-# kubespray spells out these defaults of etcd. As flags, they would outlive their support or hide a variable.
-DEFAULTS = {
-    "auto-compaction-mode": "periodic", "auto-compaction-retention": "0", "election-timeout": "1000",
-    "heartbeat-interval": "100", "log-level": "info", "max-request-bytes": "1572864", "max-snapshots": "5",
-    "max-wals": "5", "metrics": "basic", "quota-backend-bytes": "2147483648",
-}  # fmt: skip
-# kubeadm mounts the directories of an external etcd's client certificates.
-CERTIFICATE_VOLUME = re.compile(
-    r"^ *- mountPath: .*\n +name: etcd-certs-\d+\n(?: +readOnly: .*\n)?"
-    r"|^ *- hostPath:\n +path: .*\n(?: +type: .*\n)? +name: etcd-certs-\d+\n",
-    re.MULTILINE,
-)
 
 
 @dataclass
@@ -68,16 +56,12 @@ class MemberSurvey:
     irreversible: list[str] = field(default_factory=list)
 
 
-def _variable(name: str) -> str:
-    return f"ETCD_{name.upper().replace('-', '_')}"
-
-
 def carried_flags(member: Mapping[str, Any], *, is_stacked: bool) -> dict[str, str]:
     """The settings beyond the member's identity, addresses and certificates."""
     flags = {
         name: value
         for name, value in member["settings"].items()
-        if name == METRICS or not (name in OWNED or _variable(name).startswith((*FORBIDDEN, *NOT_SUPPORTED)))
+        if name == METRICS or not (is_managed_flag(name) or environment_name(name) in NOT_SUPPORTED)
     }
     is_renamed = not member["version"].startswith("3.5.")
     if is_renamed or is_stacked:
@@ -87,9 +71,10 @@ def carried_flags(member: Mapping[str, Any], *, is_stacked: bool) -> dict[str, s
     if is_renamed and PROGRESS in flags:
         flags[PROGRESS.removeprefix("experimental-")] = flags.pop(PROGRESS)
     # A limit such as 8000000000 bytes is rounded up to its variable's unit.
-    for name, (_variable_name, unit) in ETCD_TUNING.items():
+    for name, (_variable_name, unit) in TUNING.items():
         if unit and flags.get(name, "").isdigit():
             flags[name] = str(math.ceil(int(flags[name]) / unit) * unit)
+    # As flags, spelled-out defaults would outlive their support or hide a variable.
     return {name: value for name, value in flags.items() if name not in GONE and value != DEFAULTS.get(name)}
 
 
@@ -115,8 +100,8 @@ def _refusals(member: Mapping[str, Any], installed_ca: str) -> Iterator[list[str
 def _flag_refusals(settings: Mapping[str, str]) -> Iterator[list[str]]:
     for name, value in sorted(settings.items()):
         is_default = name == "enable-grpc-gateway" or value.lower() == "false"
-        if _variable(name) in NOT_SUPPORTED and not is_default:
-            yield [f"etcd has --{name}, but {NOT_SUPPORTED[_variable(name)]}", MIGRATE]
+        if environment_name(name) in NOT_SUPPORTED and not is_default:
+            yield [f"etcd has --{name}, but {NOT_SUPPORTED[environment_name(name)]}", MIGRATE]
         elif CERTIFICATE_RULES.fullmatch(name):
             yield [f"etcd has --{name}, which would reject or replace kubeadm's certificates", MIGRATE]
         elif name == "enable-v2" and not is_default:
@@ -128,8 +113,8 @@ def _flag_refusals(settings: Mapping[str, str]) -> Iterator[list[str]]:
 def _machine_variables(member: Mapping[str, Any], address: str) -> Document:
     flags = carried_flags(member, is_stacked=False)
     variables: Document = {"kube_node_ip": address, "kube_host_set_hostname": False}
-    for name in sorted(set(flags) & set(ETCD_TUNING)):
-        (variable, unit), value = ETCD_TUNING[name], flags.pop(name)
+    for name in sorted(set(flags) & set(TUNING)):
+        (variable, unit), value = TUNING[name], flags.pop(name)
         variables[variable] = int(value) // unit if unit and value.isdigit() else value
     # With only RSA cipher suites, no client could connect to a member that has the role's default ECDSA key.
     needs_rsa = "ECDSA" not in flags.get("cipher-suites", "ECDSA")
@@ -138,14 +123,13 @@ def _machine_variables(member: Mapping[str, Any], address: str) -> Document:
         "etcd_metrics_urls": [url for url in flags.pop(METRICS, "").split(",") if url],
         "etcd_cert_sans": sorted(set(member["names"]) - {address, "localhost", *LOOPBACKS}),
         "etcd_encryption_algorithm": "RSA-2048" if needs_rsa else "",
-        "etcd_extra_env": {_variable(name): shown_value(name, value) for name, value in flags.items()},
+        "etcd_extra_env": {environment_name(name): shown_value(name, value) for name, value in flags.items()},
     })  # fmt: skip
 
 
 def _role_problems(variables: Mapping[str, Any]) -> list[str]:
-    names = (*(variable for variable, _unit in ETCD_TUNING.values()), "etcd_metrics_urls", "etcd_extra_env")
-    values = {name.removeprefix("etcd_"): variables[name] for name in names if name in variables}
-    return problems(etcd_inputs({"name": "", "address": "", **values}))
+    others = {"metrics_urls": variables.get("etcd_metrics_urls", []), "extra_env": variables.get("etcd_extra_env", {})}
+    return problems(etcd_inputs({"name": "", "address": "", **tuning_inputs(variables), **others}))
 
 
 def _differences(member: Mapping[str, Any], address: str, *, is_node: bool) -> Iterator[str]:
@@ -153,7 +137,7 @@ def _differences(member: Mapping[str, Any], address: str, *, is_node: bool) -> I
     if others := sorted(listeners - {"", client_url(address), client_url("127.0.0.1")}):
         yield f"etcd listens on its own address and 127.0.0.1 instead of {', '.join(others)}"
     if member["ignored"]:
-        yield f"{', '.join(map(_variable, member['ignored']))} is dropped, because this etcd has no such setting"
+        yield f"{', '.join(map(environment_name, member['ignored']))} is dropped, because this etcd has no such setting"
     if is_node and (names := sorted(name for name in member["names"] if "." in name and not is_address(name))):
         yield f"etcd's new certificate is valid for the node's name and address, but not for {', '.join(names)}"
     if member["overrides"]:
@@ -199,7 +183,7 @@ def as_stacked(files: Mapping[str, Any]) -> Mapping[str, Any]:
     """A control plane's files as if kubeadm ran its etcd, so that the rules for static pods derive the variables."""
     converted: Document = copy.deepcopy(dict(files))
     plane, stored = converted["control_plane"], converted["found"]["stored"]["kubeadm-config"]
-    cluster = document_of(stored.get("ClusterConfiguration"))
+    cluster = cluster_document(stored)
     if "external" not in (cluster.get("etcd") or {}) or "client" not in files.get("etcd", {}):
         return files
     stored["ClusterConfiguration"] = json.dumps(cluster | {"etcd": {"local": {}}})
@@ -210,7 +194,7 @@ def as_stacked(files: Mapping[str, Any]) -> Mapping[str, Any]:
     if not plane["plain"]:
         plane["running"][ETCD] = ""
         return converted
-    api = CERTIFICATE_VOLUME.sub("", without_flags(plane["running"][API], ["etcd-servers-overrides"]))
+    api = ETCD_CERTIFICATE_VOLUME.sub("", without_flags(plane["running"][API], ["etcd-servers-overrides"]))
     for name in CLIENT_FLAGS:
         api = with_flag(api, name, flag(plane["plain"][API], name))
     member = files["etcd"].get("member")

@@ -11,9 +11,9 @@ import shlex
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..common.secret_flags import mentions_secret
 from ..host.containerd_runtimes import CONFIG
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS
-from .containerd_config import SECRET
 from .survey import Survey, non_empty
 
 ASSIGNMENT = re.compile(r"^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=(.*)$", re.MULTILINE)
@@ -93,7 +93,7 @@ def _moved_settings(survey: Survey, name: str, service: Mapping[str, Any]) -> st
             survey.differs(f"{name} has {line} instead of the value of {name}_limit_nofile", "adopt")
         if USUAL_SETTING.fullmatch(line) or section not in sections:
             continue
-        if SECRET.search(line):
+        if mentions_secret(line):
             key, folder = line.partition("=")[0], posixpath.dirname(MOVED_SETTINGS[name])
             step = f"Move it to an {key} line in {folder}/50-custom.conf, which stays, and restart {name}"
             survey.refuse(f"{path} has a custom {key} that may be secret, and adopt replaces this file", step)

@@ -25,7 +25,7 @@ from .manifest_proof import Render, prove_manifests
 from .node_files import image_tag
 from .services import survey_containerd, survey_kubelet
 from .static_pods import survey_other_pods, survey_static_pods
-from .stored import LOCAL, LOCAL_PROXY, document_of, survey_stored
+from .stored import LOCAL, LOCAL_PROXY, DocumentError, cluster_document, survey_stored
 from .survey import MANAGED, MIGRATE, NOT_A_NODE, Survey
 
 
@@ -68,7 +68,7 @@ def _survey_serving_certificates(variables: dict[str, Any]) -> None:
 
 def _endpoint(survey: Survey, data: Mapping[str, Any]) -> str:
     """The stored endpoint, or this control plane's address if there is none."""
-    stored = str(document_of(data.get("ClusterConfiguration")).get("controlPlaneEndpoint") or "")
+    stored = str(cluster_document(data).get("controlPlaneEndpoint") or "")
     port = survey.cluster["bind_port"]
     return with_port(stored, port) if stored else host_port(survey.cluster["advertise_address"], port)
 
@@ -79,7 +79,7 @@ def _describe_cluster(survey: Survey, plane: Mapping[str, Any], stored: Mapping[
         "kubernetes": parse_version(image_tag(api)) or "",
         "etcd": image_tag(etcd).removesuffix("-0").removeprefix("v"),
     }
-    now = document_of(plane["stored_now"].get("ClusterConfiguration"))
+    now = cluster_document(plane["stored_now"])
     survey.cluster = {
         "nodes": plane["nodes"],
         "pod_networks": plane["pod_networks"],
@@ -96,7 +96,7 @@ def _survey_control_plane(
     survey: Survey, files: Mapping[str, Any], release: ComponentVersions, render: Render | None
 ) -> None:
     plane, stored = files["control_plane"], files["found"]["stored"]
-    cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
+    cluster = cluster_document(stored["kubeadm-config"])
     if not cluster or not stored["kubelet-config"]:
         step = NextStep(
             "Store them again from the cluster's configuration file: ",
@@ -173,6 +173,13 @@ def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None
         _survey_control_plane(survey, as_stacked(files), release, render)
 
 
+def _unparsable(survey: Survey, source: str, problem: str, step: str) -> Survey:
+    """Whatever was derived so far is incomplete, and is dropped."""
+    partial = Survey(survey.state, survey.node, survey.is_control_plane, survey.tool, survey.versions, is_partial=True)
+    partial.refuse(f"it cannot parse {source}: {problem}", step)
+    return partial
+
+
 def survey_host(files: Mapping[str, Any], render: Render | None = None) -> Survey:
     """files: the result of node_files.read_node_files. render: runs kubeadm there, to prove the derived variables."""
     survey = Survey(files["state"], files.get("node", ""), files.get("is_control_plane", False), files["tool"])
@@ -186,8 +193,13 @@ def survey_host(files: Mapping[str, Any], render: Render | None = None) -> Surve
         survey.is_partial = True
         step = NextStep("Repair the API first", OR, ". If certificates have expired: ", Playbook("renew_certificates"))
         survey.refuse(f"it cannot read the cluster's configuration: {files['problem']}", step)
+    elif files.get("unparsable"):
+        return _unparsable(survey, *files["unparsable"])
     elif survey.state != NOT_A_NODE:
-        _survey_node(survey, files, render)
+        try:
+            _survey_node(survey, files, render)
+        except DocumentError as exc:
+            return _unparsable(survey, exc.where, exc.found, exc.next_step)
     else:
         survey_etcd(survey, files.get("etcd", {}))
     return survey

@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.next_steps import NextStep, Shell
+from ..common.paths import KUBESPRAY_PKI
 from ..common.unchecked import items, mapping
 from ..drift.kubelet import JOIN_FLAGS
 from ..host.delivered import RESOLVED_CONF
@@ -26,12 +27,12 @@ from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
 from ..site.running_settings import ETCD, SCHEDULER
 from .host_settings import ASSIGNMENT
-from .stored import document_of
+from .stored import cluster_document, document_of, kubelet_document
 from .survey import Survey, non_empty
 
 Document = dict[str, Any]
 NAME = "kubespray"
-BIN, SSL = "/usr/local/bin", f"{ETC}/ssl"
+BIN, SSL = "/usr/local/bin", KUBESPRAY_PKI
 KUBELET_ENV, KUBELET_FILE = f"{ETC}/kubelet.env", f"{ETC}/kubelet-config.yaml"
 SCHEDULER_NAME = "kubescheduler-config.yaml"
 SCHEDULER_FILE, SCHEDULER_COPY = f"{ETC}/{SCHEDULER_NAME}", f"{directory(SCHEDULER)}/{SCHEDULER_NAME}"
@@ -96,8 +97,8 @@ def _convert_services(found: Document) -> None:
             for path, text in service["unit_files"].items()
         }
     # kubeadm spells out the default logging settings in the ConfigMap, and kubespray omits them.
-    logging = document_of(found["stored"]["kubelet-config"].get("kubelet")).get("logging")
-    own = {"logging": logging, **document_of(_with_pki(found[NAME]["files"].get(KUBELET_FILE, "")))}
+    logging = kubelet_document(found["stored"]).get("logging")
+    own = {"logging": logging, **document_of(_with_pki(found[NAME]["files"].get(KUBELET_FILE, "")), KUBELET_FILE)}
     kubelet["files"] |= {KUBELET_CONFIG: json.dumps(own), KUBEADM_FLAGS: _join_flags(kubelet)}
 
 
@@ -130,7 +131,7 @@ def as_kubeadm(survey: Survey, files: Mapping[str, Any]) -> Document:
         plane["named_files"] = list(map(_with_pki, plane.get("named_files", ())))
         survey.differs(f"the static pods read their certificates from {SSL}", "rolling_restart")
         stored = found["stored"]["kubeadm-config"]
-        cluster = document_of(stored.get("ClusterConfiguration"))
+        cluster = cluster_document(stored)
         local = mapping(cluster.get("etcd")).get("local") or {}
         _convert_etcd(survey, local, plane["running"], cluster.get("imageRepository", "registry.k8s.io"))
         stored["ClusterConfiguration"] = json.dumps(cluster)

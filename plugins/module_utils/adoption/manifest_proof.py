@@ -12,12 +12,12 @@ from ..common.kubelet_fields import quantity
 from ..common.unchecked import mapping
 from ..drift.manifests import FLAG_VARIABLES, settings_of
 from ..errors import KubeadmError
-from ..etcd.stacked_flags import stacked_flags
+from ..etcd.stacked_flags import stacked_flags, tuning_inputs
 from ..host.kubeadm_files import MANIFESTS
 from ..kubeadm import components, config, patches
 from ..kubeadm.static_pods import API, ETCD
 from .node_files import image_tag
-from .static_pods import ETCD_TUNING, Printed
+from .static_pods import Printed
 from .survey import Survey
 
 Document = dict[str, Any]
@@ -30,7 +30,6 @@ def derived_documents(survey: Survey, running: Mapping[str, str], stored: Mappin
     """What the role kube_control_plane makes of the derived variables, with the running etcd."""
     variables = survey.cluster_variables
     flags = {component: variables.get(name, {}) for component, name in FLAG_VARIABLES.items()}
-    tuning = {name.removeprefix("etcd_"): variables.get(name) for name, _unit in ETCD_TUNING.values()}
     cluster = config.ClusterInputs(
         version=variables["kube_version"],
         vip=variables["kube_vip"],
@@ -49,7 +48,7 @@ def derived_documents(survey: Survey, running: Mapping[str, str], stored: Mappin
         controller_manager_args=flags["kube-controller-manager"],
         scheduler_args=flags["kube-scheduler"],
         volumes=components.build({"volumes": variables.get(components.VOLUMES)}).volumes,
-        etcd_args=stacked_flags(tuning, flags[ETCD]),
+        etcd_args=stacked_flags(tuning_inputs(variables), flags[ETCD]),
     )
     address, port = survey.cluster["advertise_address"], survey.cluster["bind_port"]
     node = config.NodeInputs(survey.node, address, port, patches=variables.get(patches.VARIABLE, {}))

@@ -29,7 +29,6 @@ from ..host.network_probes import resolve
 from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
-from ..kube.kubeconfig import load_yaml
 from ..kube.node import read_node
 from ..kubeadm.config import API_VERSION, AUDIT_POLICY
 from ..kubeadm.mounted_files import named_files, used_sockets
@@ -42,6 +41,7 @@ from .containerd_host import NodeContainerd
 from .etcd_files import read_etcd, read_found_etcd
 from .host_settings import LIMITS, WRITEBACK
 from .service_files import drop_in_files, read_service_files
+from .stored import DocumentError, cluster_document, document_of
 from .survey import NOT_A_NODE
 
 Document = dict[str, Any]
@@ -80,6 +80,7 @@ def _read_containerd(host: Host) -> Document:
     docker = host.run([layout.program(host, "ctr"), "-n", "moby", "containers", "list", "-q"])
     return {
         **_read_service(host, "containerd", SERVICES["containerd"]),
+        "rejects_config": not containerd.dump,
         "systemd_cgroup": bool(settings.get(SYSTEMD_CGROUP)),
         "restricts_oom": bool(settings.get(RESTRICTS_OOM)),
         "sandbox": settings.get(SANDBOX, ""),
@@ -92,12 +93,13 @@ def _read_containerd(host: Host) -> Document:
 
 
 def _read_kubelet(host: Host, reads: tuple[str, ...]) -> Document:
-    drop_ins = drop_in_files(host, layout.running_command(host, "kubelet"))
-    return {
-        **_read_service(host, "kubelet", (*reads, *drop_ins)),
-        "files": _texts(host, [*SERVICES["kubelet"], *reads]),
-        "drop_ins": list(_texts(host, drop_ins).values()),
-    }
+    """Raises DocumentError if this host, which later compares the settings, cannot parse one of the files."""
+    drop_ins = _texts(host, drop_in_files(host, layout.running_command(host, "kubelet")))
+    files = _texts(host, [*SERVICES["kubelet"], *reads])
+    for path, text in (files | drop_ins).items():
+        if path in (KUBELET_CONFIG, kubespray.KUBELET_FILE, *drop_ins):
+            document_of(text, path)
+    return {**_read_service(host, "kubelet", (*reads, *drop_ins)), "files": files, "drop_ins": list(drop_ins.values())}
 
 
 def _read_stored(api: KubeApi, *, is_control_plane: bool) -> Document:
@@ -205,8 +207,10 @@ def _read_control_plane(host: Host, node: str, found: Mapping[str, Any], api: Ku
     texts = _texts(host, [f"{MANIFESTS}/{name}.yaml" for name in COMPONENTS])
     running = {os.path.basename(path).removesuffix(".yaml"): text for path, text in texts.items()}
     try:
-        configuration = mapping(load_yaml(stored["kubeadm-config"].get("ClusterConfiguration", "")))
+        configuration = cluster_document(stored["kubeadm-config"])
         plain, problem = generate(plain_documents(node, configuration, running, etcd)), ""
+    except DocumentError as exc:
+        plain, problem = {}, str(exc)
     except (KubeadmError, ValueError) as exc:
         # The survey first looks for a simpler reason, such as an old kubeadm or a missing ConfigMap.
         plain, problem = {}, (exc.found if isinstance(exc, KubeadmError) else str(exc))[-500:]
@@ -251,6 +255,8 @@ def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Genera
         found = files["found"] = record.read_record(host).get("found") or read_found(host, api)
         if files["is_control_plane"]:
             files["control_plane"] = _read_control_plane(host, files["node"], found, api, generate)
+    except DocumentError as exc:
+        files["unparsable"] = [exc.where, exc.found, exc.next_step]
     except KubeadmError as exc:
         files["problem"] = f"{exc.what}: {exc.found}"
     return files

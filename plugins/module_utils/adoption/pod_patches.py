@@ -25,12 +25,6 @@ PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
 WILDCARDS = ("0.0.0.0", "::")  # noqa: S104 - compared with, not bound to
 # In any other flag, such as an issuer's URL, a control plane's name or address is the same on all of them.
 HOST_FLAG = re.compile(r"--(?:bind-address|listen-.*|audit-log-path|log[-_]file|external-hostname)")
-SECRET_VARIABLE = re.compile(r"(?:^|_)(?:key|pass|pwd|auth|pin)$", re.IGNORECASE)
-
-
-def _is_secret(name: str, value: str) -> bool:
-    has_login = name.lower().endswith("_proxy") and "@" in value
-    return has_login or shown_value(name, value) != value or bool(value and SECRET_VARIABLE.search(name))
 
 
 class Placeholders:
@@ -46,7 +40,7 @@ class Placeholders:
 
     def of(self, container: str, name: str, value: str) -> str:
         """name: that of a variable, or of a flag with its dashes."""
-        if _is_secret(name, value):
+        if shown_value(name, value) != value:
             self.kept.append(f"{container}'s {name}")
             return kept(container, name)
         if HOST_FLAG.fullmatch(name):

@@ -11,10 +11,11 @@ import stat
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..common.secret_flags import mentions_secret
 from ..host.host import Host
 from ..reset.owned import CERTS_D
 from ..software.bundle_files import RUNC
-from .containerd_config import SECRET, by_key
+from .containerd_config import by_key
 from .host_settings import MOVED_SETTINGS, is_replaced
 from .kubelet_config import CONFIG_DIR, flag_values, running_config
 from .kubespray import BIN
@@ -62,7 +63,8 @@ def _public_file(host: Host, path: str) -> dict[str, str] | None:
     info, content = os.lstat(host.real(path)), host.read_bytes(path, LARGEST_BYTES + 1) or b""
     is_plain = stat.S_ISREG(info.st_mode) and (info.st_uid, info.st_gid) == (os.geteuid(), os.getegid())
     text = content.decode("utf-8", "replace")
-    if not is_plain or len(content) > LARGEST_BYTES or "\0" in text or text.encode() != content or SECRET.search(text):
+    is_text = "\0" not in text and text.encode() == content
+    if not (is_plain and is_text) or len(content) > LARGEST_BYTES or mentions_secret(text):
         return None
     # New nodes have containerd only in /usr/bin.
     text = text.replace(f"ExecStart={BIN}/containerd", "ExecStart=/usr/bin/containerd")

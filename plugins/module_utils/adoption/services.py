@@ -26,7 +26,7 @@ from ..upgrade.containerd import needs_upgrade
 from .containerd_config import MIRRORS, MOUNT_OPTIONS, by_key, nested
 from .host_settings import DEFAULT_ARGUMENTS, survey_host_settings
 from .kubelet_config import effective_fields, flag_name, flag_values, join_flags, running_config, running_flags
-from .stored import document_of
+from .stored import cluster_document, document_of, kubelet_document
 from .survey import MIGRATE, Survey, non_empty
 
 PATH_FLAGS = ("--bootstrap-kubeconfig", "--kubeconfig", "--config", "--root-dir", "--cert-dir")
@@ -78,7 +78,7 @@ def _kubelet_config(survey: Survey, found: Mapping[str, Any]) -> dict[str, Any]:
         for config in (
             running_config(kubelet),
             with_drop_ins(document_of(kubelet["files"].get(KUBELET_CONFIG))),
-            with_drop_ins(document_of(found["stored"]["kubelet-config"].get("kubelet"))),
+            with_drop_ins(kubelet_document(found["stored"])),
         )
     )
     # A signal that the node does not watch must not come back from a lower layer.
@@ -162,7 +162,7 @@ def _check_arguments(survey: Survey, arguments: list[str]) -> None:
 
 def _sandbox_image(survey: Survey, found: Mapping[str, Any], release: ComponentVersions) -> str:
     """The image to keep. Only the public repository is known to have the release's tag."""
-    cluster = document_of(found["stored"]["kubeadm-config"].get("ClusterConfiguration"))
+    cluster = cluster_document(found["stored"]["kubeadm-config"])
     current = str(found["containerd"]["sandbox"])
     default = f"{cluster.get('imageRepository')}/pause:{release.sandbox}"
     if current == default:
@@ -182,6 +182,10 @@ def survey_containerd(survey: Survey, found: Mapping[str, Any], release: Compone
     if containerd["docker_containers"]:
         text = f"Docker has {containerd['docker_containers']} containers in the same containerd"
         survey.refuse(text, "Move them to another machine, because the playbooks restart, upgrade and reset containerd")
+    if containerd.get("rejects_config"):
+        step = NextStep("Correct the error that this prints: ", Shell("containerd config dump"))
+        survey.refuse(f"containerd cannot load {CONFIG} or a file that it imports, so it would not restart", step)
+        return
     if not containerd["systemd_cgroup"]:
         step = "Drain the node, set SystemdCgroup = true and the kubelet's cgroupDriver: systemd, and reboot it"
         survey.refuse("containerd uses the cgroupfs driver, and a change would recreate every pod", step)

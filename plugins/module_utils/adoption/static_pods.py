@@ -20,7 +20,7 @@ from ..common.unchecked import mapping, rows
 from ..drift.manifests import FLAG_VARIABLES, VOLUME, flag_values, settings_of
 from ..encryption.kubeadm_edits import FLAG as ENCRYPTION_FLAG
 from ..errors import InputError
-from ..etcd.stacked_flags import stacked_flags
+from ..etcd.stacked_flags import TUNING, stacked_flags, tuning_inputs
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm import components, patches
@@ -37,15 +37,6 @@ Printed = set[tuple[str, str]]
 REPLACED_BY = {"--authorization-mode": "--authorization-config"}
 # kubeadm mounts the directory that this flag names.
 FLEX_FLAG, FLEX_DIRECTORY = "--flex-volume-plugin-dir", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec"
-# etcd's flags that have a dedicated variable, with the variable's unit. 0 stands for text.
-ETCD_TUNING = {
-    "heartbeat-interval": ("etcd_heartbeat_ms", 1),
-    "election-timeout": ("etcd_election_ms", 1),
-    "quota-backend-bytes": ("etcd_quota_mib", 1 << 20),
-    "max-request-bytes": ("etcd_max_request_kib", 1 << 10),
-    "auto-compaction-mode": ("etcd_compaction_mode", 0),
-    "auto-compaction-retention": ("etcd_compaction_retention", 0),
-}
 # The playbooks find a member, its data and its certificates by these.
 ETCD_IDENTITY = ("--name", "--data-dir", "--cert-file", "--key-file", "--peer-cert-file", "--peer-key-file")
 ARCHIVED, ALWAYS_ARCHIVED = "etcd_backup_pki_paths", ("/etc/kubernetes/pki", "/etc/kubernetes/encryption")
@@ -97,11 +88,11 @@ def _fits_variable(component: str, name: str, value: str) -> bool:
 def _etcd_tuning(flags: Mapping[str, str]) -> dict[str, Any]:
     """The values of the dedicated variables, by flag, if they give exactly that flag or it has etcd's default."""
     values: dict[str, Any] = {}
-    for name, (_variable, unit) in ETCD_TUNING.items():
+    for name, (_variable, unit) in TUNING.items():
         if name in flags and (not unit or (flags[name].isdigit() and int(flags[name]) % unit == 0)):
             values[name] = int(flags[name]) // unit if unit else flags[name]
     try:
-        given = stacked_flags({ETCD_TUNING[name][0].removeprefix("etcd_"): values[name] for name in values}, {})
+        given = stacked_flags(tuning_inputs({TUNING[name][0]: value for name, value in values.items()}), {})
     except InputError:
         return {}
     return {name: value for name, value in values.items() if given.get(name, flags[name]) == flags[name]}
@@ -122,7 +113,7 @@ def _flags(survey: Survey, running: Manifest, plain: Manifest, values: Placehold
         if component == ETCD and word in ETCD_IDENTITY:
             survey.refuse(f"{_path(ETCD)} has {word}={given[0]}, but the playbooks need {default}", MIGRATE)
         elif name in tuning:
-            carried.tuning[ETCD_TUNING[name][0]] = tuning[name]
+            carried.tuning[TUNING[name][0]] = tuning[name]
         elif is_shared and all(_fits_variable(component, name, value) for value in given):
             carried.shared[name] = given if len(given) > 1 else given[0]
         elif len(given) > 1 and default not in (None, given[0]):
@@ -198,10 +189,8 @@ def _note_changes(survey: Survey, running: Manifest, plain: Manifest, *, is_ipv6
 
 def _note_defaults(survey: Survey, tuning: Mapping[str, Any]) -> list[str]:
     """Print etcd's flags that only spell out a default, which the dedicated variables omit. Returns their names."""
-    written = stacked_flags({variable.removeprefix("etcd_"): value for variable, value in tuning.items()}, {})
-    names = [
-        f"--{name}" for name, (variable, _unit) in ETCD_TUNING.items() if variable in tuning and name not in written
-    ]
+    written = stacked_flags(tuning_inputs(tuning), {})
+    names = [f"--{name}" for name, (variable, _unit) in TUNING.items() if variable in tuning and name not in written]
     if names:
         survey.differs(f"etcd spells out the default of {', '.join(names)}", "rolling_restart")
     return names

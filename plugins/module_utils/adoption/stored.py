@@ -14,6 +14,8 @@ from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import comparable_name
+from ..common.yaml_subset import UnsupportedYamlError
+from ..errors import InputError
 from ..host.kubernetes import yaml_scalar
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import cluster_dns
@@ -83,12 +85,34 @@ KUBE_PROXY_DEFAULTS = {
 }
 
 
-def document_of(text: Any) -> Document:
-    """A YAML mapping, or {} if the text is not one."""
+class DocumentError(InputError):
+    """A file or a ConfigMap is not YAML, or needs a parser that this host lacks."""
+
+
+def document_of(text: Any, source: str = "a configuration file") -> Document:
+    """The YAML mapping, or {} if there is no text. Raises DocumentError, which names the source."""
     try:
         return dict(mapping(load_yaml(str(text or ""))))
-    except ValueError:
-        return {}
+    except ValueError as exc:
+        # Only a host without PyYAML raises this kind.
+        needs_parser = isinstance(exc, UnsupportedYamlError)
+        step = "Install PyYAML for the host's Python (python3-yaml or python3-pyyaml)"
+        raise DocumentError(
+            "Cannot parse the node's configuration",
+            where=source,
+            found=str(exc),
+            next_step=step if needs_parser else "Correct its syntax",
+        ) from exc
+
+
+def cluster_document(data: Mapping[str, Any]) -> Document:
+    """data: that of the ConfigMap kubeadm-config."""
+    return document_of(data.get("ClusterConfiguration"), "the ConfigMap kubeadm-config")
+
+
+def kubelet_document(stored: Mapping[str, Any]) -> Document:
+    """stored: the data of kubeadm's ConfigMaps, by name."""
+    return document_of(stored["kubelet-config"].get("kubelet"), "the ConfigMap kubelet-config")
 
 
 def beyond(document: Mapping[str, Any], defaults: Mapping[str, Any]) -> Document:
@@ -139,13 +163,14 @@ def _kube_proxy(survey: Survey, cluster: Mapping[str, Any], data: Mapping[str, A
     server = yaml_scalar(str(data.get("kubeconfig.conf", "")), "server") or ""
     if split_endpoint(server.removeprefix("https://"))[0] in LOCAL:
         survey.differs(f"kube-proxy {LOCAL_PROXY}", "change_endpoint")
-    config = beyond(document_of(data.get("config.conf")), {**KUBE_PROXY_DEFAULTS, "clusterCIDR": pod_cidr})
+    document = document_of(data.get("config.conf"), "the ConfigMap kube-proxy")
+    config = beyond(document, {**KUBE_PROXY_DEFAULTS, "clusterCIDR": pod_cidr})
     return {"kube_proxy": True, **non_empty({"kube_control_plane_kube_proxy_config": config})}
 
 
-def _kubelets(survey: Survey, text: Any, variables: Mapping[str, Any]) -> Document:
+def _kubelets(survey: Survey, stored: Mapping[str, Any], variables: Mapping[str, Any]) -> Document:
     own = {"clusterDNS": [cluster_dns(variables["kube_service_cidr"])], "clusterDomain": variables["kube_dns_domain"]}
-    config = beyond(document_of(text), {**KUBELET_DEFAULTS, **own})
+    config = beyond(kubelet_document(stored), {**KUBELET_DEFAULTS, **own})
     # Each node has its own value, which survey_kubelet checks.
     config.pop("containerRuntimeEndpoint", None)
     if config.pop("staticPodURLHeader", None):
@@ -156,7 +181,7 @@ def _kubelets(survey: Survey, text: Any, variables: Mapping[str, Any]) -> Docume
 
 def survey_stored(survey: Survey, stored: Mapping[str, Any], plane: Mapping[str, Any]) -> None:
     """stored: the data of kubeadm's ConfigMaps, by name. plane: what was read on this control plane."""
-    cluster = document_of(stored["kubeadm-config"].get("ClusterConfiguration"))
+    cluster = cluster_document(stored["kubeadm-config"])
     networking = mapping(cluster.get("networking"))
     _check_fields(survey, cluster)
     bind_port = survey.cluster["bind_port"]
@@ -179,5 +204,5 @@ def survey_stored(survey: Survey, stored: Mapping[str, Any], plane: Mapping[str,
     }
     variables |= non_empty({"kube_control_plane_cert_sans": _certificate_names(survey, cluster, plane, variables)})
     variables |= _kube_proxy(survey, cluster, stored["kube-proxy"], variables["kube_pod_cidr"])
-    variables |= _kubelets(survey, stored["kubelet-config"].get("kubelet"), variables)
+    variables |= _kubelets(survey, stored, variables)
     survey.cluster_variables |= variables

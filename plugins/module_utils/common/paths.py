@@ -5,6 +5,12 @@
 
 from __future__ import annotations
 
+KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
+# kubeadm's certificates, and kubespray's directory for them, which an adoption turns into a link.
+PKI, KUBESPRAY_PKI = "/etc/kubernetes/pki", "/etc/kubernetes/ssl"
+# containerd's configuration, the directory of the files that it imports, and its default `root`.
+CONTAINERD_CONFIG, CONTAINERD_IMPORTS = "/etc/containerd/config.toml", "/etc/containerd/conf.d"
+CONTAINERD_ROOT = "/var/lib/containerd"
 # The manifests that the kubelet runs, and our copies of stopped or replaced ones.
 STATIC_PODS = "/etc/kubernetes/manifests"
 STATIC_PODS_KEPT = "/var/lib/quorum-kubeadm/manifests"

@@ -13,6 +13,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..common.next_steps import NextStep, Shell
+from ..common.paths import KUBELET_CONF
 from ..errors import CommandError
 from ..host.atomic_write import write_file
 from ..host.host import Host
@@ -31,7 +32,6 @@ from .expected import parse_election, parse_haproxy, parse_keepalived
 from .rollback import DROP_IN, PROGRAM, SERVICE, STATE, STAYS_STOPPED, TIMER, ArmedDrill, parse_armed, unit_files
 
 # The kubelet's credentials are allowed to uncordon its own node.
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 SYSTEMCTL_SECONDS = 60.0
 # A packet that any table drops is gone, so this needs no change to the host's firewall. A reboot removes it too.
 BLOCK = (

@@ -24,13 +24,14 @@ OWNED = frozenset({
     "cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "auto-tls", "peer-cert-file", "peer-key-file",
     "peer-trusted-ca-file", "peer-client-cert-auth", "peer-auto-tls", "strict-reconfig-check",
 })  # fmt: skip
-DEDICATED = {
-    "heartbeat-interval": "etcd_profile or etcd_heartbeat_ms",
-    "election-timeout": "etcd_profile or etcd_election_ms",
-    "quota-backend-bytes": "etcd_quota_mib",
-    "max-request-bytes": "etcd_max_request_kib",
-    "auto-compaction-mode": "etcd_compaction_mode",
-    "auto-compaction-retention": "etcd_compaction_retention",
+# The flags that have a dedicated variable, with the variable's unit. 0 stands for text.
+TUNING = {
+    "heartbeat-interval": ("etcd_heartbeat_ms", 1),
+    "election-timeout": ("etcd_election_ms", 1),
+    "quota-backend-bytes": ("etcd_quota_mib", 1 << 20),
+    "max-request-bytes": ("etcd_max_request_kib", 1 << 10),
+    "auto-compaction-mode": ("etcd_compaction_mode", 0),
+    "auto-compaction-retention": ("etcd_compaction_retention", 0),
 }
 # The probes use the first URL, and the monitors need the loopback address. A host's own address belongs in a patch.
 _EVERY_HOST = r"(?:127\.0\.0\.1|0\.0\.0\.0|\[::\])"
@@ -50,11 +51,37 @@ def _tuning(inputs: EtcdInputs) -> dict[str, str]:
     }
 
 
+# etcd's defaults for the flags in TUNING, and for others that installers spell out.
+DEFAULTS = {
+    **_tuning(EtcdInputs("", "")),
+    "log-level": "info",
+    "max-snapshots": "5",
+    "max-wals": "5",
+    "metrics": "basic",
+}
+
+
+def environment_name(flag: str) -> str:
+    """The environment variable that etcd reads instead of this flag."""
+    return f"ETCD_{flag.upper().replace('-', '_')}"
+
+
+def is_managed_flag(name: str) -> bool:
+    return name in OWNED or environment_name(name).startswith(FORBIDDEN)
+
+
+def tuning_inputs(variables: Mapping[str, Any]) -> dict[str, Any]:
+    """The dedicated variables among these inventory variables, as fields of EtcdInputs."""
+    return {name.removeprefix("etcd_"): variables[name] for name, _unit in TUNING.values() if name in variables}
+
+
 def _check_flag(name: str) -> None:
-    variable = f"ETCD_{name.upper().replace('-', '_')}"
-    if name in DEDICATED:
-        raise invalid(VARIABLE, f"the flag {name} has a dedicated variable", f"Remove it, and set {DEDICATED[name]}")
-    if name in OWNED or variable.startswith(FORBIDDEN):
+    variable = environment_name(name)
+    if name in TUNING:
+        dedicated = TUNING[name][0]
+        choices = f"etcd_profile or {dedicated}" if dedicated.endswith("_ms") else dedicated
+        raise invalid(VARIABLE, f"the flag {name} has a dedicated variable", f"Remove it, and set {choices}")
+    if is_managed_flag(name):
         raise invalid(VARIABLE, f"the flag {name} is managed by the collection", "Remove it")
     if variable in NOT_SUPPORTED:
         raise invalid(VARIABLE, f"the flag {name} is not supported, because {NOT_SUPPORTED[variable]}", "Remove it")
@@ -77,7 +104,6 @@ def _extra(given: Mapping[str, Any]) -> dict[str, str]:
 
 def stacked_flags(values: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[str, str]:
     """values: fields of EtcdInputs, None if the variable is not set. Raises SettingError."""
-    default = EtcdInputs("", "")
     try:
         given = {name: value for name, value in values.items() if value is not None}
         inputs = etcd_inputs({"name": "", "address": "", **given})
@@ -86,5 +112,4 @@ def stacked_flags(values: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[s
         found = [f"{exc.what}: {exc.found}"]
     if found:
         raise invalid("etcd settings", "; ".join(found), "Correct these etcd_* variables")
-    defaults = _tuning(default)
-    return {name: value for name, value in _tuning(inputs).items() if value != defaults[name]} | _extra(extra)
+    return {name: value for name, value in _tuning(inputs).items() if value != DEFAULTS[name]} | _extra(extra)

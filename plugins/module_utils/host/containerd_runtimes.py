@@ -19,15 +19,15 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from ..common.paths import CONTAINERD_CONFIG, CONTAINERD_IMPORTS, KUBELET_CONF
 from .containerd_toml import KEY, STRING, as_version_3, cri_as_version_3, tables, unquoted
 from .file_specs import FileSpec
 from .host import Host
 from .kubernetes import read_versions
 
-CONFIG, FOLDER = "/etc/containerd/config.toml", "/etc/containerd/conf.d"
+CONFIG, FOLDER = CONTAINERD_CONFIG, CONTAINERD_IMPORTS
 IMPORTED, OWN_FILE = f"{FOLDER}/*.toml", f"{FOLDER}/00-quorum-kubeadm.toml"
 MARK = "# Kept by quorum.kubeadm."
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 # The name of the plugin that defines runtimes, in config versions 3, 2 and 1.
 CRI = ("io.containerd.cri.v1.runtime", "io.containerd.grpc.v1.cri", "cri")
 # Always configured by the role.

@@ -12,11 +12,14 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from ..common.paths import CONTAINERD_CONFIG, CONTAINERD_IMPORTS, CONTAINERD_ROOT
 from .host import Host
 
 FAMILIES = {"debian": "Debian", "ubuntu": "Debian", "rhel": "RedHat", "fedora": "RedHat", "centos": "RedHat"}
 STA_UNSYNC = 0x40
 TIMEX_SIZE, TIMEX_STATUS = 256, 40
+ROOT_SETTING = re.compile(r"""^\s*root\s*=\s*["'](/[^"']*)""", re.MULTILINE)
+TOML_TABLE = re.compile(r"^\s*\[", re.MULTILINE)
 HELD = re.compile(rb"\nStatus: hold ok installed(\n|$)")
 
 
@@ -124,8 +127,21 @@ def read_os(host: Host) -> dict[str, str]:
     }
 
 
+def actual_path(host: Host, path: str) -> str:
+    """The path itself, unless it is containerd's default root and the configuration has moved that."""
+    if path != CONTAINERD_ROOT:
+        return path
+    texts = [host.read_text(CONTAINERD_CONFIG) or ""]
+    if f"{CONTAINERD_IMPORTS}/*.toml" in texts[0]:
+        names = sorted(name for name in host.names(CONTAINERD_IMPORTS) if name.endswith(".toml"))
+        texts += [host.read_text(f"{CONTAINERD_IMPORTS}/{name}") or "" for name in names]
+    roots = [root for text in texts for root in ROOT_SETTING.findall(TOML_TABLE.split(text)[0])]
+    return roots[-1] if roots else path
+
+
 def read_disk(host: Host, path: str) -> dict[str, Any]:
     """Size and free space of the file system that holds `path`, or its nearest existing parent."""
+    path = actual_path(host, path)
     while not host.exists(path) and path != "/":
         path = os.path.dirname(path)
     here = os.path.realpath(host.real(path) or "/")

@@ -19,7 +19,7 @@ from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
 from ..common.paths import STATIC_PODS
 from .component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
-from .facts import read_disk
+from .facts import actual_path, read_disk
 from .host import Host
 from .kernel import read_sysctl
 from .kubelet_dropins import read_effective_config
@@ -60,7 +60,7 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
     errors = {name: error for name, error in errors.items() if error}
     config = read_effective_config(host) or {}
     return {
-        "disks": {path: read_disk(host, path) for path in DISKS if host.exists(path)},
+        "disks": {path: read_disk(host, path) for path in DISKS if host.exists(actual_path(host, path))},
         "memory_available_mib": _available_memory(host),
         "conntrack": [int(read_sysctl(host, f"net.netfilter.nf_conntrack_{name}") or 0) for name in ("count", "max")],
         "kubelet_config": {name: config[name] for name in KUBELET_FIELDS if name in config},

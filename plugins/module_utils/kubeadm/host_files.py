@@ -19,6 +19,7 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ..common.next_steps import THEN_RERUN, NextStep
+from ..common.paths import KUBELET_CONF, KUBESPRAY_PKI, PKI
 from ..common.unchecked import mapping
 from ..errors import CommandError
 from ..host.atomic_write import write_file
@@ -26,11 +27,10 @@ from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.kubernetes import node_name
 from ..host.manifest_flags import flag
-from .mounted_files import additional_pods, used_paths
+from .mounted_files import ETCD_CERTIFICATE_VOLUME, additional_pods, used_paths
 from .patches import KEPT_FILE
 from .static_pods import API
 
-KUBELET_CONF, KUBESPRAY_PKI = "/etc/kubernetes/kubelet.conf", "/etc/kubernetes/ssl"
 # A backend of HAProxy or nginx.
 BACKEND = re.compile(r"\s*server\s")
 MASTER = re.compile(r"^(\s*state\s+)MASTER\b", re.MULTILINE)
@@ -67,7 +67,9 @@ def read_host_files(host: Host) -> list[HostFile]:
     manifests = {name: host.read_text(f"{MANIFESTS}/{name}.yaml") or "" for name in COMPONENTS}
     if os.path.islink(host.real(KUBESPRAY_PKI)):
         # Adopted manifests use this link until their next restart, but a joining control plane uses its target.
-        manifests = {name: text.replace(KUBESPRAY_PKI, "/etc/kubernetes/pki") for name, text in manifests.items()}
+        manifests = {name: text.replace(KUBESPRAY_PKI, PKI) for name, text in manifests.items()}
+    # Likewise, it has its own etcd client certificate. The directory of an adopted one may hold etcd's keys.
+    manifests[API] = ETCD_CERTIFICATE_VOLUME.sub("", manifests[API])
     files: dict[str, HostFile] = {}
     for pod in additional_pods(host):
         origin = (node_name(host, host.read_text(KUBELET_CONF) or "") or "", flag(manifests[API], "advertise-address"))

@@ -8,13 +8,12 @@ from __future__ import annotations
 import time
 from datetime import datetime, timezone
 
+from ..common.paths import KUBELET_CONF
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.kubernetes import node_name
 from ..kube.client import open_api
 from ..kube.node_heartbeat import LEASES, lease_age
-
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 
 
 def lease_problem(host: Host, since: float) -> str:

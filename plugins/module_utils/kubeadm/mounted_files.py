@@ -39,6 +39,12 @@ SHARED = re.compile(
 )
 # Their values are an output, or certificates that kubeadm's join provides.
 SKIPPED_FLAGS = ("audit-log-path", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
+# kubeadm mounts the directories of an external etcd's client certificates.
+ETCD_CERTIFICATE_VOLUME = re.compile(
+    r"^ *- mountPath: .*\n +name: etcd-certs-\d+\n(?: +readOnly: .*\n)?"
+    r"|^ *- hostPath:\n +path: .*\n(?: +type: .*\n)? +name: etcd-certs-\d+\n",
+    re.MULTILINE,
+)
 BACKUP_COPY = re.compile(rf"(?:{'|'.join(COMPONENTS)})(?:\.|[-_ ](?:bak|backup|copy|old|orig|\d)).*")
 
 

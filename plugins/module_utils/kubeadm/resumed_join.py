@@ -16,6 +16,7 @@ from typing import Any, Protocol
 
 from ..common import polling
 from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Shell
+from ..common.paths import KUBELET_CONF
 from ..errors import CommandError, KubeadmError
 from ..kube.client import node_path, open_api
 from ..kube.node import is_ready
@@ -23,7 +24,6 @@ from .run import find_document
 
 Documents = list[dict[str, Any]]
 
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 API_SECONDS = 15
 POLL_SECONDS = 2.0
 # The node controller marks a node NotReady after 50 s without a heartbeat, and may first need to win an election.

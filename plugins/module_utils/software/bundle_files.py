@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.next_steps import NextStep, Playbook, SetVariable
+from ..common.paths import KUBELET_CONF
 from ..common.version import parse_version
 from ..errors import InputError, RefusedError
 from ..host.containerd_runtimes import runs_version_1
@@ -30,7 +31,6 @@ RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
 RUNC = "/usr/bin/runc"
 # These precede /usr/bin in systemd's PATH, where containerd looks for runc. Debian and Ubuntu install it in /usr/sbin.
 EARLIER_IN_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin")
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 
 
 @dataclass(frozen=True)

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -21,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import (
     report,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import MACHINE_FILES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from tests.unit.kubespray_node import (
     BIN,
     ETC,
@@ -120,6 +122,10 @@ REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
     "own.toml has a higher config version": lambda node: node.host.write(
         "/etc/containerd/conf.d/own.toml", "version = 4"
     ),
+    "cannot parse the ConfigMap kube-proxy": lambda node: node.base.kube_proxy.update({"config.conf": f"a: [{SECRET}"}),
+    "containerd cannot load": lambda node: node.host.programs.update(
+        {f"{BIN}/containerd config": Result(1, "", "failed to load TOML")}
+    ),
     "machine-controller": lambda node: [node.append(path, "") for path in MACHINE_FILES],
     "is not a link to it": separate_pki,
 }
@@ -131,6 +137,20 @@ def test_other_settings_are_refused_by_name(plane: KubesprayNode, words: str) ->
     survey = plane.survey()
     assert words in str(survey.refusals)
     assert SECRET not in str(survey.as_dict())
+
+
+@pytest.mark.parametrize("path", [kubespray.KUBELET_FILE, "/var/lib/kubelet/config.yaml"])
+def test_a_file_that_the_host_cannot_parse_is_refused_by_name(
+    plane: KubesprayNode, monkeypatch: pytest.MonkeyPatch, path: str
+) -> None:
+    plane.append(path, "providerID: >-\n  folded\n")
+    assert plane.survey().refusals == []
+    monkeypatch.setitem(sys.modules, "yaml", None)
+    survey = plane.survey()
+    ((found, step),) = survey.refusals
+    assert found.startswith(f"it cannot parse {path}: line ")
+    assert "Install PyYAML" in step
+    assert found in [refusal.found for refusal in plan.plan_adoption(plan.AdoptionRequest({"cp1": survey})).refusals]
 
 
 def test_scheduler_extenders_stay_out_of_the_inventory(plane: KubesprayNode) -> None:

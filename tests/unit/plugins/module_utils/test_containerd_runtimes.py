@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 import tomllib
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import containerd_runtimes as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_specs import FileSpec
@@ -56,7 +57,7 @@ def kept(host: FakeHost, *desired: FileSpec) -> dict[str, str]:
 
 
 def install_containerd(host: FakeHost, version: str) -> None:
-    for path in (subject.KUBELET_CONF, "/usr/bin/containerd"):
+    for path in (KUBELET_CONF, "/usr/bin/containerd"):
         host.write(path, "")
     cache = FileCache(host, BUNDLE_STATE)
     cache.put("/usr/bin/containerd", version=version)

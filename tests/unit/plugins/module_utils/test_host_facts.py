@@ -114,6 +114,26 @@ def test_a_path_that_will_exist_is_measured_at_its_nearest_parent(tmp_path: Path
     assert os.path.ismount(found["mount"])
 
 
+@pytest.mark.parametrize(
+    ("config", "root"),
+    [
+        ("version = 3\n[plugins.other]\n  root = '/other'\n", "/var/lib/containerd"),
+        ("version = 2\nroot = '/data/main'\n", "/data/main"),
+        ('root = "/data/main"\nimports = ["/etc/containerd/conf.d/*.toml"]\n', "/data/imported"),
+    ],
+)
+def test_containerds_disk_is_measured_at_its_configured_root(tmp_path: Path, config: str, root: str) -> None:
+    host = FakeHost(tmp_path)
+    host.write("/etc/containerd/config.toml", config)
+    host.write("/etc/containerd/conf.d/00-quorum-kubeadm.toml", 'version = 3\nroot = "/data/imported"\n')
+    assert subject.actual_path(host, "/var/lib/containerd") == root
+    # The link stands in for a mount.
+    Path(host.real(root)).parent.mkdir(parents=True)
+    Path(host.real(root)).symlink_to("/proc")
+    assert subject.read_disk(host, "/var/lib/containerd")["mount"] == "/proc"
+    assert subject.read_disk(host, "/var/lib/etcd")["mount"] != "/proc"
+
+
 @pytest.mark.parametrize(("controllers", "expected"), [(True, "v2"), (False, "v1")])
 def test_cgroup_version(tmp_path: Path, controllers: bool, expected: str) -> None:
     host = FakeHost(tmp_path)

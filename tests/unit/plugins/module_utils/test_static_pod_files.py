@@ -81,6 +81,15 @@ def test_a_joining_control_plane_gets_what_the_static_pods_use(tmp_path: Path) -
     assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=True) == []
 
 
+@pytest.mark.parametrize("directory", ["/etc/ssl/etcd/ssl", "/etc/etcd/pki"])
+def test_a_joining_control_plane_gets_nothing_from_the_directory_of_an_adopted_etcd(
+    tmp_path: Path, directory: str
+) -> None:
+    api = manifest(API, {directory: directory}, f"--etcd-cafile={directory}/ca.pem").replace("v0", "etcd-certs-0")
+    files = {f"{MANIFESTS}/{API}.yaml": api, f"{directory}/ca.pem": "CA", f"{directory}/ca-key.pem": "key"}
+    assert host_files.read_host_files(machine(tmp_path, files)) == []
+
+
 @pytest.mark.parametrize("path", [f"{MANIFESTS}/etcd.yaml", "/etc/kubernetes/pki/ca.key", "/etc/a/../b", "relative"])
 def test_the_inventory_cannot_replace_kubeadms_files(path: str) -> None:
     with pytest.raises(InputError, match=components.HOST_FILES):
