@@ -21,15 +21,18 @@ CONFIRM = ("-e", "confirm=kubernetes")
 # Independent of the collection's own check: prints a line for each leftover of a cluster.
 LEFT_SCRIPT = r"""
 ip -o link | grep -oE 'cni0|flannel[.0-9]*|kube-ipvs0|veth[0-9a-f]{8}|cilium_[a-z]+|lxc_health|lxc[0-9a-f]{12}'
-for save in iptables-save ip6tables-save; do $save 2>/dev/null | grep -m 3 -E 'KUBE-|CNI-|FLANNEL|CILIUM_'; done
-nft list tables 2>/dev/null | grep -E 'kube-proxy|flannel'
-awk '{print $2}' /proc/mounts | grep -E '^/var/lib/kubelet/|^/run/(containerd/io.containerd|netns/cni-|cilium/)'
+ip -o link | grep -oE 'vxlan.calico|cali[0-9a-f]{11}'
+ip route show proto 80
+ipset list -name 2>/dev/null | grep ^cali
+for tool in iptables ip6tables; do $tool-save 2>/dev/null | grep -m 3 -E 'KUBE-|CNI-|FLANNEL|CILIUM_|cali[-:]'; done
+nft list tables 2>/dev/null | grep -E 'kube-proxy|flannel|calico'
+awk '{print $2}' /proc/mounts | grep -E '^/var/lib/kubelet/|^/run/(containerd/io.containerd|netns/cni-|cilium/|calico/)'
 for program in kubelet etcd kube-apiserver kube-scheduler kube-controller kube-proxy flanneld cilium- coredns \
-    containerd-shim haproxy keepalived; do pgrep -l "^$program"; done
+    calico-node containerd-shim haproxy keepalived; do pgrep -l "^$program"; done
 for path in /etc/kubernetes/*.conf /etc/kubernetes/pki /etc/kubernetes/manifests/* /etc/cni/net.d/* \
     /var/lib/etcd/member /var/lib/kubelet/config.yaml /var/lib/kubelet/pki ~root/.kube/config \
     /etc/systemd/system/kubelet.service /run/flannel /run/cilium /sys/fs/bpf/cilium \
-    /etc/sysctl.d/*cilium*; do
+    /etc/sysctl.d/*cilium* /run/calico /var/lib/calico; do
     ls -d "$path" 2>/dev/null
 done
 ip -o address show to VIP | grep -o VIP

@@ -129,6 +129,9 @@ def read_datapath(host: Host, links: Sequence[str], evidence: NetworkTraces) -> 
     keeps_filters = evidence.has_cilium and not host.which("tc")
     if keeps_filters:
         remains.append("Cilium's eBPF filters and maps, because tc is missing: reboot this machine before you reuse it")
+    # Calico brings its own ipset, so many hosts have none.
+    if evidence.has_calico and not host.which("ipset"):
+        remains.append("Calico's unused IP sets, because ipset is missing: the next reboot removes them")
     sets = host.run(["ipset", "list", "-name"]).out.split() if host.which("ipset") else []
     return Datapath(
         routes=tuple(routes),

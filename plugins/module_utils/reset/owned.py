@@ -195,7 +195,9 @@ CNI_SHARED_CHAIN = re.compile(r"CNI-(?:HOSTPORT-(?:DNAT|SNAT|MASQ|SETMARK)|FORWA
 # The ingress drill cuts off a node's pods with this table.
 DRILL_TABLE = "inet quorum_kubeadm_drill"
 NFT_TABLES = (
-    "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", "ip calico", "ip6 calico", DRILL_TABLE,
+    "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", DRILL_TABLE,
+    # Calico creates its ARP table even if it uses iptables for everything else.
+    "ip calico", "ip6 calico", "arp calico-arp",
 )  # fmt: skip
 NETNS_DIR = "/run/netns"
 NETNS = re.compile(r"cni-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")

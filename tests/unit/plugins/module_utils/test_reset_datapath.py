@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import datapath
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import datapath, network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.facts import NetworkFacts, ResetFacts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.plan import plan
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
@@ -65,6 +65,16 @@ def test_calico_owns_birds_routes_only_inside_the_pod_network(tmp_path: Path) ->
     assert "reboot this machine" in read(host).remains[0]
     host.programs["nft list table"] = ok("ip daddr 10.96.0.1 ip saddr != 10.244.0.0/16 jump mark-for-masquerade")
     assert read(host) == found
+
+
+def test_without_ipset_calicos_sets_are_reported(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    host.write("/var/lib/calico/nodename", "w1")
+    assert "because ipset is missing" in read(host).remains[0]
+
+
+def test_calicos_arp_table_is_removed() -> None:
+    assert network.owned_tables("table arp filter\ntable arp calico-arp\n") == ["arp calico-arp"]
 
 
 def test_ciliums_filters_are_detached_before_its_maps_are_removed(tmp_path: Path) -> None:
