@@ -75,6 +75,7 @@ nav:
       - encryption.md
       - backups.md
       - monitoring.md
+      - logs.md
       - drills.md
       - teams.md
   - Recover:

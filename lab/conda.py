@@ -23,16 +23,21 @@ KUBERNETES_BINARIES = (
 )
 
 
-def _extract(packages: Sequence[str], binaries: Sequence[str], work: Path) -> None:
-    """Download packages without their dependencies, and keep only these binaries."""
+def install(packages: Sequence[str], prefix: Path, *options: str) -> None:
+    """Install packages into a new directory. options: more arguments for micromamba."""
     if shutil.which("micromamba") is None:
         raise LabError(
             f"The lab takes {', '.join(packages)} from {CHANNEL}, which needs micromamba, and it is not in PATH.",
             "Install micromamba, and run the command again",
         )
+    channel = ("--override-channels", "--channel", CHANNEL)
+    run(["micromamba", "create", "--quiet", "--yes", *options, *channel, "--prefix", prefix, *packages])
+
+
+def _extract(packages: Sequence[str], binaries: Sequence[str], work: Path) -> None:
+    """Download packages without their dependencies, and keep only these binaries."""
     prefix = work / "prefix"
-    options = ("--quiet", "--yes", "--no-deps", "--override-channels", "--channel", CHANNEL)
-    run(["micromamba", "create", *options, "--prefix", prefix, *packages])
+    install(packages, prefix, "--no-deps")
     for binary in binaries:
         (prefix / "bin" / binary).rename(work / binary)
     shutil.rmtree(prefix)

@@ -86,10 +86,9 @@ cert-manager:
     - Try the ACME server's staging URL first, because the production server has rate limits.
 fluent-bit:
   pitfalls:
+    - Start from the [example for OpenSearch](logs.md). With an output's defaults, records are dropped after one retry.
     - "`outputs` is stored in a ConfigMap. Put passwords in `secrets`."
-    - >-
-      Set `Retry_Limit False` and `storage.total_limit_size` in each output. Without the first, records are dropped after one retry.
-      Without the second, the buffer in `/var/lib/fluent-bit` can fill the disk.
+    - "`remove_addon` keeps the read positions and the unsent logs in `/var/lib/fluent-bit`."
     - The proof checks that one pod has delivered records since it started. It does not notice a later outage of the log store.
 kyverno:
   pitfalls:

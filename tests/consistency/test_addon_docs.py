@@ -62,7 +62,7 @@ def test_the_guide_defines_everything_that_example_production_needs(tmp_path: Pa
     assert "https://alerts.example.com/page" in json.dumps(alertmanager_config(receivers))
 
 
-@pytest.mark.parametrize("block", [*blocks("addons.md"), *blocks("addon-recipes.md")])
+@pytest.mark.parametrize("block", [*blocks("addons.md"), *blocks("addon-recipes.md"), *blocks("logs.md")])
 def test_the_entries_in_the_manual_are_valid(block: str) -> None:
     for name, value in PLACEHOLDERS.items():
         block = block.replace(name, value)

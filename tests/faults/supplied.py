@@ -18,6 +18,7 @@ from tests.faults import (
     numbered_steps,
     report_rows,
     supplied_calico,
+    supplied_fluent_bit,
 )
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.supplied_cluster import SuppliedCluster
@@ -25,6 +26,7 @@ from tests.faults.supplied_cluster import SuppliedCluster
 # The groups, by the number of their first step.
 GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
     1: supplied_calico.steps,
+    20: supplied_fluent_bit.steps,
 }
 
 

@@ -15,7 +15,7 @@ from ..errors import InputError
 from . import expressions
 
 SETTING, CLUSTER = "$setting", "$cluster"
-FACTS = ("nodes", "schedulable", "dns_domain", "kube_version", "system_namespaces", "addons")
+FACTS = ("nodes", "schedulable", "dns_domain", "ipv6", "kube_version", "system_namespaces", "addons")
 # A plain name is looked up directly, so it needs no jmespath.
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*", re.ASCII)
 MARKER = re.compile(r"\$(?:setting|cluster)", re.IGNORECASE)

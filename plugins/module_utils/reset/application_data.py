@@ -14,6 +14,7 @@ LOCAL_PATH = "/opt/local-path-provisioner"
 DIRECTORIES = {
     "/var/lib/rook": "Ceph's keys and monitor data. A new Ceph cluster does not start until this is deleted",
     "/var/lib/longhorn": "replicas of Longhorn volumes",
+    "/var/lib/fluent-bit": "Fluent Bit's read positions, and the logs that it has not sent",
 }
 LOCAL_VOLUME = "/volumes/kubernetes.io~local-volume/"
 # An OSD uses a raw device, or a logical volume that ceph-volume has named and may have encrypted.

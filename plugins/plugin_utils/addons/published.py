@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.objects impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, AddonRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
@@ -33,6 +34,7 @@ VARIABLES = (
     VARIABLE,
     "kube_version",
     "kube_dns_domain",
+    "kube_service_cidr",
     "kube_cni",
     "kube_cni_manifest",
     "kube_source",
@@ -107,6 +109,7 @@ def configure_addons(
         "nodes": size.nodes,
         "schedulable": size.schedulable,
         "dns_domain": variables.get("kube_dns_domain") or "cluster.local",
+        "ipv6": ":" in first(variables.get("kube_service_cidr") or ""),
         "kube_version": variables.get("kube_version"),
         "system_namespaces": sorted(namespaces - {"", DEFAULT}),
         "addons": [*listed, *unlisted],

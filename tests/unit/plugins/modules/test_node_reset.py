@@ -411,6 +411,7 @@ def test_application_data_is_kept_and_reported(
 ) -> None:
     host = control_plane(tmp_path)
     kept = {"/var/lib/rook/mon-a/keyring", "/opt/local-path-provisioner/pvc-1_shop_db/table"}
+    kept.add("/var/lib/fluent-bit/containers.db")
     for path in kept:
         host.write(path, "data")
     run, disks = host.run, "/dev/sda \n/dev/sda1 ext4\n/dev/sdb ceph_bluestore\n/dev/mapper/ceph--1-osd--block--2 \n"
@@ -421,7 +422,7 @@ def test_application_data_is_kept_and_reported(
     expected = {"/var/lib/rook", "/opt/local-path-provisioner", "/dev/sdb", "/dev/mapper/ceph--1-osd--block--2"}
     for result in (planned, done):
         named = {line.partition(": ")[0] for line in result["sensitive"]}
-        assert expected <= named
+        assert {*expected, "/var/lib/fluent-bit"} <= named
         assert "/dev/sda1" not in named
 
 
