@@ -183,8 +183,8 @@ def survey_containerd(survey: Survey, found: Mapping[str, Any], release: Compone
         text = f"Docker has {containerd['docker_containers']} containers in the same containerd"
         survey.refuse(text, "Move them to another machine, because the playbooks restart, upgrade and reset containerd")
     if containerd.get("rejects_config"):
-        step = NextStep("Correct the error that this prints: ", Shell("containerd config dump"))
-        survey.refuse(f"containerd cannot load {CONFIG} or a file that it imports, so it would not restart", step)
+        repair = NextStep("Correct the error that this prints: ", Shell("containerd config dump"))
+        survey.refuse(f"containerd cannot load {CONFIG} or a file that it imports, so it would not restart", repair)
         return
     if not containerd["systemd_cgroup"]:
         step = "Drain the node, set SystemdCgroup = true and the kubelet's cgroupDriver: systemd, and reboot it"
