@@ -32,7 +32,34 @@ SSL, SCHEDULER_FILE, PROXY_POD = f"{ETC}/ssl", f"{ETC}/kubescheduler-config.yaml
 KUBECTL = f"kubectl --kubeconfig {ADMIN_CONF}"
 SHARED_FLAGS = {"bind-address": "::", "profiling": "False"}
 # These are among kubespray's defaults, and differ from those of kubeadm and etcd or are absent there.
-API_FLAGS = {"bind-address": "::", "event-ttl": "1h0m0s", "request-timeout": "1m0s", "service-account-lookup": "True"}
+API_FLAGS = {
+    "bind-address": "::",
+    "enable-aggregator-routing": "False",
+    "event-ttl": "1h0m0s",
+    "kubelet-preferred-address-types": "InternalDNS,InternalIP,Hostname,ExternalDNS,ExternalIP",
+    "request-timeout": "1m0s",
+    "service-account-lookup": "True",
+    "service-node-port-range": "30000-32767",
+}
+MANAGER_FLAGS = {"configure-cloud-routes": "false", "node-cidr-mask-size-ipv4": "24", "node-monitor-period": "5s"}
+SERVICE_CIDR, DNS_ADDRESS = "10.96.0.0/18", "10.96.0.3"
+DNS_SERVICE = {
+    "apiVersion": "v1",
+    "kind": "Service",
+    "metadata": {"name": "coredns", "namespace": "kube-system"},
+    "spec": {
+        "clusterIP": DNS_ADDRESS,
+        "selector": {"k8s-app": "kube-dns"},
+        "ports": [{"name": protocol.lower(), "port": 53, "protocol": protocol} for protocol in ("UDP", "TCP")],
+    },
+}
+# The ConfigMap has only these settings. All others, even evictionHard, are in the nodes' own files.
+SHARED_KUBELET = {
+    "apiVersion": "kubelet.config.k8s.io/v1beta1",
+    "kind": "KubeletConfiguration",
+    "failCgroupV1": False,
+    "clusterDNS": [DNS_ADDRESS],
+}
 ETCD_TUNING = {
     "election-timeout": "5000",
     "heartbeat-interval": "250",
@@ -79,6 +106,10 @@ def _args(flags: Mapping[str, str]) -> list[dict[str, str]]:
     return [{"name": name, "value": value} for name, value in flags.items()]
 
 
+def _volume(name: str, path: str) -> Document:
+    return {"name": name, "hostPath": path, "mountPath": path, "readOnly": True}
+
+
 def _addresses(site: Site) -> list[str]:
     return [site.settings.node(name).address for name in PLANES]
 
@@ -108,10 +139,13 @@ def _start_etcd(site: Site) -> None:
     for node in PLANES:
         shell(site, node, "base64 -d | tar -xz -C /", archive)
         shell(site, node, f"install -t /usr/local/bin /srv/bundles/{site.version}/bin/etcd*")
-        shell(site, node, f"useradd --system etcd; chown -R etcd {ETCD_SSL}; chmod 0700 {ETCD_SSL} /var/lib/etcd")
+        shell(site, node, f"useradd --system etcd; chown -R etcd {ETCD_SSL}; chmod 0700 {ETCD_SSL}")
         shell(site, node, "cat >/etc/etcd.env", _etcd_environment(site, node))
         shell(site, node, "cat >/etc/systemd/system/etcd.service; systemctl daemon-reload", ETCD_UNIT)
     parallel(lambda node: shell(site, node, "systemctl enable -q --now etcd.service"), PLANES)
+    # kubespray rewrites the file once the cluster exists, and restarts nothing.
+    for node in PLANES:
+        shell(site, node, "sed -i '/^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/' /etc/etcd.env")
 
 
 def _cluster_settings(site: Site) -> Document:
@@ -122,21 +156,32 @@ def _cluster_settings(site: Site) -> Document:
         "certFile": f"{ETCD_SSL}/node-{PLANE}.pem",
         "keyFile": f"{ETCD_SSL}/node-{PLANE}-key.pem",
     }
-    names = ["kubernetes", "localhost", "127.0.0.1", "::1", "lb-apiserver.kubernetes.local", *addresses, *PLANES]
-    volume = {"name": "kubescheduler-config", "hostPath": SCHEDULER_FILE, "mountPath": SCHEDULER_FILE, "readOnly": True}
+    names = ["kubernetes", "kubernetes.default", "10.96.0.1", "localhost", "127.0.0.1", "::1", *addresses, *PLANES]
+    api = {
+        "extraArgs": _args(SHARED_FLAGS | API_FLAGS | {"anonymous-auth": "True"}),
+        # This replaces kubeadm's volume of the same name.
+        "extraVolumes": [_volume("usr-share-ca-certificates", "/usr/share/ca-certificates")],
+        "certSANs": names,
+    }
+    volume = _volume("kubescheduler-config", SCHEDULER_FILE)
     return {
         "clusterName": "cluster.local",
         "certificatesDir": SSL,
         "controlPlaneEndpoint": f"{addresses[0]}:{PORT}",
         "etcd": {"external": etcd},
-        "apiServer": {"extraArgs": _args(SHARED_FLAGS | API_FLAGS | {"anonymous-auth": "True"}), "certSANs": names},
-        "controllerManager": {"extraArgs": _args(SHARED_FLAGS) + adoption_cluster.PATIENT["extraArgs"]},
+        "networking": {"podSubnet": "10.244.0.0/16", "serviceSubnet": SERVICE_CIDR},
+        "apiServer": api,
+        "controllerManager": {"extraArgs": _args(SHARED_FLAGS | MANAGER_FLAGS) + adoption_cluster.PATIENT["extraArgs"]},
         "scheduler": {"extraArgs": _args(SHARED_FLAGS | {"config": SCHEDULER_FILE}), "extraVolumes": [volume]},
     }
 
 
-def _kubelet_config(shared: Document, address: str) -> Document:
-    return shared | {
+def _kubelet_config(lab: Document, address: str) -> str:
+    """lab: the settings that a kubelet needs in a container, which include evictionHard."""
+    reserved = {"ephemeral-storage": "500Mi", "pid": "1000"}
+    config = {
+        **lab,
+        **SHARED_KUBELET,
         "authentication": {
             "anonymous": {"enabled": False},
             "webhook": {"enabled": True},
@@ -151,15 +196,21 @@ def _kubelet_config(shared: Document, address: str) -> Document:
         "healthzPort": 10248,
         "healthzBindAddress": "127.0.0.1",
         "clusterDomain": "cluster.local",
-        "clusterDNS": ["10.96.0.10"],
+        "kubeletCgroups": "/system.slice/kubelet.service",
+        "nodeStatusUpdateFrequency": "10s",
         "rotateCertificates": True,
-        "kubeReserved": {"cpu": "100m", "memory": "256Mi", "pid": "1000"},
+        "kubeReserved": {"cpu": "100m", "memory": "256Mi", **reserved},
+        "systemReserved": {"cpu": "500m", "memory": "512Mi", **reserved},
+        "memorySwap": {"swapBehavior": "NoSwap"},
         "podPidsLimit": -1,
         "resolvConf": "/etc/resolv.conf",
         "shutdownGracePeriod": "60s",
         "shutdownGracePeriodCriticalPods": "20s",
         "maxParallelImagePulls": 1,
     }
+    # kubespray capitalizes booleans, and has a space before one colon.
+    text = yaml.safe_dump(config).replace(": false\n", ": False\n").replace(": true\n", ": True\n")
+    return text.replace("containerRuntimeEndpoint:", "containerRuntimeEndpoint :")
 
 
 def _use_local_proxies(site: Site) -> None:
@@ -175,9 +226,8 @@ def _use_local_proxies(site: Site) -> None:
     proxy = "cat >/run/proxy.cfg; systemd-run -q --unit api-proxy haproxy -db -f /run/proxy.cfg"
     shell(site, WORKER, proxy, HAPROXY.replace("bind *", "bind 127.0.0.1") + servers)
     edit = f"sed 's|server: .*|server: https://{{}}:{PORT}|'"
-    for node in NODES:
-        host, files = ("localhost", "kubelet") if node == WORKER else ("127.0.0.1", "{admin,kubelet}")
-        shell(site, node, f"{edit.format(host)} -i {ETC}/{files}.conf; systemctl restart kubelet")
+    # A control plane's kubelet keeps its own API server, and admin.conf keeps the first one.
+    shell(site, WORKER, f"{edit.format('localhost')} -i {ETC}/kubelet.conf; systemctl restart kubelet")
     kubectl = f"{KUBECTL} -n kube-system"
     shell(site, PLANE, f"{kubectl} get cm kube-proxy -o yaml | {edit.format('127.0.0.1')} | {kubectl} replace -f -")
     shell(site, PLANE, f"{kubectl} delete pod -l k8s-app=kube-proxy")
@@ -187,7 +237,7 @@ def _install(site: Site, kubelet: Document, node: str) -> None:
     address, version = site.settings.node(node).address, site.version
     script = (Path(__file__).parent / "adoption_kubespray_node.sh").read_text(encoding="utf-8")
     shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version} {address}", script)
-    shell(site, node, f"cat >{ETC}/kubelet-config.yaml", yaml.safe_dump(_kubelet_config(kubelet, address)))
+    shell(site, node, f"cat >{ETC}/kubelet-config.yaml", _kubelet_config(kubelet, address))
     if node in PLANES:
         shell(site, node, f"cat >{SCHEDULER_FILE}", yaml.safe_dump(SCHEDULER_CONFIG))
 
@@ -200,13 +250,14 @@ def build(site: Site) -> str:
     key = secrets.token_hex(32)
     init = {"apiVersion": cluster["apiVersion"], "kind": "InitConfiguration", "certificateKey": key}
     cluster |= _cluster_settings(site)
-    documents = [init, cluster, kubelet, proxy | PROXY]
+    documents = [init, cluster, SHARED_KUBELET, proxy | PROXY]
     kubeadm = "(umask 077; cat >/run/kubeadm.yaml); kubeadm {} --config /run/kubeadm.yaml; rm /run/kubeadm.yaml"
     options = f"--upload-certs --skip-certificate-key-print --skip-token-print {PREFLIGHT}"
     shell(site, PLANE, kubeadm.format(f"init {options}"), yaml.safe_dump_all(documents))
     cluster["dns"] = {"disabled": True, "imageRepository": "registry.k8s.io/coredns", "imageTag": "v1.14.2"}
     shell(site, PLANE, kubeadm.format("init phase upload-config kubeadm"), yaml.safe_dump_all(documents))
     shell(site, PLANE, f"{KUBECTL} apply -f -", adoption_cluster.flannel(site.version))
+    shell(site, PLANE, f"{KUBECTL} apply -f -", json.dumps(DNS_SERVICE))
     for node in NODES[1:]:
         join = json.loads(adoption_cluster.join_document(site)) | {"caCertPath": f"{SSL}/ca.crt"}
         join |= {"controlPlane": {"certificateKey": key}} if node in PLANES else {}

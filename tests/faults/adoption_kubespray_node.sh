@@ -24,6 +24,7 @@ Type=notify
 Delegate=yes
 KillMode=process
 Restart=always
+LimitNOFILE=20000
 LimitMEMLOCK=infinity
 
 [Install]
@@ -49,7 +50,7 @@ KUBELET_HOSTNAME="--hostname-override=$(uname -n)"
 KUBELET_ARGS="--v=2 --config=/etc/kubernetes/kubelet-config.yaml \\
 --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf \\
 --runtime-cgroups=/system.slice/containerd.service"
-PATH=/usr/local/bin:/usr/sbin:/usr/bin
+PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 ENV
 
 # Only the lab needs restrict_oom_score_adj: its containers lack CAP_SYS_RESOURCE.
@@ -63,14 +64,13 @@ root = "/var/lib/containerd"
 [plugins."io.containerd.cri.v1.runtime"]
   restrict_oom_score_adj = true
   enable_unprivileged_ports = false
+  enable_unprivileged_icmp = false
 [plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc]
   runtime_type = "io.containerd.runc.v2"
   base_runtime_spec = "/etc/containerd/cri-base.json"
 [plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
   SystemdCgroup = true
   BinaryName = "/usr/local/bin/runc"
-[plugins."io.containerd.nri.v1.nri"]
-  disable = true
 [plugins."io.containerd.cri.v1.images"]
   image_pull_progress_timeout = "5m"
 [plugins."io.containerd.cri.v1.images".registry]
@@ -82,7 +82,8 @@ echo '{}' >/etc/containerd/cri-base.json
 systemctl daemon-reload
 systemctl enable -q --now containerd.service
 systemctl enable -q kubelet.service
-ctr oci spec >/etc/containerd/cri-base.json
+# The default limit is 1024 open files, and lab containers allow at most 20000.
+ctr oci spec | sed -E 's/"(hard|soft)": 1024/"\1": 20000/' >/etc/containerd/cri-base.json
 systemctl restart containerd.service
 
 # This replaces the pulls from the registries.

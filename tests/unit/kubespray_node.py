@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from typing import Any
 
@@ -55,11 +54,20 @@ CONTAINERD_DEFAULTS = """root = '/var/lib/containerd'
   containerd.runtimes.runc.runtime_type = 'io.containerd.runc.v2'
 """
 FLAGS = {
-    API: ("--bind-address=::", "--anonymous-auth=True", "--profiling=False", "--apiserver-count=1"),
+    API: (
+        *("--bind-address=::", "--anonymous-auth=True", "--profiling=False", "--apiserver-count=1"),
+        "--service-node-port-range=30000-32767",
+    ),
     MANAGER: ("--bind-address=::", "--allocate-node-cidrs=false"),
     SCHEDULER: ("--bind-address=::", f"--config={SCHEDULER_FILE}"),
     ETCD: ("--election-timeout=5000", "--heartbeat-interval=250", "--auto-compaction-retention=8", "--metrics=basic"),
 }
+
+
+def _as_kubespray_writes(kubelet_config: Document) -> str:
+    """Its booleans are capitalized, and one key has a space before the colon."""
+    text = as_yaml(kubelet_config).replace(": false\n", ": False\n").replace(": true\n", ": True\n")
+    return text.replace("containerRuntimeEndpoint:", "containerRuntimeEndpoint :")
 
 
 class KubesprayNode:
@@ -88,8 +96,9 @@ class KubesprayNode:
     def _describe_cluster(self) -> None:
         base, names = self.base, ["etcd.kube-system.svc.cluster.local", "etcd.kube-system", "etcd"]
         etcd = {"imageRepository": "quay.io/coreos", "imageTag": "v3.5.26", "serverCertSANs": names}
-        base.cluster["etcd"]["local"] |= {**etcd, "peerCertSANs": names}
+        base.cluster["etcd"]["local"] |= {**etcd, "peerCertSANs": list(names)}
         base.cluster |= {
+            "apiServer": {"extraArgs": [{"name": "service-node-port-range", "value": "30000-32767"}]},
             "certificatesDir": SSL,
             "controlPlaneEndpoint": f"{ADDRESSES['cp1']}:6443",
             "dns": {"disabled": True, "imageRepository": "registry.k8s.io/coredns", "imageTag": "v1.12.1"},
@@ -122,11 +131,12 @@ class KubesprayNode:
             "--runtime-cgroups=/system.slice/containerd.service",
         ]
         kubelet = f"EnvironmentFile=-{ETC}/kubelet.env\nExecStart={BIN}/kubelet \\\n\t$KUBELET_ARGS\n"
+        server = ADDRESSES[self.name] if self.base.is_control_plane else "localhost"
         files = {
             f"{UNITS}/kubelet.service": f"[Service]\n{kubelet}",
             f"{UNITS}/containerd.service": f"[Service]\nExecStart={BIN}/containerd\nLimitMEMLOCK=infinity\n",
             f"{ETC}/kubelet.env": f'KUBE_LOG_LEVEL="--v=2"\nKUBELET_ARGS="{flags[3]} \\\n{flags[4]}"\nPATH={BIN}\n',
-            f"{ETC}/kubelet.conf": "    server: https://localhost:6443\n",
+            f"{ETC}/kubelet.conf": f"    server: https://{server}:6443\n",
             "/etc/containerd/config.toml": CONTAINERD_CONFIG,
             "/var/lib/kubelet/kubeadm-flags.env": 'KUBELET_KUBEADM_ARGS="--pod-infra-container-image=pause"\n',
             f"/proc/{PIDS['kubelet']}/cmdline": "\0".join([f"{BIN}/kubelet", *flags]),
@@ -138,8 +148,13 @@ class KubesprayNode:
     def _write_kubelet_config(self) -> None:
         shared = {key: value for key, value in self.base.stored_kubelet.items() if key != "logging"}
         own = {"address": ADDRESSES[self.name], "kubeReserved": {"cpu": "100m"}, "protectKernelDefaults": True}
-        resolver = {"resolvConf": "/run/systemd/resolve/resolv.conf"}
-        self.host.write(f"{ETC}/kubelet-config.yaml", as_yaml(shared | own | resolver))
+        own |= {
+            "containerRuntimeEndpoint": "unix:///var/run/containerd/containerd.sock",
+            # The ConfigMap has no thresholds.
+            "evictionHard": {"memory.available": "100Mi", "nodefs.available": "1Gi"},
+            "resolvConf": "/run/systemd/resolve/resolv.conf",
+        }
+        self.host.write(f"{ETC}/kubelet-config.yaml", _as_kubespray_writes(shared | own))
         self.host.write("/var/lib/kubelet/config.yaml", as_yaml(self.base.stored_kubelet))
 
     def _write_manifests(self) -> None:
@@ -170,7 +185,7 @@ class KubesprayNode:
 
     def _config_map(self, request: ApiRequest) -> Document:
         data = {
-            "kubeadm-config": {"ClusterConfiguration": json.dumps(self.base.cluster)},
+            "kubeadm-config": {"ClusterConfiguration": as_yaml(self.base.cluster)},
             "kubelet-config": {"kubelet": as_yaml(self.base.stored_kubelet)},
             "kube-proxy": self.base.kube_proxy,
         }

@@ -62,13 +62,23 @@ def files(node: KubesprayNode) -> dict[str, Any]:
     }
 
 
-def test_the_defaults_are_carried_over(plane: KubesprayNode) -> None:
+def test_the_defaults_are_carried_over(plane: KubesprayNode, monkeypatch: pytest.MonkeyPatch) -> None:
+    # Nodes have no PyYAML.
+    monkeypatch.setitem(sys.modules, "yaml", None)
     survey = plane.survey()
     assert (survey.refusals, survey.tool, survey.versions["containerd"]) == ([], "kubespray", "2.2.1")
     runc = {"runc": {"base_runtime_spec": "/etc/containerd/cri-base.json"}}
     assert survey.host_variables == {
         "kubelet_extra_args": ["--v=2", "--runtime-cgroups=/system.slice/containerd.service"],
-        "kubelet_config": {"address": "10.0.0.21", "kubeReserved": {"cpu": "100m"}, "protectKernelDefaults": True},
+        "kubelet_config": {
+            "address": "10.0.0.21",
+            "kubeReserved": {"cpu": "100m"},
+            "protectKernelDefaults": True,
+            "evictionHard": {
+                "nodefs.available": "1Gi",
+                **dict.fromkeys(("nodefs.inodesFree", "imagefs.available", "imagefs.inodesFree")),
+            },
+        },
         "containerd_config": {
             "debug": {"level": "info"},
             "plugins": {
