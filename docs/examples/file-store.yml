@@ -70,11 +70,17 @@ spec:
     - {name: writer, port: 8080}
     - {name: reader, port: 8081}
 ---
-# Without an ingressClassName, the Ingress gets the default class. Traefik serves it with the default certificate.
+# Without an ingressClassName, the Ingress gets the default class.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: store, namespace: store}
+metadata:
+  name: store
+  namespace: store
+  # cert-manager stores a certificate for the hosts under tls in the Secret, and renews it.
+  annotations: {cert-manager.io/cluster-issuer: acme}
 spec:
+  tls:
+    - {hosts: [store.apps.example.com], secretName: store-tls}
   rules:
     - host: store.apps.example.com
       http:

@@ -18,6 +18,24 @@ settings:
     format: url
     default: https://acme-v02.api.letsencrypt.org/directory
     description: The directory URL of the ACME server.
+  acme_ca:
+    type: string
+    pattern: '(?s)(?!.*PRIVATE KEY).*-----BEGIN CERTIFICATE-----.*'
+    description: The PEM certificates that verify a private ACME server's HTTPS endpoint. The default is the public CAs.
+  acme_eab_key_id:
+    type: string
+    description: The key ID, if the ACME server requires an external account binding (EAB).
+  acme_eab_key:
+    type: string
+    secret: true
+    pattern: '[A-Za-z0-9_-]+'
+    description: The HMAC key of acme_eab_key_id, in base64url without trailing `=`.
+  acme_nameservers:
+    type: list
+    pattern: '([0-9.]+|\[[0-9A-Fa-f:]+\]):[0-9]+'
+    description: >-
+      The DNS servers, as ADDRESS:PORT, for the request that cert-manager sends to each HTTP-01 challenge before the ACME server
+      does. Set them if the cluster's DNS resolves your hosts differently.
   acme_ingress_class:
     type: string
     format: name
@@ -28,6 +46,9 @@ settings:
     default: {$cluster: "contains(addons, 'gateway-api')"}
     description: >-
       Whether to issue certificates for Gateways, which needs the Gateway API. The default is true if gateway-api is listed or installed.
+checks:
+  - {expect: "!acme_eab_key_id == !acme_eab_key", message: "Set both acme_eab_key_id and acme_eab_key, or neither"}
+  - {expect: "acme_email || !(acme_ca || acme_eab_key)", message: "Set acme_email, because no issuer is created without it"}
 
 # The controller starts the solver for each HTTP-01 challenge.
 images:
@@ -47,6 +68,9 @@ steps:
         apiVersion: controller.config.cert-manager.io/v1alpha1
         kind: ControllerConfiguration
         gatewayAPI: {enabled: {$setting: gateway_api}}
+        acmeHTTP01Config: {$setting: "acme_nameservers && {solverNameservers: acme_nameservers} || null"}
+      # The controller reads its configuration only at startup, and the chart does not restart it after a change.
+      podAnnotations: {quorum.kubeadm/config: {$setting: "to_string([gateway_api, acme_nameservers])"}}
       resources: &resources {requests: {cpu: 10m, memory: 64Mi}}
       cainjector: {resources: *resources}
       webhook:
@@ -61,6 +85,14 @@ steps:
         expect: "webhooks && !(webhooks[?!(clientConfig.caBundle)])"
         hint: "Read the injector's log: kubectl -n cert-manager logs deployment/cert-manager-cainjector"
 
+  - name: ACME account binding
+    when: acme_eab_key
+    objects:
+      - apiVersion: v1
+        kind: Secret
+        metadata: {name: acme-eab}
+        stringData: {key: {$setting: acme_eab_key}}
+
   - name: ACME issuer
     when: acme_email
     objects:
@@ -71,6 +103,9 @@ steps:
           acme:
             server: {$setting: acme_server}
             email: {$setting: acme_email}
+            caBundle: {$setting: "base64(acme_ca) || null"}
+            externalAccountBinding:
+              $setting: "acme_eab_key_id && {keyID: acme_eab_key_id, keySecretRef: {name: 'acme-eab', key: 'key'}} || null"
             privateKeySecretRef: {name: acme-account}
             solvers: [{http01: {ingress: {ingressClassName: {$setting: acme_ingress_class}}}}]
 
@@ -81,9 +116,10 @@ health:
   - name: The ACME account is registered
     when: acme_email
     path: /apis/cert-manager.io/v1/clusterissuers/acme
-    expect: "status.conditions[?type == 'Ready' && status == 'True']"
+    # After a change, the condition describes the previous server until the controller has contacted the new one.
+    expect: "contains(status.conditions[?type == 'Ready' && status == 'True'].observedGeneration || `[]`, metadata.generation)"
     show: status.conditions[].message
-    hint: Check acme_email, and that pods can reach acme_server
+    hint: Check the acme settings, and that pods can reach acme_server
 
 proofs:
   - type: objects

@@ -19,6 +19,7 @@ from lab.settings import CHECKOUT
 
 Object = dict[str, Any]
 EXAMPLE = CHECKOUT / "docs" / "examples" / "file-store.yml"
+EXAMPLE_HOST = "store.apps.example.com"
 DATA = "/uploads"
 BOUNDARY = "quorum-kubeadm-upload"
 HTTP_SECONDS = 30.0
@@ -57,7 +58,7 @@ def _ingress(name: str, host: str, paths: dict[str, int]) -> Object:
 def file_store(image: str, host: str) -> list[Object]:
     """The manual's application, which stores uploads on a claim of the default class and serves them."""
     text = re.sub(r"(?<=image: )\S+", image, EXAMPLE.read_text(encoding="utf-8"))
-    return list(yaml.safe_load_all(re.sub(r"(?<=- host: )\S+", host, text)))
+    return list(yaml.safe_load_all(text.replace(EXAMPLE_HOST, host)))
 
 
 def route(name: str, host: str) -> Object:

@@ -18,6 +18,7 @@ from tests.faults import (
     numbered_steps,
     report_rows,
     supplied_calico,
+    supplied_cert_manager,
     supplied_fluent_bit,
 )
 from tests.faults.numbered_steps import NumberedStep, Steps
@@ -26,6 +27,7 @@ from tests.faults.supplied_cluster import SuppliedCluster
 # The groups, by the number of their first step.
 GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
     1: supplied_calico.steps,
+    10: supplied_cert_manager.steps,
     20: supplied_fluent_bit.steps,
 }
 

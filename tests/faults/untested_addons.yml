@@ -10,7 +10,7 @@ cert-manager:
   written:
     /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/cert-manager-webhook:
       webhooks: [{name: webhook.cert-manager.io, clientConfig: {caBundle: Y2E=}}]
-    /apis/cert-manager.io/v1/clusterissuers/acme: &ready {status: {conditions: [{type: Ready, status: "True"}]}}
+    /apis/cert-manager.io/v1/clusterissuers/acme: &ready {status: {conditions: [{type: Ready, status: "True", observedGeneration: 1}]}}
     /apis/cert-manager.io/v1/namespaces/PROBE_NAMESPACE/certificates/proof: *ready
 chaos-mesh:
   most: {all_namespaces: true}

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 from datetime import datetime, timezone
 from functools import cache
 from typing import Any
@@ -30,7 +31,7 @@ def _compile(expression: str) -> Any:
 
 @cache
 def _options() -> Any:
-    """JMESPath has no clock, so add hours_since(TIMESTAMP). It returns null for a missing timestamp."""
+    """Add hours_since(TIMESTAMP) and base64(TEXT), which JMESPath lacks. Both return null for null."""
     import jmespath.functions  # noqa: PLC0415 - optional, see above
 
     class Functions(jmespath.functions.Functions):
@@ -42,6 +43,10 @@ def _options() -> Any:
             if then is None:
                 raise ValueError(f"{timestamp!r} is not an RFC 3339 time")
             return (datetime.now(timezone.utc) - then).total_seconds() / 3600
+
+        @jmespath.functions.signature({"types": ["string", "null"]})
+        def _func_base64(self, text: str | None) -> str | None:
+            return None if text is None else base64.b64encode(text.encode()).decode()
 
     return jmespath.Options(custom_functions=Functions())
 
