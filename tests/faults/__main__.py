@@ -29,6 +29,7 @@ from tests.faults import (
     addons,
     adoption,
     adoption_cluster,
+    adoption_external,
     adoption_ha,
     adoption_ha_cluster,
     adoption_kubespray,
@@ -361,6 +362,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "adoption": adopted,
     "adoption-ha": in_parts(adoption_ha_cluster.MACHINES, 0.0, adoption_ha.rows),
     "adoption-kubespray": in_parts(adoption_ha_cluster.NODES, 0.0, adoption_kubespray.rows),
+    "adoption-external": in_parts(adoption_external.MACHINES, 0.0, adoption_external.rows),
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),
     "networks": in_parts(
         networks.MACHINES, networks.CPUS, lambda site, only: networks.NetworkCampaign(site, only).rows()

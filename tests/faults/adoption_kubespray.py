@@ -39,8 +39,18 @@ from tests.faults import (
 from tests.faults.adoption import VIP_PORT, play, unchanged
 from tests.faults.adoption_cluster import PLANE, WAIT_SECONDS, WORKER, shell
 from tests.faults.adoption_ha import INSTALLED, UPGRADED
-from tests.faults.adoption_ha_cluster import NODES, OLD_SECRET, PLANES, PORT
-from tests.faults.adoption_kubespray_cluster import API_FLAGS, ETC, ETCD_SSL, ETCD_TUNING, KUBECTL, PROXY_POD, SSL
+from tests.faults.adoption_ha_cluster import OLD_SECRET, PLANES, PORT
+from tests.faults.adoption_kubespray_cluster import (
+    API_FLAGS,
+    ETC,
+    ETCD_SSL,
+    ETCD_TUNING,
+    KUBECTL,
+    PROXY_POD,
+    SSL,
+    members,
+    planes,
+)
 from tests.faults.cases import UNSEEN_SECONDS
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
@@ -73,19 +83,20 @@ def _originals(site: Site) -> Path:
 def _settings(site: Site) -> dict[str, Any]:
     """The values that depend on the tool that built the cluster."""
     settings: dict[str, Any] = {"the old Secret": site.kubectl("get", "secret", OLD_SECRET, "-ojsonpath={.data}")}
-    for node in NODES:
+    for node in (*planes(site), WORKER):
         kubelet = json.loads(site.kubectl("get", "--raw", f"/api/v1/nodes/{node}/proxy/configz"))["kubeletconfig"]
         settings |= {f"{node}: the kubelet's {field}": kubelet.get(field) for field in KUBELET_FIELDS}
-    return settings | {f"{node}: etcd's CA": site.on(node, "sh", "-c", ETCD_CA).strip() for node in PLANES}
+    return settings | {f"{node}: etcd's CA": site.on(node, "sh", "-c", ETCD_CA).strip() for node in members(site)}
 
 
 def lost_settings(site: Site) -> str:
     """The original settings that are no longer in effect, or ""."""
     before, now = json.loads(_originals(site).read_text(encoding="utf-8")), _settings(site)
     lost = [name for name in before if before[name] != now[name]]
-    for node in PLANES:
+    for node in planes(site):
         api = site.on(node, "ps", "-ww", "-o", "args=", "-C", "kube-apiserver").split()
         lost += [f"{node}: --{name}" for name, value in API_FLAGS.items() if f"--{name}={value}" not in api]
+    for node in members(site):
         text = site.on(node, "sh", "-c", ETCD_SETTINGS).lower().replace("_", "-")
         etcd = re.sub(r"(?m)^(?:etcd-|--)", "", text).split()
         lost += [f"{node}: etcd's {name}" for name, value in ETCD_TUNING.items() if f"{name}={value}" not in etcd]
@@ -103,7 +114,7 @@ def prepare(site: Site) -> str:
     variables.write_text(yaml.safe_dump({name: lab[name] for name in lab if name not in DERIVED}), encoding="utf-8")
     del hosts["all"]["vars"]["kube_vip"], hosts["all"]["children"]
     hosts["all"]["vars"] |= {"kube_kubeconfig": str(site.cluster.kubeconfig), "kube_timeout_factor": 3}
-    hosts["all"]["hosts"] = {name: {"ansible_host": site.settings.node(name).address} for name in NODES}
+    hosts["all"]["hosts"] = {name: {"ansible_host": site.settings.node(name).address} for name in site.cluster.names}
     path.write_text(yaml.safe_dump(hosts), encoding="utf-8")
     site.cluster.kubeconfig.parent.mkdir(mode=0o700)
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": OLD_SECRET}, "stringData": {"value": "old"}}
@@ -194,14 +205,16 @@ def move(site: Site) -> str:
     return adoption_ha.move(site, WORKER)
 
 
+def keeping_settings(site: Site, work: Callable[[Site], str]) -> StepAction:
+    def action() -> str:
+        result = work(site)
+        return result or lost_settings(site) or result
+
+    return action
+
+
 def steps(site: Site) -> Steps:
-    def checked(work: Callable[[Site], str]) -> StepAction:
-        def action() -> str:
-            result = work(site)
-            return result or lost_settings(site) or result
-
-        return action
-
+    checked = partial(keeping_settings, site)
     first = partial(adoption.under_prober, site, f"{site.settings.node(PLANE).address}:{PORT}")
     vip = partial(adoption.under_prober, site, f"{site.settings.vip}:{VIP_PORT}")
     return [

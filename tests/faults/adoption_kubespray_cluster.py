@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Build three control planes and a worker with kubespray's default layout, in which etcd is a host service.
+"""Build a cluster with kubespray's default layout. etcd is a host service on the lab's etcd machines or control planes.
 
 kubeadm builds the cluster, so this is an imitation of the layout and not kubespray. It has flannel, iptables and
 kubeadm's CoreDNS instead of Calico, IPVS and nodelocaldns. HAProxy and an idle static pod stand in for nginx.
@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import json
 import secrets
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -24,7 +24,7 @@ from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults import adoption_cluster
 from tests.faults.adoption_cluster import PLANE, PREFLIGHT, WAIT_SECONDS, WORKER, shell
-from tests.faults.adoption_ha_cluster import HAPROXY, NODES, PLANES, PORT
+from tests.faults.adoption_ha_cluster import HAPROXY, PORT
 
 Document = dict[str, Any]
 ETC, ETCD_SSL = "/etc/kubernetes", "/etc/ssl/etcd/ssl"
@@ -84,11 +84,11 @@ RestartSec=10s
 [Install]
 WantedBy=multi-user.target
 """
-# Its standard input has the extensions. Every certificate names all members.
+# Its standard input has the extensions. Every certificate names all members. MACHINES is a list with commas.
 ETCD_CERTIFICATES = f"""
 cat >/run/extensions; mkdir -p {ETCD_SSL}; cd {ETCD_SSL}
 openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /CN=etcd-ca -keyout ca-key.pem -out ca.pem
-for name in {{member,admin,node}}-{{{",".join(PLANES)}}}; do
+for name in {{member,admin,node}}-{{MACHINES}}; do
     openssl req -newkey rsa:2048 -nodes -subj "/CN=etcd-$name" -keyout "$name-key.pem" |
         openssl x509 -req -CA ca.pem -CAkey ca-key.pem -days 36500 -extfile /run/extensions -out "$name.pem"
 done
@@ -110,16 +110,25 @@ def _volume(name: str, path: str) -> Document:
     return {"name": name, "hostPath": path, "mountPath": path, "readOnly": True}
 
 
-def _addresses(site: Site) -> list[str]:
-    return [site.settings.node(name).address for name in PLANES]
+def planes(site: Site) -> list[str]:
+    return site.cluster.groups["control_plane"]
+
+
+def members(site: Site) -> list[str]:
+    return site.cluster.groups.get("etcd") or planes(site)
+
+
+def _addresses(site: Site, machines: Sequence[str]) -> list[str]:
+    return [site.settings.node(name).address for name in machines]
 
 
 def _etcd_environment(site: Site, node: str) -> str:
     address = site.settings.node(node).address
-    peers = ",".join(f"etcd{number}=https://{peer}:2380" for number, peer in enumerate(_addresses(site), 1))
+    addresses = _addresses(site, members(site))
+    peers = ",".join(f"etcd{number}=https://{peer}:2380" for number, peer in enumerate(addresses, 1))
     files = {"trusted-ca-file": "ca.pem", "cert-file": f"member-{node}.pem", "key-file": f"member-{node}-key.pem"}
     settings = {
-        "name": f"etcd{PLANES.index(node) + 1}",
+        "name": f"etcd{addresses.index(address) + 1}",
         "initial-cluster": peers,
         "advertise-client-urls": f"https://{address}:2379",
         "listen-client-urls": f"https://{address}:2379,https://127.0.0.1:2379",
@@ -132,36 +141,41 @@ def _etcd_environment(site: Site, node: str) -> str:
 
 
 def _start_etcd(site: Site) -> None:
-    names = [f"DNS:{name}" for name in (*ETCD_NAMES, *PLANES)] + [f"IP:{ip}" for ip in (*_addresses(site), "127.0.0.1")]
+    """A control plane without a member gets only the CA certificate and its client certificate."""
+    hosts = members(site)
+    names = [f"DNS:{name}" for name in (*ETCD_NAMES, *hosts)]
+    names += [f"IP:{ip}" for ip in (*_addresses(site, hosts), "127.0.0.1")]
     extensions = f"extendedKeyUsage=clientAuth,serverAuth\nsubjectAltName={','.join(names)}\n"
-    shell(site, PLANE, ETCD_CERTIFICATES, extensions)
-    archive = site.on(PLANE, "sh", "-c", f"tar -cz -C / {ETCD_SSL[1:]} | base64")
-    for node in PLANES:
-        shell(site, node, "base64 -d | tar -xz -C /", archive)
+    machines = list(dict.fromkeys([*hosts, *planes(site)]))
+    shell(site, hosts[0], ETCD_CERTIFICATES.replace("MACHINES", ",".join(machines)), extensions)
+    for node in machines[1:]:
+        files = ETCD_SSL[1:] if node in hosts else f"{ETCD_SSL[1:]}/ca.pem {ETCD_SSL[1:]}/node-*"
+        shell(site, node, "base64 -d | tar -xz -C /", site.on(hosts[0], "sh", "-c", f"cd /; tar -cz {files} | base64"))
+    for node in hosts:
         shell(site, node, f"install -t /usr/local/bin /srv/bundles/{site.version}/bin/etcd*")
         shell(site, node, f"useradd --system etcd; chown -R etcd {ETCD_SSL}; chmod 0700 {ETCD_SSL}")
         shell(site, node, "cat >/etc/etcd.env", _etcd_environment(site, node))
         shell(site, node, "cat >/etc/systemd/system/etcd.service; systemctl daemon-reload", ETCD_UNIT)
-    parallel(lambda node: shell(site, node, "systemctl enable -q --now etcd.service"), PLANES)
+    parallel(lambda node: shell(site, node, "systemctl enable -q --now etcd.service"), hosts)
     # kubespray rewrites the file once the cluster exists, and restarts nothing.
-    for node in PLANES:
+    for node in hosts:
         shell(site, node, "sed -i '/^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/' /etc/etcd.env")
 
 
 def _cluster_settings(site: Site) -> Document:
-    addresses = _addresses(site)
+    addresses = _addresses(site, planes(site))
     etcd = {
-        "endpoints": [f"https://{address}:2379" for address in addresses],
+        "endpoints": [f"https://{address}:2379" for address in _addresses(site, members(site))],
         "caFile": f"{ETCD_SSL}/ca.pem",
         "certFile": f"{ETCD_SSL}/node-{PLANE}.pem",
         "keyFile": f"{ETCD_SSL}/node-{PLANE}-key.pem",
     }
-    names = ["kubernetes", "kubernetes.default", "10.96.0.1", "localhost", "127.0.0.1", "::1", *addresses, *PLANES]
+    names = ["kubernetes", "kubernetes.default", "10.96.0.1", "localhost", "127.0.0.1", "::1", *addresses]
     api = {
         "extraArgs": _args(SHARED_FLAGS | API_FLAGS | {"anonymous-auth": "True"}),
         # This replaces kubeadm's volume of the same name.
         "extraVolumes": [_volume("usr-share-ca-certificates", "/usr/share/ca-certificates")],
-        "certSANs": names,
+        "certSANs": [*names, *planes(site)],
     }
     volume = _volume("kubescheduler-config", SCHEDULER_FILE)
     return {
@@ -222,7 +236,7 @@ def _use_local_proxies(site: Site) -> None:
         "spec": {"hostNetwork": True, "containers": [container]},
     }
     shell(site, WORKER, f"cat >{PROXY_POD}", yaml.safe_dump(pod))
-    servers = "".join(f"    server {address} {address}:{PORT}\n" for address in _addresses(site))
+    servers = "".join(f"    server {address} {address}:{PORT}\n" for address in _addresses(site, planes(site)))
     proxy = "cat >/run/proxy.cfg; systemd-run -q --unit api-proxy haproxy -db -f /run/proxy.cfg"
     shell(site, WORKER, proxy, HAPROXY.replace("bind *", "bind 127.0.0.1") + servers)
     edit = f"sed 's|server: .*|server: https://{{}}:{PORT}|'"
@@ -238,14 +252,14 @@ def _install(site: Site, kubelet: Document, node: str) -> None:
     script = (Path(__file__).parent / "adoption_kubespray_node.sh").read_text(encoding="utf-8")
     shell(site, node, f"cat >/run/node.sh; bash /run/node.sh /srv/bundles/{version} {version} {address}", script)
     shell(site, node, f"cat >{ETC}/kubelet-config.yaml", _kubelet_config(kubelet, address))
-    if node in PLANES:
+    if node in planes(site):
         shell(site, node, f"cat >{SCHEDULER_FILE}", yaml.safe_dump(SCHEDULER_CONFIG))
 
 
 def build(site: Site) -> str:
     """Build the cluster with site.version on fresh machines."""
     cluster, kubelet, proxy = adoption_cluster.init_documents(site.version)
-    parallel(partial(_install, site, kubelet), NODES)
+    parallel(partial(_install, site, kubelet), [*planes(site), WORKER])
     _start_etcd(site)
     key = secrets.token_hex(32)
     init = {"apiVersion": cluster["apiVersion"], "kind": "InitConfiguration", "certificateKey": key}
@@ -258,9 +272,9 @@ def build(site: Site) -> str:
     shell(site, PLANE, kubeadm.format("init phase upload-config kubeadm"), yaml.safe_dump_all(documents))
     shell(site, PLANE, f"{KUBECTL} apply -f -", adoption_cluster.flannel(site.version))
     shell(site, PLANE, f"{KUBECTL} apply -f -", json.dumps(DNS_SERVICE))
-    for node in NODES[1:]:
+    for node in (*planes(site)[1:], WORKER):
         join = json.loads(adoption_cluster.join_document(site)) | {"caCertPath": f"{SSL}/ca.crt"}
-        join |= {"controlPlane": {"certificateKey": key}} if node in PLANES else {}
+        join |= {"controlPlane": {"certificateKey": key}} if node in planes(site) else {}
         shell(site, node, kubeadm.format(f"join {PREFLIGHT}"), json.dumps(join))
     _use_local_proxies(site)
     site.kubectl("wait", "--for=condition=Ready", "nodes", "--all", f"--timeout={WAIT_SECONDS}s")

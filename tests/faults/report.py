@@ -17,6 +17,7 @@ from lab.debian import SUITES
 from tests.faults import (
     addons,
     adoption,
+    adoption_external,
     adoption_ha,
     adoption_kubespray,
     diagnosis,
@@ -487,6 +488,7 @@ SECTIONS: dict[str, Section] = {
     "adoption": adoption.section,
     "adoption-ha": adoption_ha.section,
     "adoption-kubespray": adoption_kubespray.section,
+    "adoption-external": adoption_external.section,
     "move": move.section,
     "networks": report_networks.networks,
     "conformance": report_conformance.conformance,

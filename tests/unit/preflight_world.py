@@ -139,6 +139,8 @@ class World:
         self.api_version = ""
         self.settings: dict[str, Any] = {}
         self.addons: dict[str, Any] = {}
+        # The inputs that only adopt sets.
+        self.adoption: dict[str, Any] = {}
         self.limit = ""
         self.hosts: dict[str, dict[str, Any]] = {}
         self.nodes: dict[str, dict[str, Any]] = {}
@@ -310,6 +312,7 @@ class World:
                 "api_version": self.api_version,
                 "settings": self.settings,
                 "addons": self.addons,
+                **self.adoption,
             },
             self.nodes,
         )

@@ -27,6 +27,7 @@ from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
 from ..site.running_settings import ETCD, SCHEDULER
 from .host_settings import ASSIGNMENT
+from .static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from .stored import cluster_document, document_of, kubelet_document
 from .survey import Survey, non_empty
 
@@ -61,10 +62,15 @@ def _join_flags(kubelet: Mapping[str, Any]) -> str:
     return f'KUBELET_KUBEADM_ARGS="{" ".join(word for name, word in by_name.items() if name in JOIN_FLAGS)}"\n'
 
 
+def resolver(found: Mapping[str, Any]) -> str:
+    """The resolvConf in kubespray's file, which the kubelet reads instead of kubeadm's."""
+    return yaml_scalar(found[NAME]["files"].get(KUBELET_FILE, ""), "resolvConf") or ""
+
+
 def _shared_config(found: Mapping[str, Any]) -> str:
     """The file that kubeadm writes from the ConfigMap. The node's other settings become kubelet_config."""
     text = _with_pki(found["stored"]["kubelet-config"].get("kubelet", "")).rstrip("\n") + "\n"
-    uses_resolved = yaml_scalar(found[NAME]["files"].get(KUBELET_FILE, ""), "resolvConf") == RESOLVED_CONF
+    uses_resolved = resolver(found) == RESOLVED_CONF
     return text + (f"resolvConf: {RESOLVED_CONF}\n" if uses_resolved and not yaml_scalar(text, "resolvConf") else "")
 
 
@@ -165,6 +171,8 @@ def carry_scheduler_config(variables: Document, found: Mapping[str, Any]) -> Non
     if not text or flags.get("config") != SCHEDULER_FILE:
         return
     flags["config"] = SCHEDULER_COPY
+    archived = [path for path in variables.pop(ARCHIVED, ()) if path != SCHEDULER_FILE]
+    variables |= {ARCHIVED: archived} if set(archived) - set(ALWAYS_ARCHIVED) else {}
     volumes = variables.pop(VOLUMES, {})
     volumes[SCHEDULER] = [one for one in volumes.get(SCHEDULER, ()) if one["mountPath"] != SCHEDULER_FILE]
     variables |= non_empty({VOLUMES: non_empty(volumes), FILES: {SCHEDULER: {SCHEDULER_NAME: text}}})

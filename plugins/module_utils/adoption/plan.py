@@ -324,6 +324,7 @@ def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence
         PLANES: planes,
         "kube_adopt_locked": nodes if plan.action != NOTHING else [],
         "kube_adopt_checked": list(request.host_groups) if plan.action == ADOPT else [],
+        "kube_adopt_converting": list(request.etcd.hosts) if request.etcd.pending(rollback=False) else [],
         MEMBERS: request.etcd.machines,
     }
     check_mode_groups = list(groups)

@@ -15,10 +15,10 @@ from ..common.secret_flags import mentions_secret
 from ..host.host import Host
 from ..reset.owned import CERTS_D
 from ..software.bundle_files import RUNC
+from . import kubespray
 from .containerd_config import by_key
 from .host_settings import MOVED_SETTINGS, is_replaced
 from .kubelet_config import CONFIG_DIR, flag_values, running_config
-from .kubespray import BIN
 
 ENVIRONMENT_FILE = re.compile(r"^[ \t]*EnvironmentFile=-?(/etc/\S+)", re.MULTILINE)
 PROVIDER_FLAGS = ("--image-credential-provider-config", "--image-credential-provider-bin-dir")
@@ -49,7 +49,8 @@ def _needed_paths(found: Mapping[str, Any]) -> Iterator[str]:
             yield from ENVIRONMENT_FILE.findall(text)
     flags = flag_values(found["kubelet"]["command"])
     yield from (flags[name] for name in PROVIDER_FLAGS if name in flags)
-    resolver = str(flags.get("--resolv-conf") or running_config(found["kubelet"]).get("resolvConf") or "")
+    in_file = kubespray.resolver(found) if found[kubespray.NAME] else running_config(found["kubelet"]).get("resolvConf")
+    resolver = str(flags.get("--resolv-conf") or in_file or "")
     if resolver.startswith("/etc/") and resolver != "/etc/resolv.conf":
         yield resolver
     for key, value in by_key(found["containerd"]["settings"]).items():
@@ -67,7 +68,7 @@ def _public_file(host: Host, path: str) -> dict[str, str] | None:
     if not (is_plain and is_text) or len(content) > LARGEST_BYTES or mentions_secret(text):
         return None
     # New nodes have containerd only in /usr/bin.
-    text = text.replace(f"ExecStart={BIN}/containerd", "ExecStart=/usr/bin/containerd")
+    text = text.replace(f"ExecStart={kubespray.BIN}/containerd", "ExecStart=/usr/bin/containerd")
     return {"path": path, "mode": f"{stat.S_IMODE(info.st_mode):04o}", "content": text}
 
 

@@ -93,6 +93,9 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     nodes: dict[str, NodeInfo] = {
         name: parse_node_info(name, raw) for name, raw in raw_nodes.items() if name in inputs.hosts
     }
+    # adopt has checked these members itself. Until it has converted them, they have other names and one may be down.
+    for name in nodes.keys() & set(raw_inputs.get("converting") or ()) & set(inputs.names(CONTROL_PLANE)):
+        nodes[name] = replace(nodes[name], etcd=None)
     # adopt checks the hosts as if they were already this collection's.
     foreign = find_foreign(
         {} if raw_inputs.get("adopting") else nodes, {group: inputs.names(group) for group in GROUPS}

@@ -17,6 +17,7 @@ Options:
     report_only: Return the findings and the plan without printing them, and do not fail if a finding is fatal.
     adopting: Check hosts that another tool has set up like any others, require a healthy control plane, and print no
         plan.
+    converting: The hosts whose etcd members `adopt` checks and converts.
 
 Results:
     plan: The plan.
@@ -318,6 +319,7 @@ class Step(StepAction):
                 "rules": {"type": "dict", "default": {}},
                 "report_only": {"type": "bool", "default": False},
                 "adopting": {"type": "bool", "default": False},
+                "converting": {"type": "list", "elements": "str", "default": []},
                 "quiet": {"type": "bool", "default": False},
             }
         )
@@ -338,6 +340,7 @@ class Step(StepAction):
                 "hosts": hosts,
                 "rules": options["rules"],
                 "adopting": options["adopting"],
+                "converting": options["converting"],
                 "cluster_configuration": stored.get("cluster"),
                 "groups": plain(variables["groups"]),
                 "limit": variables.get("ansible_limit") or "",

@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.etcd_switc
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.hosts import survey_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
-from tests.unit import foreign_etcd
+from tests.unit import foreign_etcd, preflight_world
 from tests.unit.hand_built import ADDRESSES, API, ETCD, HandBuiltNode
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
@@ -106,6 +106,23 @@ def test_the_leader_comes_last_and_a_member_that_a_run_left_down_comes_first_wit
     assert {name: inputs["is_gated"] for name, inputs in given.etcd.inputs().items()} == {
         "e1": True, "e2": True, "e3": False,
     }  # fmt: skip
+
+
+def test_preflight_leaves_the_members_of_an_interrupted_conversion_to_its_plan() -> None:
+    world = preflight_world.existing()
+    members = [world.member("cp1", name="etcd1"), world.member("cp2"), world.member("cp3", name="etcd3", healthy=False)]
+    world.etcd_runs("cp1", "cp2", members=members).adoption = {"adopting": True}
+    assert [len(world.findings(check)) for check in ("identity", "health")] == [1, 1]
+    world.adoption["converting"] = ["cp1", "cp2", "cp3"]
+    assert not world.findings("identity") + world.findings("health")
+
+
+@pytest.mark.parametrize(("phase", "hosts"), [("switching", ["cp1"]), ("converted", [])])
+def test_preflight_checks_the_members_again_once_all_are_converted(phase: str, hosts: list[str]) -> None:
+    etcd = readings(STACKED)
+    etcd["cp1"]["phase"] = phase
+    given = request(etcd, "taken", allow_downtime=True)
+    assert plan.operation_plan(given, plan.plan_adoption(given)).groups["kube_adopt_converting"] == hosts
 
 
 def test_an_etcd_of_another_application_is_left_alone() -> None:

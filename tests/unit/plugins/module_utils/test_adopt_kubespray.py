@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import (
     report,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import MACHINE_FILES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from tests.unit.kubespray_node import (
     BIN,
@@ -161,6 +162,24 @@ def test_a_file_that_the_host_cannot_parse_is_refused_by_name(
     assert found.startswith(f"it cannot parse {path}: line ")
     assert "Install PyYAML" in step
     assert found in [refusal.found for refusal in plan.plan_adoption(plan.AdoptionRequest({"cp1": survey})).refusals]
+
+
+def test_backups_do_not_require_the_old_scheduler_file() -> None:
+    found = {kubespray.NAME: {"files": {kubespray.SCHEDULER_FILE: SCHEDULER_CONFIG}}}
+    for others in ([], ["/etc/audit.yaml"]):
+        variables: dict[str, Any] = {
+            "kube_control_plane_scheduler_args": {"config": kubespray.SCHEDULER_FILE},
+            ARCHIVED: [*ALWAYS_ARCHIVED, *others, kubespray.SCHEDULER_FILE],
+        }
+        kubespray.carry_scheduler_config(variables, found)
+        assert variables.get(ARCHIVED) == ([*ALWAYS_ARCHIVED, *others] if others else None)
+
+
+def test_a_custom_resolver_file_reaches_new_nodes(plane: KubesprayNode) -> None:
+    text = plane.host.read_text(kubespray.KUBELET_FILE) or ""
+    plane.host.write(kubespray.KUBELET_FILE, text.replace("/run/systemd/resolve/resolv.conf", "/etc/pods.conf"))
+    plane.host.write("/etc/pods.conf", "nameserver 192.0.2.53\n")
+    assert "/etc/pods.conf" in [file["path"] for file in plane.survey().host_variables["kube_host_files"]]
 
 
 def test_scheduler_extenders_stay_out_of_the_inventory(plane: KubesprayNode) -> None:
