@@ -27,6 +27,8 @@ values:
   global: {priorityClassName: system-cluster-critical}
   admissionController:
     replicas: {$cluster: "max([`1`, min([schedulable, `3`])])"}
+    # Kyverno stops listening on SIGTERM. Until its Service has dropped the pod, requests to it would be rejected.
+    container: {lifecycle: {preStop: {sleep: {seconds: 5}}}}
   # Policies fail closed, so nothing that the cluster needs for a cold start may depend on them.
   features: {excludeBootstrapResources: {enabled: true}}
   config:

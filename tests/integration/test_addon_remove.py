@@ -172,6 +172,23 @@ def test_every_dependent_is_named(world: World) -> None:
     assert "/own" not in found
 
 
+def test_objects_that_the_addon_generates_about_other_objects_are_not_users(world: World) -> None:
+    world.site(world.addon([world.crd()]))
+    subject = world.create(world.obj("ConfigMap", "subject"))["metadata"]
+    owned = {"ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "subject", "uid": subject["uid"]}]}
+    labeled = {"labels": {"app.kubernetes.io/managed-by": world.name}}
+    metadata = {
+        "report-owned": {**labeled, **owned},
+        "report-named": {**labeled, "generateName": "report-"},
+        "users-labeled": labeled,
+        "users-owned": {"labels": {"app.kubernetes.io/managed-by": "another"}, **owned},
+    }
+    for name, fields in metadata.items():
+        world.create(world.obj("Pool", name, fields, spec={"size": 1}))
+    found = refusal(world)
+    assert [name for name in metadata if name in found] == ["users-labeled", "users-owned"]
+
+
 def test_objects_of_a_generated_kind_would_be_deleted_with_their_template(world: World) -> None:
     template = world.obj("Pool", "template")
     world.site(world.addon([world.crd()], [template]))

@@ -22,6 +22,7 @@ Object = dict[str, Any]
 LOAD_BALANCER = "load-balancer"
 GATEWAY_API = "gateway.networking.k8s.io/v1"
 ROUTES = ("HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute")
+MANAGED_BY = "app.kubernetes.io/managed-by"
 ENVELOPE = ("apiVersion", "kind", "metadata", "status")
 
 
@@ -127,6 +128,10 @@ class Dependents:
                 return False
         if metadata.get("finalizers"):
             return True
+        # Reports, for example, are owned by the objects that they describe, and return if they are deleted.
+        is_generated = metadata.get("ownerReferences") or metadata.get("generateName")
+        if is_generated and field_at(metadata, "labels", MANAGED_BY) == self._record.name:
+            return False
         only_status = "status" in obj and not any(value for name, value in obj.items() if name not in ENVELOPE)
         return not (in_own_namespace and (only_status or obj["kind"] in self._record.keep))
 
