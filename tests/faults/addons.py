@@ -265,7 +265,7 @@ class AddonCampaign:
 
     def policy(self) -> str:
         if DENIAL not in (answer := self.denial("default", "--privileged")):
-            return f"Gatekeeper does not deny a privileged pod: {answer or 'it is accepted'}"
+            return f"a privileged pod is not denied: {answer or 'it is accepted'}"
         return self.denial("default") or self.denial("kube-system", "--privileged")
 
     def under_policy(self, action: StepAction) -> str:
@@ -274,7 +274,7 @@ class AddonCampaign:
             return problem
         result = action()
         if not result:
-            self.wait("Gatekeeper's policy", lambda: not self.policy())
+            self.wait("The policy", lambda: not self.policy())
         return result
 
     def canary(self) -> str:
@@ -405,16 +405,21 @@ class AddonCampaign:
 
     def etcd_restored(self) -> str:
         self.deploy()
+        delete_ingress = partial(self.site.kubectl, "-n", STORE, "delete", "ingress", STORE)
+        return self.restore_under_policy(delete_ingress) or self.has_content()
+
+    def restore_under_policy(self, mistake: Callable[[], object]) -> str:
+        """Back up etcd, make the mistake, and restore the backup. The policy must be enforced before and after."""
         if problem := self.policy() or self.play("backup", "playbooks/backup_etcd.yml").problem():
             return problem
-        self.site.kubectl("-n", STORE, "delete", "ingress", STORE)
+        mistake()
         host, path = newest_backup(self.site, [self.site.admin], "db")
         self.site.on(host, "install", "-D", "-m", "0600", path, SNAPSHOT)
         acknowledgement = RestoreCampaign(self.site).acknowledgement("addons")
         if problem := self.play("restore", RESTORE, "-e", f"snapshot={SNAPSHOT}", "-e", acknowledgement).problem():
             return problem
-        self.wait("Gatekeeper's policy", lambda: not self.policy())
-        return problem_of(self.play("restored", "playbooks/verify.yml")) or self.has_content()
+        self.wait("The policy", lambda: not self.policy())
+        return problem_of(self.play("restored", "playbooks/verify.yml"))
 
     def removed(self) -> str:
         for name in (STORE, "availability"):

@@ -20,6 +20,7 @@ from tests.faults import (
     supplied_calico,
     supplied_cert_manager,
     supplied_fluent_bit,
+    supplied_kyverno,
 )
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.supplied_cluster import SuppliedCluster
@@ -29,6 +30,7 @@ GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
     1: supplied_calico.steps,
     10: supplied_cert_manager.steps,
     20: supplied_fluent_bit.steps,
+    30: supplied_kyverno.steps,
 }
 
 
