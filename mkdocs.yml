@@ -93,5 +93,6 @@ nav:
       - bundle-format.md
       - security-reference.md
       - measurements.md
-      - design.md
       - releases.md
+  - Contribute:
+      - design.md

@@ -1,15 +1,14 @@
-"""`make docs`: generate the reference pages, the playbooks' usage comments, and the figure and version tables."""
+"""`make docs`: generate the reference pages, the playbooks' usage comments, and the tables in other pages."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable
 
-from docs.reference import addons, figures, modules, playbooks, support, unfinished, variables
-from docs.reference.source import ROOT
+from docs.reference import addons, figures, modules, playbooks, support, tables, unfinished, variables
+from docs.reference.source import ROOT, fill
 
 DOCS, README = ROOT / "docs", ROOT / "README.md"
-REQUIREMENTS = DOCS / "requirements.md"
 PAGES: dict[str, Callable[[], str]] = {
     "addon-catalog.md": addons.render,
     "measurements.md": figures.render,
@@ -19,6 +18,21 @@ PAGES: dict[str, Callable[[], str]] = {
     "variables-roles.md": variables.render_roles,
     "variables.md": variables.render_variables,
 }
+# The generated tables of the hand-written pages, by their markers.
+TABLES: dict[str, dict[str, Callable[[], list[str]]]] = {
+    "configuration.md": {"changeable": tables.changeable_settings, "fixed": tables.fixed_settings},
+    "requirements.md": {"ports": tables.required_ports, "support": support.versions},
+    "runs.md": {"options": playbooks.common_options},
+    "upgrade.md": {"containerd": tables.oldest_containerd},
+}
+
+
+def with_tables(name: str) -> str:
+    """Return a hand-written page with its tables up to date."""
+    text = (DOCS / name).read_text()
+    for marker, render in TABLES[name].items():
+        text = fill(text, marker, render())
+    return text
 
 
 def main() -> int:
@@ -27,7 +41,8 @@ def main() -> int:
     for name in playbooks.names():
         (playbooks.FOLDER / f"{name}.yml").write_text(playbooks.with_usage_comment(name))
     README.write_text(figures.headlines(README.read_text()))
-    REQUIREMENTS.write_text(support.update(REQUIREMENTS.read_text()))
+    for name in TABLES:
+        (DOCS / name).write_text(with_tables(name))
     return 0
 
 

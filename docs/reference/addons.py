@@ -90,8 +90,8 @@ def description(addon: AddonRelease) -> str:
 def section(addon: AddonRelease, note: Notes) -> list[str]:
     """The section of one add-on."""
     status = f"**Tested:** {note['tested']}" if "tested" in note else "**Untested.**"
-    # The overview has the first sentence.
-    details = description(addon).partition(". ")[2]
+    # The overview has the first sentence, which the others need as their context.
+    details = description(addon) if ". " in description(addon) else ""
     settings = [setting_row(*one) for one in addon.settings.items()]
     return [
         f"## {addon.name}\n",

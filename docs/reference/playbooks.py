@@ -28,6 +28,46 @@ TOPICS = (
     "Add-ons",
     "Air-gapped installs",
 )
+# A playbook with a guide links to it, instead of repeating it in a description.
+GUIDES = {
+    "site": "install.md#build-the-cluster",
+    "adopt": "adopt.md",
+    "verify": "diagnosis.md#read-the-report",
+    "diff": "drift.md",
+    "certificates": "certificates.md#check-certificates",
+    "monitoring": "monitoring.md",
+    "drill": "drills.md",
+    "status": "diagnosis.md#show-the-status",
+    "support_bundle": "diagnosis.md#collect-a-support-bundle",
+    "add_nodes": "nodes.md#add-machines",
+    "replace_node": "nodes.md#replace-machines",
+    "move_node": "endpoint.md#change-a-nodes-address",
+    "remove_node": "nodes.md#remove-machines",
+    "scale_etcd": "nodes.md#external-etcd",
+    "reset": "nodes.md#reset-machines",
+    "upgrade": "upgrade.md",
+    "rolling_restart": "upgrade.md#rolling-restart",
+    "upgrade_cni": "pod-network.md#upgrade-the-pod-network",
+    "migrate_cni": "pod-network.md#migrate-from-flannel-to-cilium",
+    "change_endpoint": "endpoint.md#change-the-api-endpoint",
+    "reboot": "maintenance.md#reboot-a-machine",
+    "shutdown": "maintenance.md#shut-down-a-cluster",
+    "startup": "maintenance.md#start-after-a-power-outage",
+    "renew_certificates": "certificates.md#renew-certificates",
+    "rotate_ca": "ca-rotation.md",
+    "approve_serving_certificates": "certificates.md#kubelet-serving-certificates",
+    "enable_encryption": "encryption.md#enable-encryption-on-a-running-cluster",
+    "rotate_encryption_key": "encryption.md#rotate-the-key",
+    "free_etcd_space": "troubleshooting.md#no-space-in-etcd",
+    "backup_etcd": "backups.md",
+    "restore_etcd": "disaster-recovery.md#restore-a-snapshot",
+    "recover_quorum": "disaster-recovery.md#recover-quorum",
+    "restore_cluster": "disaster-recovery.md#restore-all-control-planes",
+    "repair_node": "diagnosis.md#light-repairs",
+    "kubeconfig": "teams.md#give-a-user-access",
+    "remove_addon": "addons.md#remove-an-add-on",
+    "bundle": "sources.md#air-gapped-bundle",
+}
 INTRO = """\
 # Playbooks
 
@@ -35,12 +75,8 @@ INTRO = """\
 ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
 ```
 
-The command is the same in a clone and with the installed collection. The first task validates the
-[options](#options) and reports all invalid ones at once.
-
-A playbook that changes a cluster inspects it first, and prints its findings and its plan. `--check` stops there, unless
-the playbook's section says otherwise. If a run fails or is interrupted, run the same command again to resume. Only one
-such run is allowed at a time: a second one exits immediately and names the first.
+Every playbook runs like this, in a clone and with the installed collection. Separate the values of a list with commas.
+[How runs work](runs.md) explains the plan, `--check`, the run lock and resuming.
 
 `make docs` generates this page from `playbooks/*.meta.yml` and `playbooks/options/`.
 """
@@ -48,9 +84,9 @@ OPTIONS_INTRO = """\
 ## Options
 
 Pass an option with `-e`, set it in the `vars` of an `import_playbook`, or set it in the inventory. Only the
-[common options](#common-options) are restricted:
+[shared options](runs.md#shared-options) are restricted:
 
-| Set in | `confirm` and `nodes` | Other common options |
+| Set in | `confirm` and `nodes` | Other shared options |
 |---|---|---|
 | `-e name=value`, or the `vars` of an `import_playbook` | Used | Used |
 | `-e @file`, which is also how AWX passes variables | Ignored, with a warning | Used |
@@ -60,9 +96,9 @@ A file that was written for one playbook therefore cannot confirm another, or ma
 `rolling_restart` do take `nodes` from a file, because it only narrows their run; `-e nodes=all` overrides it.
 `add_nodes` takes it from anywhere.
 
-Where a common name is ignored, use the playbook's old name for it, such as `reset_confirm` in a file or
+Where a shared name is ignored, use the playbook's old name for it, such as `reset_confirm` in a file or
 `upgrade_allow_downtime` in the inventory. Old names work everywhere, and get a deprecation warning only where the
-common name would work too.
+shared name would work too.
 
 If an option is set under both names, an extra variable overrides the `vars` of an import, which override the inventory.
 Different values at the same level are an error, with two exceptions: `upgrade_drain_*` always takes precedence, and
@@ -73,7 +109,14 @@ ignoring it would run the playbook on every machine. It is accepted if the playb
 is in a file and the playbook has no selector. Other unknown options get a warning with the right name.
 """
 # The introduction says these once, for all playbooks.
-USUAL_CHECK = "Print all findings and the plan."
+USUAL_CHECKS = (
+    "",
+    "Print all findings and the plan.",
+    "Print the plan.",
+    "Show what would be done.",
+    "Show what would change.",
+)
+USUAL_SEPARATOR = ", separated by commas"
 USUAL_NOTE = "If the run is interrupted, run the same command again to resume."
 COMMENT_WIDTH = 130
 # The document marker and the comment that directly follows it.
@@ -159,10 +202,19 @@ def _also_accepts(one: Playbook) -> str:
 
 def _option_table(options: Iterable[Option]) -> list[str]:
     rows = [
-        (f"`{option.name}={option.value}`", "**required**" if option.is_required else option.default, option.text)
+        (
+            f"`{option.name}={option.value}`",
+            "**required**" if option.is_required else option.default,
+            option.text.replace(USUAL_SEPARATOR, ""),
+        )
         for option in options
     ]
-    return [*table(("Option", "Default", "Description"), rows)]
+    return table(("Option", "Default", "Description"), rows)
+
+
+def common_options() -> list[str]:
+    """Return the table of the options that mean the same in every playbook."""
+    return _option_table(_options(specs.option_sets()["common"]["options"]))
 
 
 def _documented_sets(name: str) -> list[Mapping[str, Any]]:
@@ -189,17 +241,17 @@ def _is_common(option: Option) -> bool:
 def section(one: Playbook) -> list[str]:
     listed = [option for option in one.options if option.name in specs.entry(one.name)["options"]]
     shared = [
-        *(f"[`{option.name}`](#common-options)" for option in listed if _is_common(option)),
+        *(f"[`{option.name}`](runs.md#shared-options)" for option in listed if _is_common(option)),
         *(_link(option_set["title"]) for option_set in _documented_sets(one.name)),
         *(f"[{name}'s options](#{name})" for name in one.includes if playbook(name).options),
     ]
     accepts = f"Also accepts: {', '.join(shared)}." if shared else ""
     return [
         f"### {one.name}\n",
-        f"{one.summary}\n",
-        f"```sh\n{one.command}\n```\n",
+        f"[{one.title}]({GUIDES[one.name]}).\n" if one.name in GUIDES else f"{one.summary}\n",
+        f"```sh\n{one.command}\n```\n" if " -e " in one.command else "",
         f"**Changes:** {one.changes}\n",
-        f"**With `--check`:** {one.check}\n" if one.check not in ("", USUAL_CHECK) else "",
+        f"**With `--check`:** {one.check}\n" if one.check not in USUAL_CHECKS else "",
         *_option_table(option for option in listed if not _is_common(option)),
         f"{accepts} {_old_names(one)}".strip() + "\n",
         " ".join(one.notes.replace(USUAL_NOTE, "").split()) + "\n",
@@ -212,15 +264,16 @@ def _set_section(option_set: Mapping[str, Any]) -> list[str]:
 
 
 def render() -> str:
-    overview = [(f"[{name}](#{name})", playbook(name).title) for name in names()]
-    lines = [INTRO, *table(("Playbook", "Purpose"), overview)]
-    for topic, members in groupby(names(), key=lambda name: specs.entry(name)["topic"]):
+    topics = {topic: list(members) for topic, members in groupby(names(), key=lambda name: specs.entry(name)["topic"])}
+    overview = [(topic, ", ".join(f"[{name}](#{name})" for name in members)) for topic, members in topics.items()]
+    lines = [INTRO, *table(("Task", "Playbooks"), overview)]
+    for topic, members in topics.items():
         lines.append(f"\n## {topic}\n")
         for name in members:
             lines += section(playbook(name))
     lines.append(OPTIONS_INTRO)
-    for option_set in specs.option_sets().values():
-        lines += _set_section(option_set) if "title" in option_set else []
+    for name, option_set in specs.option_sets().items():
+        lines += _set_section(option_set) if "title" in option_set and name != "common" else []
     return page(lines)
 
 

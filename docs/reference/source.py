@@ -55,6 +55,14 @@ def page(lines: Iterable[str]) -> str:
     return re.sub(r"\n{3,}", "\n\n", "\n".join(lines)).rstrip() + "\n"
 
 
+def fill(text: str, marker: str, lines: Iterable[str]) -> str:
+    """Replace what a hand-written page has between `<!-- marker -->` and the next `<!-- end -->`."""
+    part = re.search(rf"<!-- {marker} -->\n(.*?)<!-- end -->", text, re.DOTALL)
+    if not part:
+        raise LookupError(f"The page lacks the markers <!-- {marker} --> and <!-- end -->")
+    return text[: part.start(1)] + "\n".join(["", *lines, ""]) + text[part.end(1) :]
+
+
 def assigned(value: Any) -> Iterator[str]:
     """Yield the names under every `vars` key."""
     if isinstance(value, Mapping):

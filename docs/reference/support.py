@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
@@ -16,7 +15,6 @@ from bench.recorded import FAULTS, Section, has_failed, sections
 
 from .source import load, table
 
-PART = re.compile(r"(?<=<!-- support -->\n).*?(?=<!-- end -->)", re.DOTALL)
 Claim = Mapping[str, str]
 
 
@@ -49,8 +47,7 @@ def rows(facts: Iterable[tuple[str, str]]) -> Iterator[tuple[str, ...]]:
         yield series + kind, str(newest), release.etcd, ". ".join(ran) or "Untested"
 
 
-def update(requirements: str) -> str:
-    """The page with the current table between its two markers."""
+def versions() -> list[str]:
+    """The table of the supported versions."""
     facts = proven(load(Path(__file__).with_name("support.yml")), sections(FAULTS))
-    lines = table(("Kubernetes", "Newest patch", "etcd", "Tested"), rows(facts))
-    return PART.sub(lambda _match: "\n".join(["", *lines, ""]), requirements)
+    return table(("Kubernetes", "Newest patch", "etcd", "Tested"), rows(facts))

@@ -37,7 +37,7 @@ USERS_TOO = {
 }
 # These are derived from other variables, so overriding them would break the cluster.
 PLAYS_ONLY = {"kube_worker_endpoint", "kube_preflight_packages", "kube_node_address"}
-HEAD = ("Variable", "Type", "Default", "Description")
+HEAD = ("Variable", "Default", "Description")
 # The sections of the page. A variable is in the one with its longest matching pattern.
 TOPICS = {
     "Common variables": (
@@ -72,11 +72,9 @@ TOPICS = {
 USERS_INTRO = """\
 # Variables
 
-These are all the variables that you can set in the inventory, for example in `group_vars/all.yml` next to it. Only
-`kube_vip` is required. [Configuration](configuration.md) has examples, and says which playbook applies a change to a
-running cluster.
-
-Options that you pass with `-e` are under [Playbooks](playbooks.md).
+These are all the variables that you can set in the inventory. Only `kube_vip` is required. A value has the type of its
+default, and `ansible-doc -t role quorum.kubeadm.ROLE` shows the exact one. [Configuration](configuration.md) says which
+playbook applies a change to a running cluster, and [Playbooks](playbooks.md) lists the options for `-e`.
 
 `make docs` generates this page from `roles/*/meta/argument_specs.yml`.
 """
@@ -133,21 +131,18 @@ def shown(option: Mapping[str, Any]) -> str:
     return "**required**" if option.get("required") else "none"
 
 
-def kind(option: Mapping[str, Any]) -> str:
-    """Return the type, including the element type and the choices."""
-    text = str(option.get("type", "str"))
-    if "elements" in option:
-        text += f" of {option['elements']}"
-    if "choices" in option:
-        text += ": " + ", ".join(f"`{choice}`" for choice in option["choices"])
-    return text
+def described(option: Mapping[str, Any]) -> str:
+    """Return the description, with the choices if it does not name them all."""
+    text = plain(option.get("description"))
+    choices = [f"`{choice}`" for choice in option.get("choices", ())]
+    return text if all(choice in text for choice in choices) else f"{text} One of {', '.join(choices)}."
 
 
-def rows(given: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str, str, str]]:
+def rows(given: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str, str]]:
     """Yield a table row for each option, followed by its suboptions."""
     for name, option in given.items():
         label = f"{prefix}{name}"
-        yield f"`{label}`", kind(option), shown(option), plain(option.get("description"))
+        yield f"`{label}`", shown(option), described(option)
         yield from rows(option.get("options") or {}, f"{label}.")
 
 

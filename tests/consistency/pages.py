@@ -67,7 +67,7 @@ def defaults() -> dict[str, set[str]]:
     """Map every variable and option to its defaults. An option may have a different one in each playbook."""
     found: dict[str, set[str]] = {}
     for role in variables.ROLES:
-        for name, _kind, default, _text in variables.rows(variables.options(role)):
+        for name, default, _text in variables.rows(variables.options(role)):
             found.setdefault(name.strip("`"), set()).add(_plain(default))
     for name in playbooks.names():
         for option in playbooks.playbook(name).options:

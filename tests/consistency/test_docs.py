@@ -22,6 +22,11 @@ def test_generated_pages_are_fresh(name: str) -> None:
     assert (DOCS / name).read_text() == generate.PAGES[name](), f"docs/{name} is stale: run `make docs`"
 
 
+@pytest.mark.parametrize("name", generate.TABLES)
+def test_generated_tables_are_fresh(name: str) -> None:
+    assert (DOCS / name).read_text() == generate.with_tables(name), f"docs/{name} is stale: run `make docs`"
+
+
 def test_figures_of_the_readme_are_fresh() -> None:
     text = (ROOT / "README.md").read_text()
     assert figures.README_PART.search(text)

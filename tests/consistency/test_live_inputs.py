@@ -20,23 +20,21 @@ OF_A_RUN = re.compile(
 )
 # These apply to whatever is created or upgraded next, and never conflict with what is running.
 OF_THE_NEXT = {"kube_control_plane_encryption_algorithm", "kube_control_plane_etcd_image_tag"}
+# move_node changes the address, although other playbooks refuse it.
+ELSEWHERE = {"kube_node_ip"}
 
 
-def rows(heading: str) -> list[list[str]]:
-    """The cells of the first table below a heading."""
-    section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-    lines = [line for line in section.splitlines() if line.startswith("| ")]
-    return [[cell.strip() for cell in line.strip("|").split(" | ")] for line in lines[1:]]
+def section(heading: str) -> str:
+    return PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
 
 
 @pytest.mark.parametrize("entry", INPUTS, ids=lambda entry: entry.variables[0])
-def test_the_page_names_the_playbook_that_applies_an_input(entry: LiveInput) -> None:
-    table = rows("What cannot be changed" if entry.fixed else "Apply a change")
-    way = "refused" if entry.fixed else f"`{entry.applied_by[0]}`" if entry.applied_by else "kubectl"
+def test_the_page_says_how_to_change_each_input(entry: LiveInput) -> None:
+    """The tables are generated, but an input that needs a manual step must be explained in the text."""
+    text = section("What cannot be changed" if entry.fixed else "Apply a change")
     assert all((ROOT / "playbooks" / f"{name}.yml").exists() for name in entry.applied_by)
     for variable in entry.variables:
-        (row,) = [cells for cells in table if re.search(rf"`{variable}`", cells[1])]
-        assert way in row[2], row
+        assert f"`{variable}`" in (PAGE if variable in ELSEWHERE else text), variable
 
 
 def test_every_input_of_a_cluster_is_in_the_table() -> None:

@@ -5,17 +5,10 @@ from __future__ import annotations
 import pytest
 
 from bench.recorded import Section
-from docs.generate import REQUIREMENTS
 from docs.reference import figures, support
 
 ROWS = [{"step": "upgrade", "result": "passed"}, {"step": "restore", "result": "**members differ**"}]
 RESULTS = {"life": Section("life", "", "", ROWS, "Kubernetes 1.37.1 (upgrades: from 1.36.2).")}
-
-
-def test_the_table_is_fresh() -> None:
-    text = REQUIREMENTS.read_text()
-    assert support.PART.search(text)
-    assert text == support.update(text), "docs/requirements.md is stale: run `make docs`"
 
 
 def test_what_has_failed_is_not_claimed() -> None:

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Take screenshots of the dashboard without a cluster. Prometheus serves it on loopback with synthetic data.
+"""Take screenshots of the dashboard and of a drill report with synthetic data. Prometheus serves the dashboard.
 
 Usage: python3 -m tests.monitoring [DIRECTORY]
 The rules are the real ones, except that alerts fire immediately. Requires a browser: apt-get install chromium
@@ -15,6 +15,7 @@ from pathlib import Path
 
 from lab.settings import CHECKOUT
 from tests.monitoring.browser import browser, pictures
+from tests.monitoring.drill import drill_report
 from tests.monitoring.served import dashboard, worlds
 
 PICTURES = CHECKOUT / ".build" / "dashboard"
@@ -27,7 +28,8 @@ def main() -> int:
     if not browser():
         sys.stderr.write("No browser was found. Next: apt-get install chromium\n")
         return 2
-    taken = pictures({name: dashboard(world) for name, world in worlds().items()}, args.directory)
+    pages = {name: dashboard(world) for name, world in worlds().items()}
+    taken = pictures({**pages, "drill": drill_report()}, args.directory)
     problems = [picture.problem for picture in taken if picture.problem]
     print("\n".join([*(str(picture.path) for picture in taken), *(problems or ["No page is wider than its window."])]))
     return int(bool(problems))

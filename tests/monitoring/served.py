@@ -32,7 +32,10 @@ def worlds() -> dict[str, World]:
     failing = healthy()
     for name in FAILING:
         failing |= CASES[name]
-    return {"healthy": healthy(), "failing": failing, "starting": {}}
+    # The manual shows one alert, on a cluster with a realistic name.
+    full_disk = healthy() | CASES["DiskFull"]
+    manual = {series.replace('cluster="c"', 'cluster="prod"'): values for series, values in full_disk.items()}
+    return {"healthy": healthy(), "failing": failing, "starting": {}, "manual": manual}
 
 
 def impatient_rules() -> dict[str, object]:

@@ -62,7 +62,7 @@ INPUTS = (
     LiveInput(
         ("kube_node_ip", "kube_api_bind_port"),
         differences.own_address,
-        instead="To move a node, replace it",
+        instead="The load balancers and the control plane's own kubeconfigs connect to the API server there",
         fixed=True,
     ),
     LiveInput(

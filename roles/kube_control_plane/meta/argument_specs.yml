@@ -17,7 +17,7 @@ argument_specs:
       kube_control_plane_endpoint:
         description:
           - Host and port at which clients reach the API, such as a DNS name that resolves to C(kube_vip). It is added to the API
-            server certificates. Set it for all hosts before the first run. Every machine must be able to resolve it.
+            server certificates. Every machine must be able to resolve it. On a running cluster, apply it with C(change_endpoint).
         type: str
         default: "{{ kube_vip | quorum.kubeadm.host_port(kube_api_port) }}"
       kube_control_plane_cert_sans:
