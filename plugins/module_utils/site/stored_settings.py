@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Iterator, Mapping
 
 from ..common.unchecked import mapping
 from ..common.version import image_version, known_version
 from ..kubeadm import components, tolerations
+from ..kubeadm.component_files import directory
 from .foreign import OWN_FLAG
 from .input_differences import ENCRYPTION_FLAG
 from .running_settings import API, ETCD, SECTIONS, ControlPlaneSettings, Document, extra_args
@@ -68,7 +70,10 @@ def stored_differences(settings: ControlPlaneSettings) -> Iterator[str]:
     if is_etcd_outdated(cluster, running.images.get(ETCD, "")):
         yield "an older etcd"
     for component in (name for name in (*SECTIONS, ETCD) if name in running.flags):
-        flags = extra_args(cluster, component)
-        wanted = flags_to_store(running.flags[component], flags, extra_args(settings.desired.cluster, component))
+        flags, desired = extra_args(cluster, component), extra_args(settings.desired.cluster, component)
+        wanted = flags_to_store(running.flags[component], flags, desired)
+        # adopt moves a file into the inventory, and a joining control plane gets it from there.
+        copies = {name: f"{directory(component)}/{posixpath.basename(value)}" for name, value in wanted.items()}
+        wanted |= {name: path for name, path in copies.items() if path == flags.get(name) == desired.get(name)}
         if names := differing_flags(flags, wanted):
             yield f"other flags for {component} ({', '.join(names)})"

@@ -186,6 +186,16 @@ def test_no_control_plane_joins_with_the_configuration_of_an_older_snapshot(
     assert not complete.findings("stored-settings")
 
 
+@pytest.mark.parametrize(("in_use", "refusals"), [("/etc/kubernetes/profiles.yaml", 0), ("/etc/other.yaml", 1)])
+def test_a_file_that_adopt_moved_into_the_inventory_does_not_stop_a_join(in_use: str, refusals: int) -> None:
+    copy = "/etc/kubernetes/component-files/kube-scheduler/profiles.yaml"
+    world = joining_cp3(scheduler_args={"config": copy})
+    for facts in (world.nodes[name]["running"] for name in ("cp1", "cp2")):
+        facts["static_pods"]["kube-scheduler"]["args"].append(f"--config={in_use}")
+        facts["stored"]["cluster"]["scheduler"]["extraArgs"].append({"name": "config", "value": copy})
+    assert len(world.findings("stored-settings")) == refusals
+
+
 def test_pending_settings_and_manual_flags_do_not_stop_a_join() -> None:
     world = joining_cp3(api_server_args={"v": 2, "authorization-mode": "RBAC"}, audit={})
     for name in ("cp1", "cp2"):
