@@ -158,7 +158,7 @@ class CheckProgress:
 
     def may_recover(self, row: Row, elapsed: float) -> bool:
         """Whether waiting may help."""
-        if row.status == "warn" and row.check in (CLOUD_CHECK, "nodes"):
+        if row.status == "warn" and row.check == CLOUD_CHECK:
             return elapsed < row.patience
         if row.status != "fail" or row.patience <= 0:
             return False

@@ -22,8 +22,9 @@ def check_nodes(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> lis
     others = set(expected_cluster.others)
     concerned = [name for name in expected_cluster.nodes if name not in others]
     rows = [row for name in concerned for row in _check_node(name, by_name.get(name), f"v{expected_cluster.version}")]
-    if not expected_cluster.pod_network:
-        rows = [_without_network(row, is_installed=any(node.ready for node in nodes)) for row in rows]
+    # Once a node is Ready, the user has installed a pod network, and every node needs it.
+    if not (expected_cluster.pod_network or any(node.ready for node in nodes)):
+        rows = list(map(_without_network, rows))
     if not has_failed(rows) and all(by_name[name].ready for name in concerned):
         rows.insert(0, Row("nodes", names(concerned), "ok", f"{len(concerned)} Ready at v{expected_cluster.version}"))
     extra = sorted(set(by_name) - set(expected_cluster.nodes))
@@ -47,15 +48,13 @@ def lacks_network(reason: str) -> bool:
     return "NetworkPluginNotReady" in reason
 
 
-def _without_network(row: Row, *, is_installed: bool) -> Row:
-    """If other nodes are Ready, the user's pod network is about to start here too, so verify waits for it."""
+def _without_network(row: Row) -> Row:
     if not lacks_network(row.found):
         return row
     step = NextStep(
         "kube_cni is none, so install a CNI", OR, ", or ", Wait().saying("wait for yours to start on this node")
     )
-    patience = PATIENCE_SECONDS if is_installed else 0
-    return Row(row.check, row.subject, "warn", "not Ready: it has no pod network yet", step, patience)
+    return Row(row.check, row.subject, "warn", "not Ready: it has no pod network yet", step)
 
 
 def _not_ready_step(node: Node) -> NextStep:

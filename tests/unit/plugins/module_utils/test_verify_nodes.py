@@ -14,7 +14,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import nodes as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster, has_failed
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster import CheckProgress
 
 WANT = ExpectedCluster("1.36.3", ("cp1", "cp2"), ("w1",))
 NODES = [Node(name, True, "v1.36.3", zone=zone) for name, zone in (("cp1", "a"), ("cp2", "b"), ("w1", "a"))]
@@ -112,9 +111,9 @@ def test_one_control_plane_has_no_zones_to_be_spread_over() -> None:
     assert subject.check_zones(NODES, ExpectedCluster("1.36.3", ("cp1",), ("w1",))) == []
 
 
-@pytest.mark.parametrize("is_installed", [True, False])
-def test_a_new_node_waits_for_a_custom_pod_network_that_runs_elsewhere(is_installed: bool) -> None:
+@pytest.mark.parametrize(("is_installed", "status"), [(True, "fail"), (False, "warn")])
+def test_a_new_node_needs_a_custom_pod_network_that_runs_elsewhere(is_installed: bool, status: str) -> None:
     waiting = [replace(node, ready=False, reason="NetworkPluginNotReady") for node in NODES]
     nodes = [*(NODES if is_installed else waiting)[:2], waiting[2]]
     row = subject.check_nodes(nodes, replace(WANT, pod_network=False))[-1]
-    assert (row.subject, row.status, CheckProgress().may_recover(row, 30.0)) == ("w1", "warn", is_installed)
+    assert (row.subject, row.status, row.patience > 0) == ("w1", status, is_installed)
