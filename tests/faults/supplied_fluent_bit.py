@@ -27,7 +27,7 @@ NAMESPACE = "log-writers"
 MANUAL = CHECKOUT / "docs" / "logs.md"
 OUTAGE_SECONDS = 60
 LINES, WRITING_SECONDS = 2000, 50
-# More than Fluent Bit's default buffers for a pod's metadata and for a line, which have 32 KiB.
+# More than Fluent Bit's default buffers for a pod's metadata and for a line, which have 32 kB.
 PADDING = "x" * (100 << 10)
 NUMBER = re.compile(r"logs_generator\.go:\d+\] (\d+) ")
 
