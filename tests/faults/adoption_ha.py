@@ -102,7 +102,7 @@ def upgrade(site: Site) -> str:
     return adoption.runs_release(site, "kubelet", "etcd")
 
 
-def move(site: Site, node: str) -> str:
+def change_address(site: Site, node: str) -> str:
     """The machine gets another address, as from a DHCP server. A second attempt keeps that address."""
     current = operations_drift.address_of(site, node)
     new = operations_drift.next_address(IPv4Interface((site.settings.node(node).address, current.network.prefixlen)))
@@ -113,10 +113,15 @@ def move(site: Site, node: str) -> str:
     (site.inventory / "host_vars" / f"{node}.yml").write_text(yaml.safe_dump(variables), encoding="utf-8")
     if node in PLANES:
         adoption_ha_cluster.balance(site)
+    return str(new.ip)
+
+
+def move(site: Site, node: str) -> str:
+    new = change_address(site, node)
     if problem := problem_of(play(site, "move_node", "-e", f"nodes={node}")):
         return problem
     addresses = site.kubectl("get", "node", node, "-o", "jsonpath={.status.addresses[*].address}").split()
-    return "" if str(new.ip) in addresses else f"the Node has the addresses {addresses}"
+    return "" if new in addresses else f"the Node has the addresses {addresses}"
 
 
 def rebuild(site: Site, node: str) -> str:

@@ -33,7 +33,6 @@ from tests.faults import (
     adoption_kubespray_cluster,
     adoption_workload,
     numbered_steps,
-    operations_drift,
     report_rows,
 )
 from tests.faults.adoption import VIP_PORT, play, unchanged
@@ -54,7 +53,7 @@ from tests.faults.adoption_kubespray_cluster import (
 from tests.faults.cases import UNSEEN_SECONDS
 from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
-from tests.faults.steps import Passed, StepAction, problem_of
+from tests.faults.steps import Passed, StepAction, problem_of, refused
 
 # One member is converted, and the next one is being restarted.
 KILL = Point("on the second etcd member", r"TASK \[.*etcd_member \| Restart the member", seconds=3, nth=2)
@@ -198,9 +197,9 @@ def move(site: Site) -> str:
     """The kubelet listens only on its node's address, so the run is refused until its setting has the new one too."""
     adopted, old = site.inventory / "adopted.yml", f" address: {site.settings.node(WORKER).address}\n"
     if old in (text := adopted.read_text(encoding="utf-8")):
-        if "its kubelet would listen only on" not in (answer := adoption_ha.move(site, WORKER)):
-            return f"not refused: {answer}"
-        new = operations_drift.address_of(site, WORKER).ip
+        new = adoption_ha.change_address(site, WORKER)
+        if problem := refused(play(site, "move_node", "-e", f"nodes={WORKER}"), "its kubelet would listen only on"):
+            return problem
         adopted.write_text(text.replace(old, f" address: {new}\n"), encoding="utf-8")
     return adoption_ha.move(site, WORKER)
 
