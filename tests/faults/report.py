@@ -48,7 +48,9 @@ RESULTS = RESULTS_DIR / "faults"
 LONG = (
     "addons",
     "adoption",
+    "adoption-external",
     "adoption-ha",
+    "adoption-kubespray",
     "alerts",
     "conformance",
     "diagnosis",
