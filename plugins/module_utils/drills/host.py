@@ -31,7 +31,6 @@ from .catalog import KilledService
 from .expected import parse_election, parse_haproxy, parse_keepalived
 from .rollback import DROP_IN, PROGRAM, SERVICE, STATE, STAYS_STOPPED, TIMER, ArmedDrill, parse_armed, unit_files
 
-# The kubelet's credentials are allowed to uncordon its own node.
 SYSTEMCTL_SECONDS = 60.0
 # A packet that any table drops is gone, so this needs no change to the host's firewall. A reboot removes it too.
 BLOCK = (
@@ -148,6 +147,7 @@ class DrillHost:
             raise CommandError("nft failed", where=words[-1], found=result.text, next_step=step)
 
     def _api(self, drill: ArmedDrill) -> KubeApi:
+        """The kubelet's credentials are allowed to uncordon its own node."""
         return open_api({"kubeconfig": KUBELET_CONF, "endpoints": list(drill.endpoints), "timeout": 30}, dry_run=False)
 
     def _systemctl(self, *words: str) -> str:
