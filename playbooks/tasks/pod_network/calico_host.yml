@@ -3,6 +3,7 @@
 - name: pod_network | calico_host | Keep NetworkManager off Calico's interfaces
   quorum.kubeadm.host_config:
     directories:
+      - path: /etc/NetworkManager
       - path: /etc/NetworkManager/conf.d
     files:
       - path: /etc/NetworkManager/conf.d/90-quorum-kubeadm-calico.conf
