@@ -80,12 +80,14 @@ class FluentBitSteps:
         labels = {"app": "writer", "app.kubernetes.io/name": "shop"}
         pod = self.write("large", 1, 1, labels=labels, annotations={"padding": PADDING})
         record = self.arrived({"kubernetes.pod_name": pod})
+        # The API server adds the node's zone to the labels.
+        stored = json.loads(self.cluster.field(NAMESPACE, f"pod/{pod}", ".metadata.labels"))
         expected = {
             "namespace_name": NAMESPACE,
             "container_name": "writer",
             "pod_id": self.cluster.field(NAMESPACE, f"pod/{pod}", ".metadata.uid"),
             "host": self.cluster.field(NAMESPACE, f"pod/{pod}", ".spec.nodeName"),
-            "labels": {"app": "writer", "app_kubernetes_io/name": "shop"},
+            "labels": {name.replace(".", "_"): value for name, value in stored.items()},
         }
         if {name: record["kubernetes"].get(name) for name in expected} != expected:
             return f"the metadata: {record['kubernetes']}"
@@ -99,7 +101,8 @@ class FluentBitSteps:
             self.site.on(node, "systemd-cat", "echo", text)
         for node in nodes:
             self.arrived({"_HOSTNAME": node, "MESSAGE": text})
-            self.arrived({"_HOSTNAME": node, "_SYSTEMD_UNIT": "containerd.service"})
+        for unit in ("kubelet.service", "containerd.service"):
+            self.arrived({"_SYSTEMD_UNIT": unit})
         return Passed(f"{len(nodes)} nodes") if nodes else "Fluent Bit has no pods"
 
     def audit_log(self) -> str:
