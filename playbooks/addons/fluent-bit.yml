@@ -36,6 +36,10 @@ settings:
     default: /var/log/kubernetes/audit/audit.log
     pattern: /var/log/[A-Za-z0-9_./-]+
     description: The audit log on the control planes, below /var/log. An adopted cluster may have another path.
+  scan_seconds:
+    type: integer
+    minimum: 1
+    description: How often to look for new containers. Fluent Bit's default is 60, so it can miss a pod that exists for less time.
   max_retry_seconds:
     type: integer
     minimum: 10
@@ -86,6 +90,7 @@ steps:
         ipv6: {$cluster: ipv6}
         wholeJournal: {$setting: whole_journal}
         auditLog: {$setting: audit_log && audit_log_path}
+        scanSeconds: {$setting: scan_seconds}
         maxRetrySeconds: {$setting: max_retry_seconds}
       # Read positions and unsent records are stored on the node, so they survive a restart.
       config:
@@ -117,6 +122,9 @@ steps:
               Skip_Long_Lines   On
               multiline.parser  cri
               storage.type      filesystem
+          {{- with .Values.addon.scanSeconds }}
+              Refresh_Interval  {{ int . }}
+          {{- end }}
           [INPUT]
               Name            systemd
               Tag             host.*

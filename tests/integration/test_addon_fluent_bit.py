@@ -59,7 +59,7 @@ def lines(text: str) -> list[str]:
 
 def test_the_defaults_send_only_containers_the_kubelet_and_containerd(config: Config) -> None:
     data = config()
-    assert [line for line in lines(data["inputs"]) if line.startswith(("Path", "Systemd_Filter"))] == [
+    assert [line for line in lines(data["inputs"]) if line.startswith(("Path", "Systemd", "Refresh"))] == [
         "Path /var/log/containers/*.log",
         "Systemd_Filter _SYSTEMD_UNIT=kubelet.service",
         "Systemd_Filter _SYSTEMD_UNIT=containerd.service",
@@ -76,6 +76,7 @@ def test_each_setting_reaches_the_configuration(config: Config) -> None:
     assert "NODE_NAME" in data["env"]
     assert {"scheduler.cap 30", f"Parsers_File /fluent-bit/etc/conf/{data['files']}"} <= set(lines(data["service"]))
     assert data["filters"] == "[FILTER]"
+    assert "Refresh_Interval 5" in lines(config(scan_seconds=5)["inputs"].partition("systemd")[0])
 
 
 @pytest.mark.parametrize(
