@@ -81,9 +81,13 @@ rook-ceph:
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.
     - Before `remove_addon`, delete the volumes and then the CephCluster yourself. No playbook wipes the disks or `/var/lib/rook`.
 cert-manager:
+  tested: >-
+    Traefik serves an Ingress with certificates from a CA issuer and from the ACME server Pebble, and both are renewed.
   pitfalls:
     - HTTP-01 challenges need port 80 to be reachable from the ACME server, and cannot issue wildcard certificates.
     - Try the ACME server's staging URL first, because the production server has rate limits.
+    - "No alert reports a renewal that fails. Monitor your hosts' certificates, or check `kubectl get certificates -A`."
+    - The controller reads `config` only at startup. After you change it in `values`, restart the Deployment `cert-manager`.
 fluent-bit:
   pitfalls:
     - Start from the [example for OpenSearch](logs.md). With an output's defaults, records are dropped after one retry.

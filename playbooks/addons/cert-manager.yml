@@ -2,7 +2,6 @@
 name: cert-manager
 version: 1.21.1
 description: Issues and renews TLS certificates, for example from Let's Encrypt.
-untested: true
 namespace: cert-manager
 kubernetes: {oldest: "1.33", tested: "1.36"}
 sequential_upgrades: true

@@ -21,7 +21,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons
 from docs.reference import addons
+from lab.addons import ALL
 from tests.consistency.repo import ROOT
+from tests.faults import addons_example
 
 DOCS = ROOT / "docs"
 CERTIFICATE = "-----BEGIN CERTIFICATE-----\n...\n-----END CERTIFICATE-----"
@@ -57,9 +59,21 @@ def test_the_guide_defines_everything_that_example_production_needs(tmp_path: Pa
     order = configured(entries)
     assert order.index("metallb") < order.index("traefik")
     assert not [name for name in order if catalog.load(name).untested]
+    (issuer,) = (
+        obj for step in catalog.load("cert-manager").steps if step.when == "acme_email" for obj in step.objects
+    )
+    assert f"cluster-issuer: {issuer['metadata']['name']}}}" in (DOCS / "examples" / "file-store.yml").read_text()
+    assert next(entry for entry in entries if "cert-manager" in str(entry))["settings"]["acme_email"]
     assert parse_destination(destination, "example").type == "s3"
     assert recipient == CERTIFICATE
     assert "https://alerts.example.com/page" in json.dumps(alertmanager_config(receivers))
+
+
+def test_the_campaign_runs_example_production_without_a_public_acme_server() -> None:
+    text = addons_example.edited(addons_example.ADDONS_FILE)
+    assert "acme" not in text
+    assert addons_example.WILDCARD["tls_key"] in text
+    assert set(addons_example.names()) <= set(ALL)
 
 
 @pytest.mark.parametrize("block", [*blocks("addons.md"), *blocks("addon-recipes.md"), *blocks("logs.md")])

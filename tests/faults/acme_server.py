@@ -9,6 +9,7 @@ It validates HTTP-01 challenges, requires an external account binding, and creat
 from __future__ import annotations
 
 import json
+import re
 import secrets
 import shlex
 import shutil
@@ -78,9 +79,9 @@ class AcmeServer:
         return path
 
     def validations(self, host: str) -> int:
-        """How often the server has requested a challenge from this host."""
+        """The number of challenges that the server has requested from this host. It requests each one three times."""
         log = inside(self.lab, NODE, f"journalctl --unit {ACME} --output cat")
-        return log.count(f"Attempting to validate w/ HTTP: http://{host}:80/")
+        return len(set(re.findall(rf"Attempting to validate w/ HTTP: http://{re.escape(host)}:80/(\S+)", log)))
 
     def _read(self, name: str) -> str:
         return inside(self.lab, NODE, f"cat {FOLDER}/{name}")

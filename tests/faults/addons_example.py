@@ -23,20 +23,35 @@ from tests.e2e.support import PLAYBOOK, Site
 from tests.lanes import KUBE_VERSION
 
 EXAMPLE = CHECKOUT / "inventories" / "example-production"
+ADDONS_FILE = EXAMPLE / "group_vars" / "all" / "addons.yml"
+# The campaigns metrics-server and supplied run these. One takes long to build, and the other needs images.
+LEFT_OUT = ("metrics-server", "cert-manager")
+WILDCARD = {
+    "tls_cert": "{{ lookup('ansible.builtin.file', inventory_dir ~ '/.files/apps.crt') }}",
+    "tls_key": "{{ vault_ingress_tls_key }}",
+}
 VELERO_BUCKET, ETCD_BUCKET = "prod-velero", "prod-etcd"
 HOST_LINE = re.compile(r"^ +(\w+): \{ansible_host: .*\n", re.MULTILINE)
 # Nothing listens on the discard port, so alerts stay on the monitor.
 WEBHOOK = "http://127.0.0.1:9/"
 
 
+def entries() -> list[dict[str, Any]]:
+    """The example's add-ons without those in LEFT_OUT. Instead of cert-manager, Traefik gets a wildcard certificate."""
+    listed = yaml.safe_load(ADDONS_FILE.read_text(encoding="utf-8"))["kube_addons"]
+    mappings = [{"name": entry} if isinstance(entry, str) else entry for entry in listed]
+    by_name = {entry["name"]: entry for entry in mappings if entry["name"] not in LEFT_OUT}
+    by_name["traefik"]["settings"] |= WILDCARD
+    return list(by_name.values())
+
+
 def edited(path: Path) -> str:
-    """A file of the example without metrics-server, which has its own campaign and its own long build."""
-    return path.read_text(encoding="utf-8").replace("  - metrics-server\n", "")
+    """A file of the example, with the add-ons that this campaign runs."""
+    return yaml.safe_dump({"kube_addons": entries()}) if path == ADDONS_FILE else path.read_text(encoding="utf-8")
 
 
 def names() -> list[str]:
-    entries = yaml.safe_load(edited(EXAMPLE / "group_vars" / "all" / "addons.yml"))["kube_addons"]
-    return [entry if isinstance(entry, str) else entry["name"] for entry in entries]
+    return [entry["name"] for entry in entries()]
 
 
 def bundle_variables(site: Site) -> dict[str, Any]:
@@ -62,10 +77,10 @@ def write(site: Site, machines: Collection[str], folder: Path) -> tuple[str, ...
     connection = yaml.safe_load(inventory.write(settings, site.work / "lab").read_text(encoding="utf-8"))["all"]["vars"]
     store = s3.up(settings, (VELERO_BUCKET, ETCD_BUCKET))
     shutil.copytree(EXAMPLE, folder)
-    for path in folder.rglob("*.yml"):
+    for path in EXAMPLE.rglob("*.yml"):
         text = HOST_LINE.sub(lambda line: line[0] if line[1] in machines else "", edited(path))
         text = text.replace("192.0.2.", f"{settings.subnet}.").replace("https://s3.example.com", store.url)
-        path.write_text(text, encoding="utf-8")
+        (folder / path.relative_to(EXAMPLE)).write_text(text, encoding="utf-8")
 
     files, certificate = folder / ".files", addons.certificate(settings.cache)
     files.mkdir()

@@ -112,7 +112,9 @@ def with_requirements(name: str) -> list[str]:
 
 
 def entry(name: str, *, most: bool) -> Object:
-    return {"name": name, "settings": {**INPUTS[name].get("least", {}), **(INPUTS[name]["most"] if most else {})}}
+    """A tested add-on that an untested one requires has no inputs, and gets its defaults."""
+    inputs = INPUTS.get(name, {"most": {}})
+    return {"name": name, "settings": {**inputs.get("least", {}), **(inputs["most"] if most else {})}}
 
 
 def render(name: str, version: str, files: dict[Wanted, Path], *, most: bool) -> list[RenderedAddon]:

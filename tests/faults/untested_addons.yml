@@ -5,13 +5,6 @@
 #   single   Deployments that must have one replica
 #   unused   images that upstream's files name for features that the add-on leaves off
 #   written  by path, what the add-on's controllers write when it works
-cert-manager:
-  most: {acme_email: ops@example.com, gateway_api: true}
-  written:
-    /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/cert-manager-webhook:
-      webhooks: [{name: webhook.cert-manager.io, clientConfig: {caBundle: Y2E=}}]
-    /apis/cert-manager.io/v1/clusterissuers/acme: &ready {status: {conditions: [{type: Ready, status: "True", observedGeneration: 1}]}}
-    /apis/cert-manager.io/v1/namespaces/PROBE_NAMESPACE/certificates/proof: *ready
 chaos-mesh:
   most: {all_namespaces: true}
 falco:

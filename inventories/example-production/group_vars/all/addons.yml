@@ -9,8 +9,11 @@ kube_addons:
     settings:
       # The DNS record *.apps.example.com points here.
       address: 192.0.2.200
-      tls_cert: "{{ lookup('ansible.builtin.file', inventory_dir ~ '/.files/apps.crt') }}"
-      tls_key: "{{ vault_ingress_tls_key }}"
+  # An Ingress or Gateway with the annotation cert-manager.io/cluster-issuer: acme gets a certificate, which is renewed automatically.
+  - name: cert-manager
+    settings:
+      # Let's Encrypt must reach Traefik's address on port 80. For a private ACME server, also set acme_server and acme_ca.
+      acme_email: ops@example.com
   # Each volume is a directory on one node and is not replicated. If that node is lost, restore the volume with Velero.
   - local-path
   - name: velero
