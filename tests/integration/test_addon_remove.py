@@ -124,6 +124,17 @@ def test_an_installation_without_a_record_is_found_by_its_label(world: World) ->
     assert world.record() is None
 
 
+def test_an_empty_webhook_configuration_goes_if_the_addon_manages_it(world: World) -> None:
+    installed(world)
+    own, other = ({**world.webhook(f"{world.name}-{suffix}"), "webhooks": []} for suffix in ("own", "other"))
+    for obj, manager in ((own, world.name), (other, "another")):
+        obj["metadata"]["labels"] = {"webhook.example.org/managed-by": manager}
+        world.create(obj)
+    world.remove()
+    assert not world.find(own)
+    assert world.find(other)
+
+
 def test_a_webhook_that_its_controller_has_registered_goes_too(world: World) -> None:
     installed(world)
     runtime = world.webhook(f"{world.name}-runtime")

@@ -75,8 +75,15 @@ def runtime_webhooks(live: LiveObjects, record: AddonRecord) -> list[Object]:
         service = field_at(hook, "clientConfig", "service") or {}
         return (service.get("namespace"), service.get("name")) in services
 
+    def is_its_own(obj: Object) -> bool:
+        if obj.get("webhooks"):
+            return all(map(calls_addon, obj["webhooks"]))
+        # A configuration stays empty while no policy needs it, so only a label tells whose it is.
+        labels = obj["metadata"].get("labels") or {}
+        return any(key.endswith("/managed-by") and value == record.name for key, value in labels.items())
+
     found = (obj for kind in INTERCEPTORS[:2] if services for obj in live.list("admissionregistration.k8s.io/v1", kind))
-    return [obj for obj in found if obj.get("webhooks") and all(map(calls_addon, obj["webhooks"]))]
+    return [obj for obj in found if is_its_own(obj)]
 
 
 def _other_kept(live: LiveObjects, record: AddonRecord) -> list[ObjectRef]:
