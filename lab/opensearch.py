@@ -138,7 +138,7 @@ class OpenSearch:
     def request(self, path: str, body: Mapping[str, Any] | None = None) -> dict[str, Any]:
         connection = http.client.HTTPConnection(self.address, PORT, timeout=60)
         try:
-            connection.request("GET", path, body and json.dumps(body), {"Content-Type": "application/json"})
+            connection.request("GET", path, json.dumps(body) if body else None, {"Content-Type": "application/json"})
             response = connection.getresponse()
             text = response.read().decode()
         except (OSError, http.client.HTTPException) as exc:

@@ -39,7 +39,7 @@ WEBHOOK = "http://127.0.0.1:9/"
 def entries() -> list[dict[str, Any]]:
     """The example's add-ons without those in LEFT_OUT. Instead of cert-manager, Traefik gets a wildcard certificate."""
     listed = yaml.safe_load(ADDONS_FILE.read_text(encoding="utf-8"))["kube_addons"]
-    mappings = [{"name": entry} if isinstance(entry, str) else entry for entry in listed]
+    mappings: list[dict[str, Any]] = [{"name": entry} if isinstance(entry, str) else entry for entry in listed]
     by_name = {entry["name"]: entry for entry in mappings if entry["name"] not in LEFT_OUT}
     by_name["traefik"]["settings"] |= WILDCARD
     return list(by_name.values())
