@@ -80,6 +80,7 @@
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
     kube_control_plane_etcd_endpoints: &etcd_endpoints "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
     __kube_preflight_adopting: true
+    __kube_preflight_converting: "{{ groups['kube_adopt_converting'] | default([]) }}"
   tasks:
     - name: Plan | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml

@@ -103,11 +103,12 @@ def expressions(path: Path) -> Iterator[str]:
             yield text
 
 
+# Ansible never templates the add-on files, whose braces are Helm's.
 FILES = sorted(
     path
     for pattern in ("roles/*/tasks/*.yml", "roles/*/handlers/*.yml", "roles/*/vars/*.yml", "roles/*/templates/*.j2")
     for path in ROOT.glob(pattern)
-) + playbook_files("**/*.yml")
+) + [path for path in playbook_files("**/*.yml") if path.parent != ROOT / "playbooks" / "addons"]
 
 
 @pytest.mark.parametrize("path", FILES, ids=where)

@@ -28,7 +28,7 @@
       quiet: "{{ kube_preflight_quiet }}"
       report_only: "{{ __kube_preflight_report_only | default(false) }}"
       adopting: "{{ __kube_preflight_adopting | default(false) }}"
-      converting: "{{ groups['kube_adopt_converting'] | default([]) }}"
+      converting: "{{ __kube_preflight_converting | default([]) }}"
       rules:
         min_memory_control_plane: "{{ kube_preflight_min_memory_mib_control_plane }}"
         min_memory_worker: "{{ kube_preflight_min_memory_mib_worker }}"
