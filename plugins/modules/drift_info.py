@@ -56,6 +56,7 @@ from functools import partial
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.node_files import read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
@@ -64,7 +65,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
 KUBEADM = "/usr/bin/kubeadm"
-KUBECONFIG = "/etc/kubernetes/kubelet.conf"
 KUBEADM_SECONDS = scaled(60.0)
 API_SECONDS = 5
 
@@ -77,7 +77,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    client = {"kubeconfig": KUBECONFIG, "endpoints": module.params["endpoints"], "timeout": API_SECONDS}
+    client = {"kubeconfig": KUBELET_CONF, "endpoints": module.params["endpoints"], "timeout": API_SECONDS}
     generate = partial(StaticPodHost().generate_manifests, KUBEADM, timeout=KUBEADM_SECONDS)
     try:
         files = read_node_files(Host(), module.params["config"], partial(open_api, client, dry_run=True), generate)

@@ -121,7 +121,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import CERTS_D
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ComponentFileUpdate, decode
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
@@ -144,10 +143,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     plan_static_pods,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import Containerd
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_images import pull_image
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_images import CTR, pull_if_missing
 
-CTR = "/usr/bin/ctr"
-CTR_SECONDS, PULL_SECONDS = 60.0, 300.0
+CTR_SECONDS = 60.0
 KUBEADM_SECONDS = scaled(60.0)
 CA_KEY = "/etc/kubernetes/pki/ca.key"
 # Recorded in the host's marker file while the pods are replaced.
@@ -161,7 +159,7 @@ def require_images(plan: StaticPodPlan) -> None:
     missing = sorted({image for image in images.values() if image not in current})
     # The playbooks install the release's images, but the inventory may pin another etcd.
     if missing == [images.get(ETCD)]:
-        error = pull_image(Containerd(Host(), CTR, "k8s.io", PULL_SECONDS), images[ETCD], CERTS_D)
+        error = pull_if_missing(Host(), images[ETCD])
         missing = [f"{images[ETCD]}: {error}"] if error else []
     if missing:
         raise RefusedError(

@@ -28,17 +28,15 @@ from ..host.etcd_start import MANIFEST, find_process
 from ..host.host import Host
 from ..host.kubernetes import manifest_image
 from ..host.software_origin import ETCD_UNIT
-from ..reset.owned import CERTS_D, ETC, KUBELET, KUBELET_CONF, NAMESPACE
+from ..reset.owned import ETC, KUBELET, KUBELET_CONF
 from ..reset.owned import ETCD as UNIT
-from ..software.bundle_images import Containerd
-from ..software.release_images import pull_image
+from ..software.release_images import pull_if_missing
 from . import record
 from .etcd_files import CA, CA_KEY, CONVERTED, OWNER_DROP_IN, PHASE_FILE, POD, REVERTING, ROLE_FILES, SWITCHING
 from .etcd_plan import PKI_FILES
 
 # The kubelet waits up to five minutes before it restarts a pod that an interrupted switch has left failing.
 START_SECONDS, BACKOFF_SECONDS = scaled(120.0), 300.0
-CTR, PULL_SECONDS = "/usr/bin/ctr", 300.0
 # systemd runs this once the old process has exited. The role's service does not run as root.
 CHANGE_OWNER = f"[Service]\nExecStartPre=+/bin/chown -R etcd:etcd {DATA_DIR}/member\n"
 
@@ -76,8 +74,8 @@ def copy_files(host: Host, files: Mapping[str, str]) -> None:
 
 def fetch_image(host: Host, manifest: str) -> None:
     """The node has only the collection's etcd image, and the inventory may pin another one."""
-    containerd, image = Containerd(host, CTR, NAMESPACE, PULL_SECONDS), manifest_image(manifest) or ""
-    if image not in containerd.images() and (error := pull_image(containerd, image, CERTS_D)):
+    image = manifest_image(manifest) or ""
+    if error := pull_if_missing(host, image):
         step = NextStep(Manual("Import the image into containerd, or add it to your registry"), ", ", THEN_RERUN)
         raise UnreachableError(
             "etcd's image cannot be pulled; the member was not stopped", where=image, found=error, next_step=step

@@ -19,6 +19,7 @@ from typing import Any
 
 from ..common import x509 as pki
 from ..common.next_steps import NextStep, Playbook
+from ..common.paths import KUBELET_CONF
 from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file
@@ -33,7 +34,6 @@ from ..kubeadm.static_pods import COMPONENTS, StaticPodRunner, marked, plan_stat
 from ..kubeadm.static_pods_hold import read_status
 from .chain import append_chain
 from .host_renewal_plan import MARKER_ACTION, CaStatus, InstalledCertificate, KubeletCredentials, RenewalFacts
-from .host_renewal_run import KUBELET_CONF
 from .inventory import (
     CA,
     CA_CHAIN,

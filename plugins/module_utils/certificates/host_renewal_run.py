@@ -14,6 +14,7 @@ from typing import Protocol
 
 from ..common import polling
 from ..common.next_steps import THEN_RERUN, NextStep
+from ..common.paths import KUBELET_CONF
 from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
@@ -33,7 +34,6 @@ from .inventory import KUBEADM, CertificateLocation, key_path
 
 SERVED_SECONDS = scaled(30.0)
 POLL_SECONDS = 0.5
-KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 KUBELET_PEMS = "/var/lib/kubelet/pki/kubelet-client-*.pem"
 RUN_AGAIN = NextStep("Fix this problem, ", THEN_RERUN, " to continue")
 

@@ -24,6 +24,7 @@ from ..common.kubelet_settings import (
     shutdown_seconds,
     with_drop_ins,
 )
+from ..common.paths import KUBELET_CONF
 from ..errors import InputError
 from .facts import parse_meminfo
 from .file_specs import FileSpec
@@ -50,7 +51,6 @@ ExecStartPre=/bin/sh -c 'test ! -e {STALE_CHECKPOINTS} || rm -f {" ".join(CHECKP
 # Ubuntu's unattended-upgrades-logind-maxdelay.conf would set it back to 30 s, which disables graceful shutdown.
 LOGIND_FOLDER = "/etc/systemd/logind.conf.d"
 LOGIND = f"{LOGIND_FOLDER}/zz-quorum-kubeadm.conf"
-JOINED = "/etc/kubernetes/kubelet.conf"
 
 
 @dataclass(frozen=True)
@@ -119,7 +119,7 @@ def plan_dropins(host: Host, options: Mapping[str, Any] | None) -> DropInPlan:
     if options is None:
         return DropInPlan()
     settings = parse_settings(options)
-    cluster_defaults = read_cluster_defaults(host) if host.exists(JOINED) else options.get("cluster_defaults", [])
+    cluster_defaults = read_cluster_defaults(host) if host.exists(KUBELET_CONF) else options.get("cluster_defaults", [])
     layers = _layers(host, settings, cluster_defaults)
     record = MARK + "".join(f"{name}\n" for name in cluster_defaults)
     directories, files = [], [_file(CLUSTER_DEFAULTS, record)] if cluster_defaults else []

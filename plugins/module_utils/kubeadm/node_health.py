@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
+from ..common.paths import KUBELET_CONF
 from ..errors import KubeadmError
 from ..host.kubernetes import manifest_image
 from ..kube.client import KubeApi, node_path, open_api
 from .node_settled import NodeHealth, node_problems, pod_problems, unready_pods
 from .static_pod_host import StaticPodHost, processes
 
-KUBECONFIG = "/etc/kubernetes/kubelet.conf"
 API_TIMEOUT = 5
 
 
@@ -45,7 +45,7 @@ class NodeHealthCheck:
         After a failure, the kubelet's credentials are reloaded, because they may have been rotated.
         """
         try:
-            self.api = self.api or open_api({"kubeconfig": KUBECONFIG, "endpoints": [], "timeout": API_TIMEOUT}, True)
+            self.api = self.api or open_api({"kubeconfig": KUBELET_CONF, "endpoints": [], "timeout": API_TIMEOUT}, True)
             problems = node_problems(self.api.get(node_path(self.node)), self.version, self.since)
             if not images or problems:
                 return problems, []

@@ -20,6 +20,7 @@ from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
 from ..common import paths, polling
 from ..common.next_steps import THEN_RERUN, NextStep
+from ..common.paths import KUBELET_CONF
 from ..common.unchecked import items
 from ..common.x509 import names_of
 from ..errors import CommandError, KubeadmError, RefusedError
@@ -195,7 +196,7 @@ class MoveHost:
 
     def _endpoint_addresses(self) -> list[str]:
         """A control plane's kubelet.conf points to its own API server, but its admin.conf has the endpoint."""
-        kubeconfig = self.read("/etc/kubernetes/admin.conf") or self.read("/etc/kubernetes/kubelet.conf")
+        kubeconfig = self.read("/etc/kubernetes/admin.conf") or self.read(KUBELET_CONF)
         name = urlsplit(yaml_scalar(kubeconfig, "server") or "").hostname
         try:
             return list(canonical(str(one[4][0]) for one in socket.getaddrinfo(name, None))) if name else []

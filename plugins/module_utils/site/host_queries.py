@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from ..common.addresses import is_address
+from ..common.paths import KUBELET_CONF
 from ..common.urls import split_endpoint
 from ..errors import InputError
 from ..host import network as host_net
@@ -19,7 +20,7 @@ from ..host.host import Host
 from ..host.kubernetes import yaml_scalar
 
 # A node or an external etcd member has one of these files.
-IN_SERVICE = ("/etc/kubernetes/kubelet.conf", "/etc/etcd/etcd.env")
+IN_SERVICE = (KUBELET_CONF, "/etc/etcd/etcd.env")
 ADMIN_CONF = "/etc/kubernetes/admin.conf"
 ETCD_DATA = "/var/lib/etcd"
 DISK_TIMEOUT = 3.0

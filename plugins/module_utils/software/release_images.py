@@ -16,10 +16,12 @@ from ..common.next_steps import NextStep, Rerun
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..host.file_specs import check_path
 from ..host.host import Host
+from ..host.source_files import CERTS_D
 from .bundle import REF
 from .bundle_images import Containerd, ContainerdImage
 
 PARALLEL = 3
+CTR, PULL_SECONDS = "/usr/bin/ctr", 300.0
 # Seconds before the second and third attempt. Registries rate-limit clients, and all nodes pull at the same time.
 PAUSES = (2.0, 8.0)
 # Another attempt would fail in the same way, or has already taken the whole timeout.
@@ -74,6 +76,12 @@ def pull_images(
             containerd.pin(ref)
     pulled = list(plan.pulls) if effects else []
     return {"changed": bool(plan.steps()), "pulled": pulled, "steps": plan.steps(), "unavailable": list(errors)}
+
+
+def pull_if_missing(host: Host, ref: str) -> str:
+    """Give the kubelet an image that may not be part of the release. Returns the error, or ""."""
+    containerd = Containerd(host, CTR, "k8s.io", PULL_SECONDS)
+    return "" if ref in containerd.images() else pull_image(containerd, ref, CERTS_D)
 
 
 def pull_image(containerd: Containerd, ref: str, hosts_dir: str, sleep: Callable[[float], None] = time.sleep) -> str:

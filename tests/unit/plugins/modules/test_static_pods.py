@@ -166,12 +166,12 @@ def test_a_pinned_etcd_image_is_pulled_before_anything_stops(
     fake_host: FakeHost, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     fake_host.images.remove("registry.example/etcd:2")
-    monkeypatch.setattr(subject, "pull_image", lambda *_arguments: "not found")
+    monkeypatch.setattr(subject, "pull_if_missing", lambda *_arguments: "not found")
     with pytest.raises(RefusedError, match="etcd:2: not found"):
         fake_host.run()
     assert fake_host.pods.files == OLD
     fake_host.pods.log.clear()
-    monkeypatch.setattr(subject, "pull_image", lambda _containerd, image, _hosts: fake_host.pods.log.append(image))
+    monkeypatch.setattr(subject, "pull_if_missing", lambda _host, image: fake_host.pods.log.append(image))
     assert ETCD in fake_host.run()["components"]
     assert fake_host.log[:2] == ["lock", "registry.example/etcd:2"]
 
