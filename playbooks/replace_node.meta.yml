@@ -29,6 +29,6 @@ argument_specs:
         type: bool
         default: false
       remove_confirm_local_volumes:
-        description: Continue even if node-local PersistentVolumes are left behind.
+        description: Continue even if node-local PersistentVolumes or the last copies in Ceph are left behind.
         type: bool
         default: false

@@ -149,6 +149,9 @@ cluster:
     ceph_osds:
       description: The Deployments of Rook's OSDs on each node in O(volumes_of). Null if not requested.
       type: dict
+    ceph_nodes:
+      description: For each node with Rook's OSDs, whether all of them are ready. Null without O(volumes_of).
+      type: dict
     metrics_errors:
       description: Endpoints whose C(/metrics) could not be read, with the reason. Their deprecated APIs are missing.
       type: dict
@@ -186,7 +189,7 @@ def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]
 
 NOT_REQUESTED = dict.fromkeys(
     ("control_plane_pods", "addons", "deprecated_apis", "metrics_errors", "leases", "silent_nodes")
-) | {"blocking_webhooks": None, "local_volumes": None, "ceph_osds": None, "unmanaged_pods": None}
+) | dict.fromkeys(("blocking_webhooks", "local_volumes", "ceph_osds", "ceph_nodes", "unmanaged_pods"))
 SPEC: dict[str, Any] = {
     **ARGUMENTS,
     "addons": {"type": "bool", "default": False},
@@ -221,7 +224,7 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     if params["volumes_of"]:
         labels = {one["name"]: one["labels"] for one in cluster["nodes"]}
         cluster["local_volumes"] = local_volumes.read_local_volumes(api.list, labels, params["volumes_of"])
-        cluster["ceph_osds"] = local_volumes.read_ceph_osds(api.list, labels, params["volumes_of"])
+        cluster |= local_volumes.read_ceph_osds(api.list, labels, params["volumes_of"])
     if params["leases"]:
         ages = partial(node_heartbeat.read_ages, api.list, api.now)
         cluster["leases"] = node_heartbeat.settled_ages(ages, params["settle_leases"] or (), time.sleep)

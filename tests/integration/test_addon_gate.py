@@ -163,6 +163,7 @@ def test_a_dead_node_is_never_held_back_and_its_osds_are_named(rook: Rook) -> No
     assert rook.check(nodes=[rook.node])["gated"] == []
     cluster = rook.host.run("cluster_info", volumes_of=[rook.node, rook.other])["cluster"]
     assert cluster["ceph_osds"] == {rook.node: ["rook-ceph/rook-ceph-osd-0"]}
+    assert cluster["ceph_nodes"] == {rook.node: True}
 
 
 def test_skipping_is_reported_and_a_wrong_name_is_refused(rook: Rook) -> None:

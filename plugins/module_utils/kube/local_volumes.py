@@ -40,17 +40,17 @@ def read_local_volumes(
     return sorted((_describe(volume, holders) for volume, holders in found if holders), key=lambda one: one["claim"])
 
 
-def read_ceph_osds(
-    list_objects: ListObjects, nodes: Mapping[str, Labels], names: Collection[str]
-) -> dict[str, list[str]]:
-    """List Rook's OSDs on the disks of each named node. They have no PersistentVolume."""
-    found: dict[str, list[str]] = {}
+def read_ceph_osds(list_objects: ListObjects, nodes: Mapping[str, Labels], names: Collection[str]) -> dict[str, Any]:
+    """Find Rook's OSDs on the nodes' disks, which have no PersistentVolume. Returns two results of cluster_info."""
+    by_hostname = {labels.get(HOSTNAME, name): name for name, labels in nodes.items()}
+    osds: dict[str, list[str]] = {}
+    ready: dict[str, bool] = {}
     for osd in list_objects("/apis/apps/v1/deployments", {"labelSelector": "app=rook-ceph-osd"}):
-        host = (osd["spec"]["template"]["spec"].get("nodeSelector") or {}).get(HOSTNAME)
-        for name in names:
-            if host == nodes.get(name, {}).get(HOSTNAME, name):
-                found.setdefault(name, []).append(f"{osd['metadata']['namespace']}/{osd['metadata']['name']}")
-    return found
+        if hostname := (osd["spec"]["template"]["spec"].get("nodeSelector") or {}).get(HOSTNAME):
+            node = by_hostname.get(hostname, hostname)
+            osds.setdefault(node, []).append(f"{osd['metadata']['namespace']}/{osd['metadata']['name']}")
+            ready[node] = ready.get(node, True) and bool((osd.get("status") or {}).get("readyReplicas"))
+    return {"ceph_osds": {name: osds[name] for name in names if name in osds}, "ceph_nodes": ready}
 
 
 def pinned_to(volume: Object, nodes: Mapping[str, Labels], names: Collection[str]) -> list[str]:

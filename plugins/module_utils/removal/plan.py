@@ -230,7 +230,7 @@ def plan_removal(inputs: RemovalInputs) -> RemovalPlan:
     etcd_plan = plan_etcd_removal(request)
     draining = [machine.name for machine in request.machines if machine.can_drain]
     volumes = check_volumes(request, inputs.cluster.get("local_volumes") or (), confirmed=inputs.confirm_local_volumes)
-    osds = check_osds(request, inputs.cluster.get("ceph_osds") or {})
+    osds = check_osds(request, inputs.cluster, confirmed=inputs.confirm_local_volumes)
     return RemovalPlan(
         request=request,
         turn=turn,

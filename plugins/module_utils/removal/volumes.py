@@ -1,20 +1,21 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Require confirmation before a node with node-local volumes is removed or replaced. Pure."""
+"""Require confirmation before a node with the only copy of some data is removed or replaced. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, Rerun
 from ..common.report_rows import counted
+from ..common.text_tables import host_list
 from .machines import ALIVE, GONE, MachineToRemove
 from .request import RemovalRequest
 
-CHECK = "local-volumes"
+CHECK, CEPH_CHECK = "local-volumes", "ceph"
 CONFIRM = NextStep(Rerun(remove_confirm_local_volumes=True))
 
 
@@ -38,16 +39,37 @@ def check_volumes(
             )
 
 
-def check_osds(request: RemovalRequest, osds: Mapping[str, Sequence[str]]) -> Iterator[Finding]:
-    """osds: the `ceph_osds` result of cluster_info. Ceph has other copies, so this never blocks a replacement."""
-    for machine in request.machines:
-        if own := osds.get(machine.name):
-            found = f"it holds {counted(len(own), 'Ceph OSD')}: {', '.join(own)}. Its disks are not erased"
+def check_osds(request: RemovalRequest, cluster: Mapping[str, Any], *, confirmed: bool) -> Iterator[Finding]:
+    """cluster: the result of cluster_info. A machine that is already down is never refused: that is the repair."""
+    osds, ready = cluster.get("ceph_osds") or {}, cluster.get("ceph_nodes") or {}
+    leaving = [machine for machine in request.machines if machine.name in osds and machine.needs_node_deletion]
+    for machine in leaving:
+        found = f"it holds {counted(len(osds[machine.name]), 'Ceph OSD')}: {', '.join(osds[machine.name])}"
+        others = {name: is_ready for name, is_ready in ready.items() if name != machine.name}
+        risk = _risk(others, {other.name for other in leaving})
+        if not risk:
             step = (
                 "Unless the disks return with a node of this name, update Rook's list of storage nodes and purge these "
                 "OSDs. Until then Ceph stays degraded, and later drains wait for it"
             )
-            yield warning(machine.name, "ceph", found, step)
+            yield warning(machine.name, CEPH_CHECK, f"{found}. Its disks are not erased", step)
+            continue
+        found += f". It may have the last copy of some data, because {risk}"
+        if confirmed or machine.state != ALIVE:
+            yield warning(machine.name, CEPH_CHECK, found, "Keep its disks until Ceph is healthy again")
+        else:
+            rescue = "Take out one storage node at a time, once the other nodes' OSDs are up or have been purged"
+            yield fatal(machine.name, CEPH_CHECK, found, NextStep(rescue, OR, ". To accept the risk, add ", CONFIRM))
+
+
+def _risk(others: Mapping[str, bool], leaving: Collection[str]) -> str:
+    """Why the other storage nodes may lack a copy. Pools can have as few as two, so one more lost node is a risk."""
+    if not others:
+        return "no other node has an OSD"
+    if down := sorted(name for name, is_ready in others.items() if not is_ready):
+        return f"OSDs are down on {host_list(down)}"
+    together = sorted(name for name in others if name in leaving)
+    return f"this run also removes {host_list(together)}" if together else ""
 
 
 def _consequence(request: RemovalRequest, machine: MachineToRemove) -> str:

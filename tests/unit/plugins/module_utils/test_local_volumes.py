@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.local_volumes import pinned_to
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.local_volumes import pinned_to, read_ceph_osds
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import RemovalPlan
 from tests.unit.removal_world import Removal, fatal
 
@@ -71,10 +72,49 @@ def test_no_confirmation_if_the_node_stays() -> None:
     assert not [finding for finding in plan(Removal(), "w2").findings if finding.check == "local-volumes"]
 
 
+def osd(node: str, *, ready: bool = True) -> dict[str, Any]:
+    return {
+        "metadata": {"namespace": "rook-ceph", "name": f"osd-{node}"},
+        "spec": {"template": {"spec": {"nodeSelector": {HOST: node}}}},
+        "status": {"readyReplicas": 1} if ready else {},
+    }
+
+
+def ceph_finding(world: Removal, names: list[str], osds: list[dict[str, Any]], **options: Any) -> Any:
+    ceph = read_ceph_osds(lambda *_query: osds, {}, names)
+    planned = world.ask(*names, cluster={**world.cluster(), **ceph}, **options)
+    return next(finding for finding in planned.findings if finding.check == "ceph")
+
+
 @pytest.mark.parametrize("dead", [False, True])
-def test_ceph_osds_are_named_but_never_stop_a_removal(dead: bool) -> None:
+def test_one_storage_node_can_leave_while_the_others_are_up(dead: bool) -> None:
     world = Removal().lose("w1") if dead else Removal()
-    planned = world.ask("w1", cluster={**world.cluster(), "ceph_osds": {"w1": ["rook-ceph/rook-ceph-osd-0"]}})
-    assert not planned.is_fatal
-    (finding,) = [finding for finding in planned.findings if finding.check == "ceph"]
-    assert "1 Ceph OSD: rook-ceph/rook-ceph-osd-0" in finding.found
+    finding = ceph_finding(world, ["w1"], [osd("w1", ready=not dead), osd("w2"), osd("w3")])
+    assert finding.level == WARNING
+    assert finding.found == "it holds 1 Ceph OSD: rook-ceph/osd-w1. Its disks are not erased"
+
+
+@pytest.mark.parametrize(
+    ("names", "others", "reason"),
+    [
+        (["w1"], [], "no other node has an OSD"),
+        (["w1"], [osd("w2", ready=False), osd("w2"), osd("w3")], "OSDs are down on w2"),
+        (["w1", "w10"], [osd("w10"), osd("w3")], "this run also removes w10"),
+    ],
+)
+def test_the_last_copy_in_ceph_needs_confirmation_unless_its_node_is_dead(
+    names: list[str], others: list[dict[str, Any]], reason: str
+) -> None:
+    osds = [osd("w1"), *others]
+    refusal = ceph_finding(Removal(), names, osds)
+    assert refusal.level == FATAL
+    assert refusal.found.endswith(f"the last copy of some data, because {reason}")
+    confirmed = ceph_finding(Removal(), names, osds, confirm_local_volumes=True)
+    for finding in (confirmed, ceph_finding(Removal().lose(*names), names, osds)):
+        assert (finding.level, finding.found) == (WARNING, refusal.found)
+
+
+def test_an_osd_belongs_to_the_node_with_its_hostname_label() -> None:
+    nodes = {"w1": {HOST: "host1"}}
+    found = read_ceph_osds(lambda *_query: [osd("host1"), osd("deleted", ready=False)], nodes, ["w1"])
+    assert found == {"ceph_osds": {"w1": ["rook-ceph/osd-host1"]}, "ceph_nodes": {"w1": True, "deleted": False}}
