@@ -71,7 +71,7 @@ def facts(addon: AddonRelease) -> Iterator[tuple[str, str]]:
     }
     needs = [" or ".join(f"[{one}](#{one})" for one in names) for names in providers.values()]
     needs += ["Helm on the controller"] if any(step.chart for step in addon.steps) else []
-    needs += [f"the kernel module `{name}`" for name in addon.kernel_modules]
+    needs += [f"the kernel module `{name}`" for name in addon.modules_for({})]
     ports = [f"{one['port']}/{one.get('protocol', 'tcp')} from {one['from']}" for one in addon.ports]
     images = [f"`{one.by_tag}`" + " (digest-pinned)" * bool(one.digest) for one in addon.images]
     yield "Requires", ", ".join(needs)

@@ -8,7 +8,9 @@ namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
 kubernetes: {oldest: "1.31", tested: "1.36"}
 sequential_upgrades: true
 provides: [storage]
-kernel_modules: [rbd, ceph]
+kernel_modules:
+  - {name: rbd, when: "!fuse"}
+  - {name: ceph, when: "!fuse"}
 
 settings:
   nodes:
@@ -27,10 +29,14 @@ settings:
     type: boolean
     default: true
     description: Whether to create a CephFS file system and the StorageClass ceph-filesystem, for ReadWriteMany volumes.
+  fuse:
+    type: boolean
+    default: false
+    description: Mount CephFS with FUSE, which is slower but needs neither kernel module. There is then no block storage. Decide before installing.
   default_class:
     type: boolean
     default: false
-    description: Whether ceph-block is the default StorageClass.
+    description: Whether ceph-block, or ceph-filesystem with fuse, is the default StorageClass.
   encrypted:
     type: boolean
     default: false
@@ -47,6 +53,8 @@ checks:
     message: Give each entry of nodes a name and a list of devices, and no other field
   - expect: "!(nodes[].devices[] | [?type(@) != 'string' || !starts_with(@, '/dev/') || contains(@, '*')])"
     message: Name each device by its full path, like /dev/disk/by-id/ID. Patterns are not supported
+  - expect: "filesystem || !fuse"
+    message: With fuse, leave filesystem on, because there is no block storage
 
 # The operators start all but the first two.
 images:
@@ -74,7 +82,10 @@ steps:
   - name: Rook operator
     manifest: https://raw.githubusercontent.com/rook/rook/v1.20.6/deploy/examples/operator.yaml
     sha256: c69bb7309b6dfc34a1eeab658a1f9c825c7d156fb26dc1a6a824f6a9735761a4
+    exclude:
+      - {kind: Driver, name: rook-ceph.rbd.csi.ceph.com, when: fuse}
     patches:
+      - {kind: Driver, name: rook-ceph.cephfs.csi.ceph.com, when: fuse, merge: {spec: {cephFsClientType: autodetect}}}
       - kind: Deployment
         name: rook-ceph-operator
         merge: {spec: {template: {spec: {priorityClassName: system-cluster-critical}}}}
@@ -139,6 +150,7 @@ steps:
         hint: "Read the operator's log: kubectl -n rook-ceph logs deployment/rook-ceph-operator"
 
   - name: Block storage
+    when: "!fuse"
     objects:
       - apiVersion: ceph.rook.io/v1
         kind: CephBlockPool
@@ -201,7 +213,9 @@ steps:
         spec: {name: csi, filesystemName: shared, pinning: {distributed: 1}}
       - apiVersion: storage.k8s.io/v1
         kind: StorageClass
-        metadata: {name: ceph-filesystem}
+        metadata:
+          name: ceph-filesystem
+          annotations: {$setting: "fuse && {\"storageclass.kubernetes.io/is-default-class\": to_string(default_class)} || `null`"}
         provisioner: rook-ceph.cephfs.csi.ceph.com
         allowVolumeExpansion: true
         reclaimPolicy: Delete
@@ -209,6 +223,7 @@ steps:
           clusterID: rook-ceph
           fsName: shared
           pool: shared-data
+          mounter: {$setting: "fuse && 'fuse' || `null`"}
           csi.storage.k8s.io/provisioner-secret-name: rook-csi-cephfs-provisioner
           csi.storage.k8s.io/provisioner-secret-namespace: rook-ceph
           csi.storage.k8s.io/controller-expand-secret-name: rook-csi-cephfs-provisioner
@@ -272,8 +287,8 @@ removable:
       kubectl -n rook-ceph delete cephfilesystemsubvolumegroups,cephfilesystems,cephblockpools,cephclusters --all
 
 proofs:
-  - {type: volume, storage_class: ceph-block}
-  - {$setting: "filesystem && {type: 'volume', storage_class: 'ceph-filesystem', shared: `true`} || `null`"}
+  - {type: volume, storage_class: ceph-block, when: "!fuse"}
+  - {type: volume, storage_class: ceph-filesystem, shared: true, when: filesystem}
   # Rook skips a disk that is missing or not empty, and only logs that.
   - type: objects
     name: Ceph uses every disk

@@ -18,6 +18,7 @@ from .compatibility import KubernetesRange, parse_range
 from .conditions import parse_condition, parse_health_condition
 from .entries import Entries, check_entries, entries
 from .images import Image, image_list
+from .kernel_modules import check_modules, module_entry, needed_modules
 from .ports import parse_port
 from .privileged_pods import parse_exemption
 from .proof_spec import parse_proof
@@ -29,7 +30,6 @@ VARIABLE = "kube_addons"
 API_PATH = re.compile(r"/apis?(?:/[a-z0-9.-]{1,253}){1,8}", re.ASCII)
 ARGUMENT = re.compile(r"--?[A-Za-z0-9][A-Za-z0-9.-]{0,100}(?:=.{0,2000})?", re.ASCII)
 PLAIN_VERSION = re.compile(r"v?\d{1,5}(?:\.\d{1,5}){1,3}(?:[-+][0-9A-Za-z.+-]{1,40})?", re.ASCII)
-KERNEL_MODULE = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}", re.ASCII)
 # The keys of requests_per_node, in millicores and MiB.
 RESOURCES = ("cpu", "memory")
 UNVERSIONED = "unversioned"
@@ -61,7 +61,7 @@ class AddonRelease:
     # Only an inline add-on may leave out its images.
     lists_images: bool = True
     ports: Entries = ()
-    kernel_modules: tuple[str, ...] = ()
+    kernel_modules: Entries = ()
     # Deployments that get at least two replicas on different nodes, if there are enough nodes.
     replicated: tuple[str, ...] = ()
     # Resource requests per node, used in large clusters.
@@ -94,6 +94,10 @@ class AddonRelease:
         """The manifests and charts of all steps, whatever the settings are."""
         return tuple(dict.fromkeys(one for step in self.steps for one in step.files))
 
+    def modules_for(self, settings: Mapping[str, Any]) -> tuple[str, ...]:
+        """The kernel modules that every node needs with the user's settings."""
+        return needed_modules(self.kernel_modules, self.settings, settings, self.name)
+
 
 def _requests(value: Any) -> dict[str, int]:
     if not isinstance(value, Mapping) or set(value) != set(RESOURCES):
@@ -122,7 +126,7 @@ FIELDS: dict[str, read.Reader] = {
     "checks": entries,
     "images": image_list,
     "ports": entries,
-    "kernel_modules": fields.each(read.text(KERNEL_MODULE, "a list of kernel module names")),
+    "kernel_modules": fields.each(module_entry),
     "steps": fields.each(fields.mapping),
     "replicated": fields.each(read.text(read.DNS, "a list of Deployment names")),
     "requests_per_node": _requests,
@@ -178,6 +182,7 @@ def parse_release(raw: Any, where: str, *, inline: bool = False) -> AddonRelease
     settings = {name: parse_setting(name, one, where) for name, one in given.get("settings", {}).items()}
     for name, parse in PARSERS.items():
         check_entries(given.get(name, ()), parse, settings, f"{where}, {name}")
+    check_modules(given.get("kernel_modules", ()), settings, f"{where}, kernel_modules")
     if "namespace_labels" in given and "namespace" not in given:
         raise InputError("namespace_labels needs a namespace", where=where, next_step="Set namespace")
     # This reader needs the location for its own errors.

@@ -31,21 +31,25 @@ def _names(node: Mapping[str, Any]) -> Iterator[str]:
             yield from _names(child)
 
 
+def names_in(text: str) -> list[str]:
+    """The names that a valid expression reads."""
+    if NAME.fullmatch(text):
+        return [text]
+    import jmespath  # noqa: PLC0415 - optional, and validating the expression has found it
+
+    # A bare null is a name in JMESPath, but it evaluates to what its author means.
+    return [name for name in _names(jmespath.compile(text).parsed) if name != "null"]
+
+
 def check_expression(text: Any, known: Collection[str], where: str) -> str:
     """Refuse an invalid expression, and one that reads an unknown name, which would silently evaluate to null."""
-    if isinstance(text, str) and NAME.fullmatch(text):
-        used = [text]
-    else:
+    if not (isinstance(text, str) and NAME.fullmatch(text)):
         try:
             expressions.expression(text)
         except ValueError as exc:
             found = text if isinstance(text, str) else ""
             raise InputError("An expression is invalid", where=where, found=found, next_step=f"Use {exc}") from None
-        import jmespath  # noqa: PLC0415 - optional, and the check above has found it
-
-        # A bare null is a name in JMESPath, but it evaluates to what its author means.
-        used = [name for name in _names(jmespath.compile(text).parsed) if name != "null"]
-    unknown = sorted(set(used) - set(known))
+    unknown = sorted(set(names_in(text)) - set(known))
     if unknown:
         step = f"Use {', '.join(known)}" if known else "Declare it under settings"
         step += ". Literals are written like 'text', `true` and `3`"

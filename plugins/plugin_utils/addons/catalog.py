@@ -87,7 +87,7 @@ def images_to_pull(value: Any) -> list[str]:
 
 def kernel_modules(value: Any) -> list[str]:
     """The kernel modules that every node needs for these add-ons."""
-    return sorted({name for release, _request in chosen(value) for name in release.kernel_modules})
+    return sorted({name for release, request in chosen(value) for name in release.modules_for(request.settings)})
 
 
 def addon_kernel_modules(addons: Any) -> list[str]:

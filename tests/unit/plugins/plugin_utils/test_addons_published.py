@@ -192,6 +192,27 @@ def test_the_filters_read_the_definitions() -> None:
     assert filters["addon_kernel_modules"](["misspelled"]) == []
 
 
+@pytest.mark.parametrize(("fuse", "modules"), [(True, []), (False, ["ceph", "rbd"]), (None, ["ceph", "rbd"])])
+def test_kernel_modules_follow_the_settings(fuse: bool | None, modules: list[str]) -> None:
+    assert catalog.kernel_modules([{"name": "rook-ceph", "settings": {"fuse": fuse}}]) == modules
+
+
+@pytest.mark.parametrize(
+    ("module", "error"),
+    [
+        ("rbd; reboot", "kernel module names"),
+        ({"when": "six"}, "kernel module names"),
+        ({"name": "rbd", "if": "six"}, "unknown: if"),
+        ({"name": "rbd", "when": "!sixx"}, "unknown name"),
+        ({"name": "rbd", "when": "!six"}, "Give six a fixed default"),
+    ],
+)
+def test_an_invalid_kernel_module_is_refused(tmp_path: Path, module: Any, error: str) -> None:
+    settings = {"six": {"type": "boolean", "default": {"$cluster": "ipv6"}}}
+    with pytest.raises(InputError, match=error):
+        catalog.load(addon_file(tmp_path, objects=[], kernel_modules=[module], settings=settings))
+
+
 GROUPS = {"kube_control_plane": ["cp1", "cp2"], "kube_node": ["w1", "w2", "w3"]}
 TAINT = {"kube_node_taints": [{"key": "gpu", "effect": "NoSchedule"}]}
 
