@@ -37,6 +37,20 @@ DOMAIN = "lab.test"
 BUCKET = "velero"
 # The last octets of MetalLB's pool. Traefik gets the first one.
 POOL = (200, 219)
+# Rook's disks are loop devices here, and its daemons would request more CPUs than a node has.
+PATCHES = {
+    "rook-ceph": [
+        {
+            "kind": "ConfigMap",
+            "name": "rook-ceph-operator-config",
+            "merge": {"data": {"ROOK_CEPH_ALLOW_LOOP_DEVICES": "true"}},
+        },
+        {
+            "kind": "CephCluster",
+            "merge": {"spec": {"resources": {name: {"requests": {"cpu": "200m"}} for name in ("mon", "osd")}}},
+        },
+    ]
+}
 AddonSettings = Mapping[str, Mapping[str, Any]]
 
 
@@ -170,6 +184,7 @@ def prepare(
             "name": name,
             "settings": {**lab_settings(settings, name), **more.get(name, {})},
             "files": {file.name: str(path) for file, path in copies.items() if file.addon == name},
+            **({"patches": PATCHES[name]} if name in PATCHES else {}),
         }
         for name in names
     ]

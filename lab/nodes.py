@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from lab import delivered, firmware, network, nodeimage, packages, sshkey, vm
+from lab import delivered, disks, firmware, network, nodeimage, packages, sshkey, vm
 from lab.debian import SUITES
 from lab.errors import LabError
 from lab.network import LABEL
@@ -243,6 +243,7 @@ def _remove(settings: Settings, node: LabNode) -> None:
     for last in (False, False, True):
         if not run(argv, check=last).returncode:
             break
+    disks.remove(settings, node.name)
     if settings.is_vm(node.name):
         shutil.rmtree(settings.vm_directory(node.name))
 

@@ -19,8 +19,12 @@ from tests.faults import (
     report_rows,
     supplied_calico,
     supplied_cert_manager,
+    supplied_chaos_mesh,
+    supplied_falco,
     supplied_fluent_bit,
     supplied_kyverno,
+    supplied_metrics,
+    supplied_rook,
 )
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.supplied_cluster import SuppliedCluster
@@ -31,6 +35,11 @@ GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
     10: supplied_cert_manager.steps,
     20: supplied_fluent_bit.steps,
     30: supplied_kyverno.steps,
+    40: supplied_metrics.adapter_steps,
+    50: supplied_chaos_mesh.steps,
+    60: supplied_rook.steps,
+    70: supplied_metrics.opencost_steps,
+    80: supplied_falco.steps,
 }
 
 
@@ -43,7 +52,7 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
-        "1 load balancer, 1 control plane and 2 workers, with Calico in VXLAN mode. The images come from the archives "
-        "in `ADDON_FILES`. The times are not a benchmark."
+        "1 load balancer, 1 control plane and 2 workers (3 for Rook), with Calico in VXLAN mode. The images come from "
+        "the archives in `ADDON_FILES`. The times are not a benchmark."
     )
     return numbered_steps.section("Calico and add-ons from supplied images", setup, data)

@@ -10,6 +10,7 @@ from typing import Any
 
 from lab import addons
 from tests.faults.addons import AddonCampaign
+from tests.faults.addons_apps import Object, api_object
 
 MACHINES = ("lb1", "cp1", "w1", "w2")
 
@@ -34,7 +35,27 @@ class SuppliedCluster(AddonCampaign):
         rest = {name: settings for name, settings in self.chosen().items() if name not in names}
         self.choose(list(rest), rest)
 
+    def uninstall(self, name: str) -> str:
+        """Remove an add-on from the cluster and the inventory. Returns the problem, or ""."""
+        if name in self.records() and (problem := self.remove(name).problem()):
+            return problem
+        self.drop(name)
+        kinds = "csidrivers,validatingwebhookconfigurations,mutatingwebhookconfigurations"
+        left = [title for title in self.site.kubectl("get", kinds, "-o", "name").split() if name in title]
+        left += self.site.kubectl("-n", name, "get", "deployments,daemonsets,services", "-o", "name").split()
+        labeled = ("apiservices,clusterroles,secrets,storageclasses", "-A", "-l", f"quorum.kubeadm/addon={name}")
+        left += self.site.kubectl("get", *labeled, "-o", "name").split()
+        return f"left: {left}" if left else ""
+
     def install(self, label: str, names: Sequence[str], settings: addons.AddonSettings | None = None) -> str:
         """Add these add-ons and run site. Returns the problem, or ""."""
         self.add(names, settings)
         return self.installed(label, list(self.chosen()))
+
+    def run_pod(self, namespace: str, name: str, container: Object, **spec: Any) -> None:
+        """Create a pod with one container that never restarts, and wait until it has started."""
+        self.apply(api_object("v1", "Namespace", namespace))
+        self.wait("The ServiceAccount", lambda: self.field(namespace, "sa/default", ".metadata.name"))
+        spec |= {"containers": [{"name": name, **container}], "restartPolicy": "Never"}
+        self.apply(api_object("v1", "Pod", name, namespace, spec={**spec, "terminationGracePeriodSeconds": 1}))
+        self.wait(f"The pod {name}", lambda: self.field(namespace, f"pod/{name}", ".status.phase") != "Pending")

@@ -149,13 +149,8 @@ class FluentBitSteps:
 
     def removed(self) -> str:
         self.site.kubectl("delete", "namespace", NAMESPACE, "--ignore-not-found", "--wait=false")
-        self.cluster.drop(ADDON)
-        if ADDON in self.cluster.records() and (problem := self.cluster.remove(ADDON).problem()):
-            return problem
         self.store.remove()
-        selector = f"quorum.kubeadm/addon={ADDON}"
-        left = self.site.kubectl("get", "daemonsets,secrets,clusterroles", "-A", "-l", selector, "-o", "name")
-        return f"left: {left}" if left else ""
+        return self.cluster.uninstall(ADDON)
 
 
 def steps(cluster: SuppliedCluster) -> Steps:

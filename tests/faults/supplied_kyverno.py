@@ -19,7 +19,6 @@ from tests.faults.supplied_cluster import SuppliedCluster
 
 NAME, POLICY, EXEMPT = "kyverno", "no-privileged-pods", "kyverno-exempt"
 UNPRIVILEGED = "object.spec.containers.all(c, !c.?securityContext.?privileged.orValue(false))"
-WEBHOOKS = "validatingwebhookconfigurations,mutatingwebhookconfigurations"
 RESOURCE_WEBHOOK = "validatingwebhookconfiguration/kyverno-resource-validating-webhook-cfg"
 PROBE_PAUSE = 0.2
 
@@ -99,12 +98,7 @@ class KyvernoSteps:
         if "PolicyReport" in refusal.text:
             return "the refusal asks to delete reports that Kyverno generates"
         self.site.kubectl("delete", "validatingpolicy", POLICY)
-        if problem := self.cluster.remove(NAME).problem():
-            return problem
-        self.cluster.drop(NAME)
-        left = [name for name in self.site.kubectl("get", WEBHOOKS, "-o", "name").split() if NAME in name]
-        left += self.site.kubectl("-n", NAME, "get", "deployments,services", "-o", "name").split()
-        return f"left: {left}" if left else self.cluster.denial("default", "--privileged")
+        return self.cluster.uninstall(NAME) or self.cluster.denial("default", "--privileged")
 
 
 def steps(cluster: SuppliedCluster) -> Steps:
