@@ -67,6 +67,8 @@ class AddonCampaign:
     machines: Sequence[str] = MACHINES
     # See lab.addons.prepare.
     network = ""
+    # The versions that get a bundle in addition to the running one.
+    later_versions: Sequence[str] = (KUBE_VERSION,)
 
     def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
         self.site, self.only, self.reuse = site, only, reuse
@@ -117,7 +119,7 @@ class AddonCampaign:
 
     def choose(self, names: Sequence[str], settings: Mapping[str, Mapping[str, Any]] | None = None) -> None:
         """Put these add-ons into the inventory, with bundles for the running version and for the upgrade."""
-        versions = dict.fromkeys((self.site.version, KUBE_VERSION))
+        versions = dict.fromkeys((self.site.version, *self.later_versions))
         site = self.site
         addons.prepare(site.settings, names, list(versions), site.inventory, settings or {}, network=self.network)
 

@@ -154,6 +154,8 @@ class CalicoSteps:
             return f"the cluster already runs {KUBE_VERSION}"
         self.deploy()
         self.site.version = KUBE_VERSION
+        # This builds the new version's bundle.
+        self.cluster.add(())
         if problem := problem_of(self.cluster.play("calico-upgrade", UPGRADE)) or self.admits(FRIEND):
             return problem
         self.site.kubectl("-n", NAMESPACE, "delete", "daemonsets", "--all")

@@ -20,6 +20,7 @@ class SuppliedCluster(AddonCampaign):
 
     machines = MACHINES
     network = "calico"
+    later_versions = ()
 
     def chosen(self) -> dict[str, dict[str, Any]]:
         """The settings of the add-ons in the inventory, by name."""
