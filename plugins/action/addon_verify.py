@@ -73,6 +73,9 @@ class ActionModule(ControllerApiAction):
             is_advisory=lambda name: bool(options["concerned"]) and name not in changed,
         )
         proven = [addon for addon in addons if addon.proofs and (options["probe_pods"] or addon.name in changed)]
+        # Without this note, rerunning site after a failed proof would look like a repair.
+        if skipped := [addon.name for addon in addons if addon.proofs and addon not in proven]:
+            verification.notes.append(f"add-on proofs: not run for {names(skipped)}; a full verify runs them")
         if proven and self._task.check_mode:
             verification.notes.append(f"add-on proofs: not run in check mode: {names(one.name for one in proven)}")
             proven = []

@@ -121,6 +121,7 @@ def test_what_runs_and_what_fails(played: tuple[dict[str, Any], str], case: str,
     assert rows == [("add-ons", "sick", sick), ("add-ons", "well", "ok"), *proofs]
     assert result["changed"] is False
     assert ("add-on proofs: not run in check mode: well" in result["notes"]) == (case == "check")
+    assert any("not run for well" in note for note in result["notes"]) == (case == "quick")
 
 
 def test_a_secret_that_an_object_repeats_is_hidden(played: tuple[dict[str, Any], str]) -> None:
