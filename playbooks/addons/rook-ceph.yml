@@ -254,7 +254,9 @@ health:
       ['RECENT_CRASH', 'RECENT_MGR_MODULE_CRASH', 'PG_NOT_SCRUBBED', 'PG_NOT_DEEP_SCRUBBED',
       'MON_DISK_LOW', 'BLUESTORE_SLOW_OP_ALERT'], @)]))
     show: "[status.ceph.health || 'no status', status.ceph.details.*.message][]"
-    hint: "Wait until Ceph has recovered. For details, run: kubectl -n rook-ceph describe cephcluster rook-ceph"
+    hint: >-
+      Degraded data recovers once its OSDs are up. Other problems, such as a full disk or a failed module, need a repair.
+      For details, run: kubectl -n rook-ceph describe cephcluster rook-ceph
 
 gates:
   - *ceph_is_healthy
@@ -263,6 +265,12 @@ gates:
     path: /apis/apps/v1/namespaces/rook-ceph/deployments/rook-ceph-operator
     expect: (status.readyReplicas || `0`) > `0`
     hint: "Find out why it is down: kubectl -n rook-ceph describe pods -l app=rook-ceph-operator"
+  # The operator has no readiness probe, so it also counts as ready while it starts or hangs.
+  - name: Rook has checked Ceph in the last two minutes
+    path: /apis/ceph.rook.io/v1/namespaces/rook-ceph/cephclusters/rook-ceph
+    expect: hours_since(status.ceph.lastChecked) < `0.034`
+    show: status.ceph.lastChecked
+    hint: "Check the controller's clock, and read the operator's log: kubectl -n rook-ceph logs deployment/rook-ceph-operator"
   - name: All Ceph monitors and OSDs are ready
     path: /apis/apps/v1/namespaces/rook-ceph/deployments
     expect: >-

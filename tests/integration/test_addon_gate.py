@@ -12,6 +12,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -64,9 +65,10 @@ class Rook:
     def ready(self, deployment: str, replicas: int) -> None:
         self.host.status(DEPLOYMENTS, deployment, {"replicas": 1, "readyReplicas": replicas})
 
-    def health(self, health: str, details: dict[str, Any] | None = None) -> None:
+    def health(self, health: str, details: dict[str, Any] | None = None, age: float = 0) -> None:
+        checked = (datetime.now(UTC) - timedelta(seconds=age)).strftime("%Y-%m-%dT%H:%M:%SZ")
         self.api.patch(self.ceph, {"status": {"ceph": None}})
-        self.api.patch(self.ceph, {"status": {"ceph": {"health": health, "details": details}}})
+        self.api.patch(self.ceph, {"status": {"ceph": {"health": health, "details": details, "lastChecked": checked}}})
 
     def interrupt(self) -> None:
         """Leave the storage node drained. Like the real OSD, this one starts when the node is uncordoned."""
@@ -126,6 +128,10 @@ def test_a_harmless_warning_opens_the_gate_but_a_stale_status_does_not(rook: Roo
     assert rook.check()["closed"] == []
     rook.ready("rook-ceph-operator", 0)
     assert [one["found"] for one in rook.check()["closed"]] == ["expected: Rook's operator is running"]
+    rook.ready("rook-ceph-operator", 1)
+    rook.health("HEALTH_OK", age=130)
+    (stale,) = rook.check()["closed"]
+    assert "Rook has checked Ceph" in stale["found"]
 
 
 def test_a_resumed_run_continues_with_the_node_that_it_had_drained(rook: Rook) -> None:
