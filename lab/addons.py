@@ -24,6 +24,7 @@ from lab.shell import run, say
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import AddonRelease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import load_manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networks import RELEASES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 
@@ -37,20 +38,7 @@ DOMAIN = "lab.test"
 BUCKET = "velero"
 # The last octets of MetalLB's pool. Traefik gets the first one.
 POOL = (200, 219)
-# Rook's disks are loop devices here, and its daemons would request more CPUs than a node has.
-PATCHES = {
-    "rook-ceph": [
-        {
-            "kind": "ConfigMap",
-            "name": "rook-ceph-operator-config",
-            "merge": {"data": {"ROOK_CEPH_ALLOW_LOOP_DEVICES": "true"}},
-        },
-        {
-            "kind": "CephCluster",
-            "merge": {"spec": {"resources": {name: {"requests": {"cpu": "200m"}} for name in ("mon", "osd")}}},
-        },
-    ]
-}
+PATCHES = Path(__file__).with_name("addon-patches")
 AddonSettings = Mapping[str, Mapping[str, Any]]
 
 
@@ -98,6 +86,11 @@ def lab_settings(settings: Settings, name: str) -> dict[str, Any]:
         keys = {"access_key": store.access_key, "secret_key": store.secret_key}
         return {"s3_url": store.url, "bucket": BUCKET, "region": store.region, **keys}
     return {}
+
+
+def _patches(name: str) -> dict[str, Any]:
+    path = PATCHES / f"{name}.yml"
+    return dict(load_manifest(path.read_bytes(), str(path))[0]) if path.exists() else {}
 
 
 def wanted_files(addon: AddonRelease, given: Mapping[str, Any]) -> list[Wanted]:
@@ -184,7 +177,7 @@ def prepare(
             "name": name,
             "settings": {**lab_settings(settings, name), **more.get(name, {})},
             "files": {file.name: str(path) for file, path in copies.items() if file.addon == name},
-            **({"patches": PATCHES[name]} if name in PATCHES else {}),
+            **_patches(name),
         }
         for name in names
     ]

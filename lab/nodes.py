@@ -181,6 +181,7 @@ def limit_cpus(settings: Settings, names: Sequence[str]) -> None:
 
 def favour(settings: Settings, name: str) -> None:
     """Give this node four times the CPU weight of the others."""
+    _set_cpu_weight()
     run(["podman", "update", "--cpu-shares", str(4 * 1024), settings.container(name)])
 
 

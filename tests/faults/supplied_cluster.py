@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from lab import addons
+from lab import addons, nodes
 from tests.faults.addons import AddonCampaign
 from tests.faults.addons_apps import Object, api_object
+from tests.faults.steps import problem_of
 
 MACHINES = ("lb1", "cp1", "w1", "w2")
 
@@ -51,7 +52,13 @@ class SuppliedCluster(AddonCampaign):
     def install(self, label: str, names: Sequence[str], settings: addons.AddonSettings | None = None) -> str:
         """Add these add-ons and run site. Returns the problem, or ""."""
         self.add(names, settings)
-        return self.installed(label, list(self.chosen()))
+        # Ansible and the add-ons would starve the only API server.
+        nodes.favour(self.site.settings, self.site.admin)
+        is_repeated = bool(names) and names[-1] in self.records()
+        if (problem := self.installed(label, list(self.chosen()))) or not is_repeated:
+            return problem
+        # site skips the proofs of an add-on that it has not changed.
+        return problem_of(self.play(f"{label}-verify", "playbooks/verify.yml"))
 
     def run_pod(self, namespace: str, name: str, container: Object, **spec: Any) -> None:
         """Create a pod with one container that never restarts, and wait until it has started."""
