@@ -19,7 +19,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: store, namespace: store}
 spec:
-  # The volume is on one node, so a second replica would fail together with the first.
+  # Only one node at a time can mount a ReadWriteOnce volume.
   replicas: 1
   strategy: {type: Recreate}
   selector:
@@ -33,6 +33,8 @@ spec:
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
+        # A new volume belongs to root.
+        fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: writer

@@ -74,11 +74,14 @@ metrics-server:
       On a test cluster, you can skip the verification with `args: [--kubelet-insecure-tls]`. An attacker on the network could then
       forge metrics.
 rook-ceph:
+  tested: >-
+    With `fuse`, files survive the loss of their node, and `reboot` waits for recovery. Block volumes and kernel mounts are untested.
   pitfalls:
     - Upstream supports this version only up to Kubernetes 1.36. With a newer one, preflight warns.
     - "**Ceph overwrites the disks that you name.** Use paths in `/dev/disk/by-id`, because names like `/dev/sdb` can change at boot."
     - Taking a disk or node out of `nodes` does not move its data. Remove its OSDs as Rook's documentation describes.
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.
+    - With `fuse`, mounts break when the node's CSI pod restarts, as in an update of this add-on. Restart the pods that use them.
     - Before `remove_addon`, delete the volumes and then the CephCluster yourself. No playbook wipes the disks or `/var/lib/rook`.
 cert-manager:
   tested: >-

@@ -2,7 +2,6 @@
 name: rook-ceph
 version: 1.20.6
 description: Replicated block and file storage with Ceph, on the disks that you name.
-untested: true
 namespace: rook-ceph
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
 kubernetes: {oldest: "1.31", tested: "1.36"}

@@ -25,13 +25,13 @@ def test_verify_has_something_to_check(name: str) -> None:
     assert addon.proofs or addon.health or addon.apis
 
 
-def test_the_campaign_covers_exactly_the_untested_addons() -> None:
-    assert sorted(INPUTS) == UNTESTED
+def test_the_campaign_covers_the_untested_addons() -> None:
+    assert set(UNTESTED) <= set(INPUTS)
 
 
 @pytest.mark.parametrize("most", [False, True])
-@pytest.mark.parametrize("name", UNTESTED)
-def test_an_untested_addon_accepts_the_campaigns_settings_and_has_a_proof(name: str, most: bool) -> None:
+@pytest.mark.parametrize("name", INPUTS)
+def test_an_addon_accepts_the_campaigns_settings_and_has_a_proof(name: str, most: bool) -> None:
     entries = [entry(one, most=most) for one in with_requirements(name)]
     assert configure_addons({"kube_addons": entries}, nodes=[])[-1].describe().proofs
 

@@ -24,8 +24,8 @@ from tests.lanes import KUBE_VERSION
 
 EXAMPLE = CHECKOUT / "inventories" / "example-production"
 ADDONS_FILE = EXAMPLE / "group_vars" / "all" / "addons.yml"
-# The campaigns metrics-server and supplied run these. One takes long to build, and the other needs images.
-LEFT_OUT = ("metrics-server", "cert-manager")
+# The campaigns metrics-server and supplied run these. One takes long to build, and the others need images.
+LEFT_OUT = ("metrics-server", "cert-manager", "rook-ceph")
 WILDCARD = {
     "tls_cert": "{{ lookup('ansible.builtin.file', inventory_dir ~ '/.files/apps.crt') }}",
     "tls_key": "{{ vault_ingress_tls_key }}",
@@ -37,12 +37,12 @@ WEBHOOK = "http://127.0.0.1:9/"
 
 
 def entries() -> list[dict[str, Any]]:
-    """The example's add-ons without those in LEFT_OUT. Instead of cert-manager, Traefik gets a wildcard certificate."""
+    """The example's add-ons without LEFT_OUT. A wildcard certificate replaces cert-manager, and local-path Rook."""
     listed = yaml.safe_load(ADDONS_FILE.read_text(encoding="utf-8"))["kube_addons"]
     mappings: list[dict[str, Any]] = [{"name": entry} if isinstance(entry, str) else entry for entry in listed]
     by_name = {entry["name"]: entry for entry in mappings if entry["name"] not in LEFT_OUT}
     by_name["traefik"]["settings"] |= WILDCARD
-    return list(by_name.values())
+    return [{"name": "local-path"}, *by_name.values()]
 
 
 def edited(path: Path) -> str:

@@ -55,4 +55,6 @@ def section(data: report_rows.Run) -> list[str]:
         "1 load balancer, 1 control plane and 2 workers (3 for Rook), with Calico in VXLAN mode. The images come from "
         "the archives in `ADDON_FILES`. The times are not a benchmark."
     )
-    return numbered_steps.section("Calico and add-ons from supplied images", setup, data)
+    lines = numbered_steps.section("Calico and add-ons from supplied images", setup, data)
+    pending = sorted(GROUPS.keys() - {row["number"] for row in data["runs"]})
+    return lines + ([f"Not run yet: the groups from steps {', '.join(map(str, pending))}.", ""] if pending else [])

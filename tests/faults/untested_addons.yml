@@ -1,5 +1,5 @@
 ---
-# The inputs of untested_addons.py, for each add-on that is marked untested.
+# The inputs of untested_addons.py, for each add-on that is marked untested or has run with only some settings.
 #   least    the required settings
 #   most     settings that turn on every optional step and condition, in addition to those
 #   single   Deployments that must have one replica
@@ -60,6 +60,7 @@ rook-ceph:
   single: [rook-ceph-operator]
   unused: ["quay.io/csiaddons/k8s-sidecar:v0.14.0"]
   written:
-    /apis/ceph.rook.io/v1/namespaces/rook-ceph/cephclusters/rook-ceph: {status: {phase: Ready, ceph: {health: HEALTH_OK}}}
+    /apis/ceph.rook.io/v1/namespaces/rook-ceph/cephclusters/rook-ceph:
+      status: {phase: Ready, ceph: {health: HEALTH_OK, lastChecked: "2100-01-01T00:00:00Z"}}
     /apis/ceph.rook.io/v1/namespaces/rook-ceph/cephblockpools/block: {status: {phase: Ready}}
     /apis/ceph.rook.io/v1/namespaces/rook-ceph/cephfilesystems/shared: {status: {phase: Ready}}

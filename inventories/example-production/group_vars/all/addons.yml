@@ -14,8 +14,16 @@ kube_addons:
     settings:
       # Let's Encrypt must reach Traefik's address on port 80. For a private ACME server, also set acme_server and acme_ca.
       acme_email: ops@example.com
-  # Each volume is a directory on one node and is not replicated. If that node is lost, restore the volume with Velero.
-  - local-path
+  # Every volume has a copy in each zone. Without spare disks, list local-path instead, whose volumes are not replicated.
+  - name: rook-ceph
+    settings:
+      default_class: true
+      failure_domain: zone
+      # Ceph overwrites these disks.
+      nodes:
+        - {name: w1, devices: [/dev/disk/by-id/EMPTY_DISK_OF_W1]}
+        - {name: w2, devices: [/dev/disk/by-id/EMPTY_DISK_OF_W2]}
+        - {name: w3, devices: [/dev/disk/by-id/EMPTY_DISK_OF_W3]}
   - name: velero
     settings:
       s3_url: https://s3.example.com
