@@ -83,6 +83,7 @@ rook-ceph:
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.
     - With `fuse`, mounts break when the node's CSI pod restarts, as in an update of this add-on. Restart the pods that use them.
     - Before `remove_addon`, delete the volumes and then the CephCluster yourself. No playbook wipes the disks or `/var/lib/rook`.
+    - "`remove_addon` leaves the CSIDriver objects that the operator has created. Delete them with kubectl."
 cert-manager:
   tested: >-
     Traefik serves an Ingress with certificates from a CA issuer and from the ACME server Pebble, and both are renewed.

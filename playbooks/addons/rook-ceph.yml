@@ -291,7 +291,7 @@ removable:
     show: items[].metadata.name
     hint: >-
       Delete it yourself, because this destroys its data:
-      kubectl -n rook-ceph delete cephfilesystemsubvolumegroups,cephfilesystems,cephblockpools,cephclusters --all
+      kubectl -n rook-ceph delete cephfilesystemsubvolumegroups,cephfilesystems,cephblockpools,cephclusters,clientprofiles,cephconnections --all
 
 proofs:
   - {type: volume, storage_class: ceph-block, when: "!fuse"}

@@ -42,7 +42,7 @@ class SuppliedCluster(AddonCampaign):
         if name in self.records() and (problem := self.remove(name).problem()):
             return problem
         self.drop(name)
-        kinds = "csidrivers,validatingwebhookconfigurations,mutatingwebhookconfigurations"
+        kinds = "validatingwebhookconfigurations,mutatingwebhookconfigurations"
         left = [title for title in self.site.kubectl("get", kinds, "-o", "name").split() if name in title]
         left += self.site.kubectl("-n", name, "get", "deployments,daemonsets,services", "-o", "name").split()
         labeled = ("apiservices,clusterroles,secrets,storageclasses", "-A", "-l", f"quorum.kubeadm/addon={name}")

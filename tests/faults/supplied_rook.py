@@ -149,9 +149,11 @@ class RookSteps:
         return self.lost_files(written, FIRST) or Passed(note)
 
     def remove(self) -> str:
-        self.create_claim()
-        if problem := refused(self.cluster.remove(ADDON), "No volume is stored in Ceph"):
-            return problem
+        # An earlier attempt may have deleted the Ceph cluster.
+        if self.cluster.field(ADDON, f"cephcluster/{ADDON}", ".metadata.name"):
+            self.create_claim()
+            if problem := refused(self.cluster.remove(ADDON), "No volume is stored in Ceph"):
+                return problem
         self.cluster.delete_namespace(NAMESPACE)
         self.cluster.wait("The deletion of the volume", lambda: not self.site.kubectl("get", "pv", "-o", "name"))
         _advice, _kubectl, printed = catalog.load(ADDON).removable[-1]["hint"].partition("kubectl ")
