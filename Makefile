@@ -64,8 +64,8 @@ test: venv ## Lint, types, unit and consistency tests, rehearsals, docs build (n
 .PHONY: test-cluster test-cluster-quick
 test-cluster: venv ## System, integration, Molecule and end-to-end tests (needs root)
 	@python3 -m tests.run cluster
-test-cluster-quick: venv ## The same without the slow variants and the slow sanity tests, as in CI
-	@python3 -m tests.run cluster --quick
+test-cluster-quick: venv ## The same without the slow variants and the slow sanity tests, as in CI (LANE=e2e runs one lane)
+	@python3 -m tests.run $(or $(LANE),cluster) --quick
 
 .PHONY: test-newest test-newest-plugins venv-newest
 test-newest: venv-newest ## Unit and consistency tests and rehearsals on the newest ansible-core

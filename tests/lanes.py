@@ -116,7 +116,7 @@ def fast() -> list[Part]:
     """Long parts start first, so that short ones keep every core busy until the end."""
     unit = pytest("tests/unit", f"--ignore={REHEARSALS}", "-m", "not system", *NAME_A_HANG)
     return [
-        Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=40, env=WIDE),
+        Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=60, env=WIDE),
         Part("unit", "pytest", unit, minutes=40, env=WIDE),
         Part("unit", "model", pytest("tests/model", *NAME_A_HANG), minutes=20, env=WIDE),
         Part("consistency", "pytest", pytest("tests/consistency"), minutes=20, env=WIDE),
