@@ -93,6 +93,7 @@ cert-manager:
     - "No alert reports a renewal that fails. Monitor your hosts' certificates, or check `kubectl get certificates -A`."
     - The controller reads `config` only at startup. After you change it in `values`, restart the Deployment `cert-manager`.
 fluent-bit:
+  tested: Pod logs, journals and the audit log reach OpenSearch, and no line is lost or repeated after an outage of the store.
   pitfalls:
     - Start from the [example for OpenSearch](logs.md). With an output's defaults, records are dropped after one retry.
     - "`outputs` is stored in a ConfigMap. Put passwords in `secrets`."

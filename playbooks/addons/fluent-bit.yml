@@ -2,7 +2,6 @@
 name: fluent-bit
 version: 5.1.1
 description: Sends container logs, the nodes' journals and the API server's audit log to your log store.
-untested: true
 namespace: fluent-bit
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
 kubernetes: {oldest: "1.34"}
