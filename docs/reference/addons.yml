@@ -100,6 +100,7 @@ fluent-bit:
     - "`remove_addon` keeps the read positions and the unsent logs in `/var/lib/fluent-bit`."
     - The proof checks that one pod has delivered records since it started. It does not notice a later outage of the log store.
 kyverno:
+  tested: A fail-closed policy denies a privileged pod, and `rolling_restart` and `restore_etcd` work under it.
   pitfalls:
     - It exempts the same namespaces of pod networks as [gatekeeper](#gatekeeper).
     - It installs no policies. No policy applies to Nodes and CertificateSigningRequests, which a cold start needs.

@@ -2,7 +2,6 @@
 name: kyverno
 version: 1.19.0
 description: Validates, changes and generates objects according to your policies.
-untested: true
 namespace: kyverno
 kubernetes: {oldest: "1.33", tested: "1.35"}
 sequential_upgrades: true
