@@ -54,6 +54,7 @@ build_ignore:
   - bench/baseline
   - bench/results
   - lab/*.py
+  - lab/addon-patches
   - lab/go
   - lab/node
   - lab/upstream
