@@ -156,7 +156,8 @@ class CalicoSteps:
         self.site.version = KUBE_VERSION
         # This builds the new version's bundle.
         self.cluster.add(())
-        if problem := problem_of(self.cluster.play("calico-upgrade", UPGRADE)) or self.admits(FRIEND):
+        upgraded = self.cluster.play("calico-upgrade", UPGRADE, "-e", "allow_downtime=true")
+        if problem := problem_of(upgraded) or self.admits(FRIEND):
             return problem
         self.site.kubectl("-n", NAMESPACE, "delete", "daemonsets", "--all")
         self.deploy()
