@@ -65,13 +65,13 @@ def effective(host: Host) -> dict[str, Any]:
 
 
 def test_a_running_node_gets_no_file_by_default(host: Host) -> None:
-    write(host, dropins.JOINED)
+    write(host, dropins.KUBELET_CONF)
     assert configure(host, cluster_defaults=BOTH, cluster_config={"shutdownGracePeriod": "60s"}) == []
 
 
 def test_a_node_keeps_the_defaults_that_it_joined_with(host: Host) -> None:
     configure(host, cluster_defaults=BOTH)
-    write(host, dropins.JOINED)
+    write(host, dropins.KUBELET_CONF)
     assert configure(host, cluster_defaults=[]) == []
     assert read_kubelet_facts(host)["cluster_defaults"] == BOTH
     assert effective(host)["kubeReserved"] == {"cpu": "80m", "memory": "2688Mi"}
@@ -87,7 +87,7 @@ def test_a_machine_that_was_prepared_for_another_cluster_loses_its_defaults(host
 
 
 def test_opting_in_lasts_only_while_the_inventory_says_so(host: Host) -> None:
-    write(host, dropins.JOINED)
+    write(host, dropins.KUBELET_CONF)
     configure(host, reserve_resources="true", graceful_shutdown=True)
     assert {"kubeReserved", "shutdownGracePeriod"} <= effective(host).keys()
     assert sorted(configure(host)) == [dropins.LOGIND, dropins.DEFAULTS]
