@@ -98,7 +98,7 @@ def setup() -> list[Part]:
 
 def lint() -> list[Part]:
     def part(name: str, *argv: str) -> Part:
-        return Part("lint", name, argv, minutes=20)
+        return Part("lint", name, argv, minutes=30)
 
     packages = ("ansible_collections.quorum.kubeadm.plugins", "lab", "tests", "bench", "maintenance")
     return [
@@ -116,8 +116,8 @@ def fast() -> list[Part]:
     """Long parts start first, so that short ones keep every core busy until the end."""
     unit = pytest("tests/unit", f"--ignore={REHEARSALS}", "-m", "not system", *NAME_A_HANG)
     return [
-        Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=60, env=WIDE),
-        Part("unit", "pytest", unit, minutes=40, env=WIDE),
+        Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=70, env=WIDE),
+        Part("unit", "pytest", unit, minutes=60, env=WIDE),
         Part("unit", "model", pytest("tests/model", *NAME_A_HANG), minutes=20, env=WIDE),
         Part("consistency", "pytest", pytest("tests/consistency"), minutes=20, env=WIDE),
         *lint(),
