@@ -81,6 +81,7 @@ rook-ceph:
     - "**Ceph overwrites the disks that you name.** Use paths in `/dev/disk/by-id`, because names like `/dev/sdb` can change at boot."
     - Taking a disk or node out of `nodes` does not move its data. Remove its OSDs as Rook's documentation describes.
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.
+    - With `fuse`, a read has [hung after the loss of a node](test-status.md#known-failures).
     - With `fuse`, mounts break when the node's CSI pod restarts, as in an update of this add-on. Restart the pods that use them.
     - Before `remove_addon`, delete the volumes and then the CephCluster yourself. No playbook wipes the disks or `/var/lib/rook`.
     - "`remove_addon` leaves the CSIDriver objects that the operator has created. Delete them with kubectl."
@@ -121,6 +122,7 @@ nvidia-device-plugin:
     - Install the driver and the container toolkit yourself, and [add the runtime to containerd](configuration.md#other-runtimes).
     - "Pods need `runtimeClassName: nvidia`."
 prometheus-adapter:
+  tested: With the default rules, a custom metric scales a Deployment up and down.
   pitfalls:
     - It needs a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads). The monitors do not scrape pods.
     - Upstream's last release is from May 2024, and it plans to deprecate the adapter in favor of KEDA.

@@ -2,7 +2,6 @@
 name: prometheus-adapter
 version: 0.12.0
 description: Serves metrics from your Prometheus to HorizontalPodAutoscalers.
-untested: true
 namespace: prometheus-adapter
 kubernetes: {oldest: "1.34"}
 after: [prometheus]

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Falco reports a shell in a container. Its driver starts only if the lab's host has CAP_SYS_RESOURCE."""
+"""Untested: Falco reports a shell in a container. Its driver starts only if the lab's host has CAP_SYS_RESOURCE."""
 
 from __future__ import annotations
 

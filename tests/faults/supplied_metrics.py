@@ -10,7 +10,6 @@ import shutil
 
 from lab.podman import inside
 from lab.shell import run
-from tests.e2e.observer import ADMIN_CONF
 from tests.faults.addons_apps import Object, api_object
 from tests.faults.numbered_steps import Steps
 from tests.faults.steps import Passed
@@ -23,22 +22,12 @@ KUBELET_CLIENT = "/etc/kubernetes/pki/apiserver-kubelet-client"
 # OpenCost serves its metrics on this port, and the application does the same.
 METRICS_PORT = 9003
 MAX_REPLICAS = 3
-PODS_JOB = {
-    "job_name": "pods",
-    "honor_labels": True,
-    "kubernetes_sd_configs": [{"role": "pod", "kubeconfig_file": ADMIN_CONF}],
-    "relabel_configs": [
-        {"source_labels": ["__address__"], "regex": f".*:{METRICS_PORT}", "action": "keep"},
-        {"source_labels": ["__meta_kubernetes_namespace"], "target_label": "namespace"},
-        {"source_labels": ["__meta_kubernetes_pod_name"], "target_label": "pod"},
-    ],
-}
+PODS_JOB = {"job_name": "pods", "honor_labels": True, "file_sd_configs": [{"files": ["pods.json"]}]}
 CADVISOR_JOB = {
     "job_name": "cadvisor",
     "scrape_interval": "60s",
     "scheme": "https",
     "metrics_path": "/metrics/cadvisor",
-    "kubernetes_sd_configs": [{"role": "node", "kubeconfig_file": ADMIN_CONF}],
     "tls_config": {
         "cert_file": f"{KUBELET_CLIENT}.crt",
         "key_file": f"{KUBELET_CLIENT}.key",
@@ -82,14 +71,30 @@ class MetricsSteps:
         folder, address = self.site.work / UNIT, f"{self.lab.node(self.site.admin).address}:{PORT}"
         folder.mkdir(exist_ok=True)
         shutil.copy(program("prometheus"), folder)
-        config = {"global": {"scrape_interval": "5s"}, "scrape_configs": [PODS_JOB, CADVISOR_JOB]}
+        nodes = self.cluster.field(APP, "nodes", ".items[*].metadata.name").split()
+        kubelets = [
+            {"targets": [f"{self.lab.node(name).address}:10250"], "labels": {"instance": name}} for name in nodes
+        ]
+        jobs = [PODS_JOB, {**CADVISOR_JOB, "static_configs": kubelets}]
+        config = {"global": {"scrape_interval": "5s"}, "scrape_configs": jobs}
         (folder / "config.yml").write_text(json.dumps(config), encoding="utf-8")
         self.stop_prometheus()
         run(["podman", "cp", folder, f"{self.lab.container(self.site.admin)}:{FOLDER}"])
         unit = ("systemd-run", "--collect", f"--unit={UNIT}", f"--working-directory={FOLDER}")
         flags = ("--config.file=config.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}")
         self.site.on(self.site.admin, *unit, f"{FOLDER}/prometheus", *flags)
+        self.discover_pods()
         return f"http://{address}"
+
+    def discover_pods(self) -> None:
+        """Update the scrape targets, because Debian builds Prometheus without service discovery for Kubernetes."""
+        targets = [
+            {"targets": [f"{address}:{METRICS_PORT}"], "labels": {"namespace": name, "pod": pod["metadata"]["name"]}}
+            for name in (APP, OPENCOST)
+            for pod in json.loads(self.site.kubectl("-n", name, "get", "pods", "-o", "json"))["items"]
+            if (address := pod["status"].get("podIP"))
+        ]
+        self.site.on(self.site.admin, "sh", "-c", f'printf %s "$1" >{FOLDER}/pods.json', "write", json.dumps(targets))
 
     def stop_prometheus(self) -> None:
         inside(self.lab, self.site.admin, f"systemctl stop {UNIT}; rm -rf {FOLDER}")
@@ -100,10 +105,12 @@ class MetricsSteps:
 
     def scale(self, length: int, replicas: int) -> None:
         self.cluster.apply(*application(self.cluster.image, length))
-        self.cluster.wait(
-            f"The autoscaler's change to {replicas}",
-            lambda: self.cluster.field(APP, f"deployment/{APP}", ".spec.replicas") == str(replicas),
-        )
+
+        def is_scaled() -> bool:
+            self.discover_pods()
+            return self.cluster.field(APP, f"deployment/{APP}", ".spec.replicas") == str(replicas)
+
+        self.cluster.wait(f"The autoscaler's change to {replicas}", is_scaled)
 
     def scales(self) -> str:
         self.scale(30, MAX_REPLICAS)
@@ -116,6 +123,7 @@ class MetricsSteps:
         return float(sum(window[APP]["cpuCost"] for window in answer["data"] if APP in (window or {})))
 
     def has_cost(self) -> str:
+        self.discover_pods()
         self.cluster.wait("The namespace's cost", self.cpu_cost)
         return Passed(f"a CPU cost of {self.cpu_cost():.5f}")
 
