@@ -16,7 +16,7 @@ from typing import Any
 
 from lab import extended, golang
 from lab.cache import cached, content_key, file_sha256, point
-from lab.components import HELM, Component, components
+from lab.components import Component, components
 from lab.debian import debootstrap, slim
 from lab.images import BASE_SYMLINKS, SUITE, Image, Layer
 from lab.nodes import BUNDLES
@@ -30,6 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networ
 NAME = "cilium"
 MODULE = "github.com/cilium/cilium"
 VERSION = RELEASES[NAME].version
+HELM_VERSION = "3.22.2"
 
 AGENT, OPERATOR = "cilium-agent", "cilium-operator-generic"
 # Maps Go's default output names to the usual binary names.
@@ -89,7 +90,7 @@ def component(version: str = VERSION) -> Component:
 
 def helm(cache: Path) -> Path:
     """Build or reuse helm for the controller, and return its directory, `<cache>/helm`."""
-    point(cache / "helm", HELM.build(cache))
+    point(cache / "helm", Component("helm", HELM_VERSION).build(cache))
     return cache / "helm"
 
 

@@ -66,7 +66,7 @@ def parser() -> argparse.ArgumentParser:
         "--prefer-published", action="store_true", help="download from upstream instead of compiling, if possible"
     )
     built.add_argument("--node-image", action="store_true", help="build the default node image at the same time")
-    _kube_version(add("align", _align, "pin CoreDNS, flannel and helm to Kubernetes' dependency versions"))
+    _kube_version(add("align", _align, "pin the Go modules of CoreDNS and flannel to Kubernetes' dependency versions"))
     _kube_version(add("conformance", _conformance, "build or reuse Kubernetes' conformance suite and its images"))
     _kube_version(add("cilium", _cilium, "build or reuse Cilium and helm, and print the variables for Ansible"))
     chosen = add("addons", _addons, "build or reuse add-ons, and add them to an inventory")

@@ -12,7 +12,7 @@ from pathlib import Path
 from lab import golang
 from lab.cache import cached, content_key
 from lab.errors import LabError
-from lab.releases import DEFAULT, Release
+from lab.releases import Release
 from lab.settings import LAB_DIR
 from lab.shell import parallel
 
@@ -102,9 +102,6 @@ class Component:
             (work / old).rename(work / new)
 
 
-HELM = Component("helm", "3.22.2", tags="grpcnotrace")
-
-
 def kubernetes(version: str) -> Component:
     """All Kubernetes binaries. The version is also set in client-go, which uses it in the user agent."""
     major, minor = version.split(".")[:2]
@@ -179,9 +176,7 @@ def build_components(cache: Path, release: Release) -> dict[str, Path]:
 def align(cache: Path, release: Release) -> list[Path]:
     """Pin the client-go users of a release to Kubernetes' dependency versions. Returns their module directories."""
     parts = components(release)
-    # All releases use the same flannel and helm, so those follow the default one.
-    shared = (parts["flannel"], HELM) if release.kubernetes == DEFAULT else ()
-    modules = [part.module for part in (parts["coredns"], *shared)]
+    modules = [parts[name].module for name in KUBERNETES_CLIENTS]
     for module in modules:
         golang.align(cache, module, parts["kubernetes"].module)
     return modules

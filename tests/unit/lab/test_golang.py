@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from lab import golang
-from lab.components import HELM, KUBERNETES_CLIENTS, TrimmedMain, components, kubernetes
+from lab.components import KUBERNETES_CLIENTS, TrimmedMain, components, kubernetes
 from lab.errors import LabError
 from lab.releases import DEFAULT, release
 
@@ -31,9 +31,9 @@ def test_blank_imports_are_replaced_or_dropped() -> None:
         main.rewrite('import _ "x/all"')
 
 
-@pytest.mark.parametrize("name", [*KUBERNETES_CLIENTS, "helm"])
+@pytest.mark.parametrize("name", KUBERNETES_CLIENTS)
 def test_the_default_release_compiles_client_go_once(name: str) -> None:
-    parts = {**components(release(DEFAULT)), "helm": HELM}
+    parts = components(release(DEFAULT))
     own, reference = (golang.requirements(parts[one].module) for one in (name, "kubernetes"))
     for module in ("k8s.io/client-go", "k8s.io/api", "golang.org/x/net", "google.golang.org/protobuf"):
         assert own[module] == reference[module], "Run: python3 -m lab align"
