@@ -45,7 +45,12 @@ class SuppliedCluster(AddonCampaign):
         kinds = "validatingwebhookconfigurations,mutatingwebhookconfigurations"
         left = [title for title in self.site.kubectl("get", kinds, "-o", "name").split() if name in title]
         left += self.site.kubectl("-n", name, "get", "deployments,daemonsets,services", "-o", "name").split()
-        labeled = ("apiservices,clusterroles,secrets,storageclasses", "-A", "-l", f"quorum.kubeadm/addon={name}")
+        labeled = (
+            "apiservices,clusterroles,daemonsets,secrets,storageclasses",
+            "-A",
+            "-l",
+            f"quorum.kubeadm/addon={name}",
+        )
         left += self.site.kubectl("get", *labeled, "-o", "name").split()
         return f"left: {left}" if left else ""
 

@@ -22,13 +22,8 @@ Object = dict[str, Any]
 LOAD_BALANCER = "load-balancer"
 GATEWAY_API = "gateway.networking.k8s.io/v1"
 ROUTES = ("HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute")
+MANAGED_BY = "app.kubernetes.io/managed-by"
 ENVELOPE = ("apiVersion", "kind", "metadata", "status")
-
-
-def is_managed_by(obj: Mapping[str, Any], addon: str) -> bool:
-    """Whether the add-on's controller has labeled the object as its own. The label's prefix varies."""
-    labels = obj["metadata"].get("labels") or {}
-    return any(key.endswith("/managed-by") and value == addon for key, value in labels.items())
 
 
 @dataclass(frozen=True)
@@ -135,7 +130,7 @@ class Dependents:
             return True
         # Reports, for example, are owned by the objects that they describe, and return if they are deleted.
         is_generated = metadata.get("ownerReferences") or metadata.get("generateName")
-        if is_generated and is_managed_by(obj, self._record.name):
+        if is_generated and field_at(metadata, "labels", MANAGED_BY) == self._record.name:
             return False
         only_status = "status" in obj and not any(value for name, value in obj.items() if name not in ENVELOPE)
         return not (in_own_namespace and (only_status or obj["kind"] in self._record.keep))

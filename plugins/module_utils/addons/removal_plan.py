@@ -15,7 +15,7 @@ from ..kube.client import KubeApi
 from ..kube.manifest import title
 from ..kube.pod_templates import field_at
 from .conditions import unmet
-from .dependents import LOAD_BALANCER, Blocker, Dependents, is_managed_by, provided_by_others, requiring_addons
+from .dependents import LOAD_BALANCER, Blocker, Dependents, provided_by_others, requiring_addons
 from .field_owners import applied_fields
 from .live import LiveObjects, kubectl, owner_of
 from .pruning import INTERCEPTORS, find_leftovers, phase
@@ -79,7 +79,8 @@ def runtime_webhooks(live: LiveObjects, record: AddonRecord) -> list[Object]:
         if obj.get("webhooks"):
             return all(map(calls_addon, obj["webhooks"]))
         # A configuration stays empty while no policy needs it, so only a label tells whose it is.
-        return is_managed_by(obj, record.name)
+        labels = obj["metadata"].get("labels") or {}
+        return any(key.endswith("/managed-by") and value == record.name for key, value in labels.items())
 
     found = (obj for kind in INTERCEPTORS[:2] if services for obj in live.list("admissionregistration.k8s.io/v1", kind))
     return [obj for obj in found if is_its_own(obj)]
