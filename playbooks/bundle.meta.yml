@@ -52,7 +52,7 @@ argument_specs:
         type: bool
         default: false
       kube_bundle_signing_key_file:
-        description: Ed25519 private key to sign the bundle with.
+        description: Ed25519 private key (PEM) to sign the bundle with.
         type: str
         metavar: FILE
       kube_bundle_skopeo_options:

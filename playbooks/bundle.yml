@@ -10,7 +10,7 @@
 #   -e kube_addons=NAMES                       Add-ons whose images, manifests and charts are included
 #   -e kube_bundle_containerd_version=VERSION  Version of containerd to bundle (the one pinned for kube_version)
 #   -e kube_bundle_list=true                   Same as --check (false)
-#   -e kube_bundle_signing_key_file=FILE       Ed25519 private key to sign the bundle with
+#   -e kube_bundle_signing_key_file=FILE       Ed25519 private key (PEM) to sign the bundle with
 #   -e kube_bundle_skopeo_options=LIST         Extra skopeo options, such as --authfile=/path
 # `make docs` generates this comment from bundle.meta.yml.
 

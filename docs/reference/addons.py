@@ -21,6 +21,8 @@ INTRO = """\
 
 *Tested* add-ons have run in the [lab](test-status.md), with images built from upstream's source code.
 *Untested* add-ons have not passed their proofs on a cluster. Preflight warns about those that the lab cannot run.
+
+A setting has the type of its default. Without one, it is a string unless marked otherwise.
 """
 Notes = Mapping[str, Any]
 
@@ -60,8 +62,10 @@ def default(setting: Setting) -> str:
 def setting_row(name: str, setting: Setting) -> tuple[str, ...]:
     """A row of the settings table."""
     choices = f" One of {', '.join(f'`{one}`' for one in setting.choices)}." if setting.choices else ""
-    kind = f"{setting.type}, secret" if setting.secret else setting.type
-    return f"`{name}`", kind, default(setting), cell(setting.description) + choices
+    is_evident = setting.type == "string" or default(setting).startswith("`")
+    marks = [setting.type] * (not is_evident) + ["secret"] * setting.secret
+    label = f"`{name}` ({', '.join(marks)})" if marks else f"`{name}`"
+    return label, default(setting), cell(setting.description) + choices
 
 
 def facts(addon: AddonRelease) -> Iterator[tuple[str, str]]:
@@ -97,7 +101,7 @@ def section(addon: AddonRelease, note: Notes) -> list[str]:
         f"## {addon.name}\n",
         f"{details}\n\n{status}\n",
         " ".join(f"{label}: {value}." for label, value in facts(addon) if value) + "\n",
-        *table(("Setting", "Type", "Default", "Description"), settings),
+        *table(("Setting", "Default", "Description"), settings),
         *(f"- {text}" for text in note["pitfalls"]),
         "",
     ]

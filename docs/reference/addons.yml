@@ -30,7 +30,7 @@ local-path:
       fails, the data is lost.
     - Deleting a claim deletes its data.
     - A claim stays Pending until a pod uses it.
-    - A volume can fill its file system, and the kubelet then evicts pods if it uses the same one.
+    - If a volume fills the kubelet's file system, the kubelet evicts pods.
 velero:
   tested: A namespace with a volume is backed up to SeaweedFS, deleted, and restored byte for byte, also into a rebuilt cluster.
   pitfalls:
@@ -114,7 +114,6 @@ kyverno:
 falco:
   pitfalls:
     - It uses the driver and the rules in its image, and downloads no rule updates.
-    - Without `http_output`, events appear only in the pods' logs.
     - Its pods mount containerd's socket. Restart them after containerd restarts, or events can lack container names.
     - The proof checks that Falco runs, but triggers no rule.
 nvidia-device-plugin:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from .source import documentation, page, plain, plugin_names, public, table
@@ -23,22 +23,19 @@ options and results, but do not build on them. Those that ran only on the contro
 To set `kubeconfig` and `endpoints` once for the Kubernetes API modules, use `group/quorum.kubeadm.api` in
 `module_defaults`.
 """
-FILTERS = "## Filters\n\nSee `ansible-doc -t filter quorum.kubeadm.NAME`.\n"
-LOOKUPS = "## Lookups\n\nSee `ansible-doc -t lookup quorum.kubeadm.NAME`.\n"
-CALLBACKS = "## Callbacks\n\n`ansible-doc -t callback quorum.kubeadm.NAME` shows how to enable each one.\n"
+PLUGINS = """\
+## Other plugins
+
+`ansible-doc -t TYPE quorum.kubeadm.NAME` shows how to use each one.
+"""
 
 
 def purpose(document: Mapping[str, Any]) -> str:
     return ("(Deprecated) " if document.get("deprecated") else "") + plain(document["short_description"])
 
 
-def summary(kind: str, names: Iterable[str]) -> list[str]:
-    rows = ((f"`{name}`", purpose(documentation(kind, name))) for name in names)
-    return table(("Name", "Purpose"), rows)
-
-
 def render() -> str:
-    lines = []
-    for heading, kind in ((INTRO, "modules"), (FILTERS, "filter"), (LOOKUPS, "lookup")):
-        lines += [heading, *summary(kind, public(kind))]
-    return page([*lines, CALLBACKS, *summary("callback", plugin_names("callback"))])
+    modules = [(f"`{name}`", purpose(documentation("modules", name))) for name in public("modules")]
+    names = {"filter": public("filter"), "lookup": public("lookup"), "callback": plugin_names("callback")}
+    plugins = [(f"`{name}`", kind, purpose(documentation(kind, name))) for kind in names for name in names[kind]]
+    return page([INTRO, *table(("Name", "Purpose"), modules), PLUGINS, *table(("Name", "Type", "Purpose"), plugins)])

@@ -6,7 +6,7 @@ import math
 import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import groupby
 from typing import Any
@@ -76,7 +76,8 @@ ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
 ```
 
 Every playbook runs like this, in a clone and with the installed collection. Separate the values of a list with commas.
-[How runs work](runs.md) explains the plan, `--check`, the run lock and resuming.
+With `output=json`, a report is one line that starts with `{"PLAYBOOK":`. [How runs work](runs.md) explains the plan,
+`--check`, the run lock and resuming.
 
 `make docs` generates this page from `playbooks/*.meta.yml` and `playbooks/options/`.
 """
@@ -113,11 +114,21 @@ USUAL_CHECKS = (
     "",
     "Print all findings and the plan.",
     "Print the plan.",
+    "Print what was found, and its repair.",
+    "Print what would be issued or revoked.",
+    "Show what would be approved.",
     "Show what would be done.",
+    "Show what would be stored.",
     "Show what would change.",
 )
+USUAL_JSON = re.compile(r'on a line that starts with `\{"\w+":`')
 USUAL_SEPARATOR = ", separated by commas"
 USUAL_NOTE = "If the run is interrupted, run the same command again to resume."
+SHARED_TABLE = "runs.md#shared-options"
+# Like required options, these get a row in every playbook that declares them.
+ESSENTIAL = ("kube_version", "kube_verify_image")
+# Most rolling playbooks accept all of these option sets, so they share a heading and one link.
+ROLLING, ROLLING_SETS = "Rolling options", ("roll", "drain", "gates", "daemon_sets")
 COMMENT_WIDTH = 130
 # The document marker and the comment that directly follows it.
 USAGE_COMMENT = re.compile(r"\A---\n(?:#.*\n)*\n?")
@@ -217,13 +228,21 @@ def common_options() -> list[str]:
     return _option_table(_options(specs.option_sets()["common"]["options"]))
 
 
-def _documented_sets(name: str) -> list[Mapping[str, Any]]:
-    included = [specs.option_sets()[set_name] for set_name in specs.entry(name).get("option_sets", ())]
-    return [option_set for option_set in included if "title" in option_set]
+def _documented_sets() -> dict[str, Mapping[str, Any]]:
+    """Return the option sets that have a section on this page."""
+    return {name: entry for name, entry in specs.option_sets().items() if "title" in entry and name != "common"}
 
 
-def _link(heading: str) -> str:
-    return f"[{heading[0].lower()}{heading[1:]}](#{heading.lower().replace(' ', '-')})"
+def _anchor(heading: str) -> str:
+    return f"#{heading.lower().replace(' ', '-')}"
+
+
+def _set_links(name: str) -> list[str]:
+    included = specs.entry(name).get("option_sets", ())
+    titles = {key: _documented_sets()[key]["title"] for key in included if key in _documented_sets()}
+    if set(ROLLING_SETS) <= set(titles):
+        titles = {ROLLING: ROLLING} | {key: title for key, title in titles.items() if key not in ROLLING_SETS}
+    return [f"[{title[0].lower()}{title[1:]}]({_anchor(title)})" for title in titles.values()]
 
 
 def _old_names(one: Playbook) -> str:
@@ -233,26 +252,51 @@ def _old_names(one: Playbook) -> str:
     return f"Old names: {', '.join(listed)}." if listed else ""
 
 
-def _is_common(option: Option) -> bool:
-    """Whether the table of common options already says everything about it."""
-    return option in _options(specs.option_sets()["common"]["options"])
+def _listed(one: Playbook) -> list[Option]:
+    """Return the options that the playbook declares itself, without those of its option sets."""
+    return [option for option in one.options if option.name in specs.entry(one.name)["options"]]
+
+
+@cache
+def _homes() -> dict[Option, str]:
+    """Map each option to the address of the one table that describes it. Other playbooks link there."""
+    homes = dict.fromkeys(_options(specs.option_sets()["common"]["options"]), SHARED_TABLE)
+    for option_set in _documented_sets().values():
+        homes |= dict.fromkeys(_options(option_set["options"]), _anchor(option_set["title"]))
+    for name in names():
+        for option in _listed(playbook(name)):
+            homes.setdefault(option, _anchor(name))
+    return homes
+
+
+def _described_elsewhere(one: Playbook) -> dict[Option, str]:
+    """Return the address of each option that needs no row, because another table has the same one."""
+    homes = {}
+    for option in _listed(one):
+        home = _homes().get(replace(option, text=USUAL_JSON.sub("on one line", option.text)), _homes()[option])
+        # A link to another playbook would hide that a shared name has a special meaning here.
+        is_special = option.name in specs.common_options() and home != SHARED_TABLE
+        is_essential = option.is_required or option.name in ESSENTIAL
+        if not (is_special or is_essential or home == _anchor(one.name)):
+            homes[option] = home
+    return homes
 
 
 def section(one: Playbook) -> list[str]:
-    listed = [option for option in one.options if option.name in specs.entry(one.name)["options"]]
+    elsewhere = _described_elsewhere(one)
     shared = [
-        *(f"[`{option.name}`](runs.md#shared-options)" for option in listed if _is_common(option)),
-        *(_link(option_set["title"]) for option_set in _documented_sets(one.name)),
+        *(f"[`{option.name}`]({home})" for option, home in elsewhere.items()),
+        *_set_links(one.name),
         *(f"[{name}'s options](#{name})" for name in one.includes if playbook(name).options),
     ]
     accepts = f"Also accepts: {', '.join(shared)}." if shared else ""
     return [
         f"### {one.name}\n",
         f"[{one.title}]({GUIDES[one.name]}).\n" if one.name in GUIDES else f"{one.summary}\n",
-        f"```sh\n{one.command}\n```\n" if " -e " in one.command else "",
+        "" if one.needs_inventory else f"```sh\n{one.command}\n```\n",
         f"**Changes:** {one.changes}\n",
         f"**With `--check`:** {one.check}\n" if one.check not in USUAL_CHECKS else "",
-        *_option_table(option for option in listed if not _is_common(option)),
+        *_option_table(option for option in _listed(one) if option not in elsewhere),
         f"{accepts} {_old_names(one)}".strip() + "\n",
         " ".join(one.notes.replace(USUAL_NOTE, "").split()) + "\n",
     ]
@@ -272,8 +316,11 @@ def render() -> str:
         for name in members:
             lines += section(playbook(name))
     lines.append(OPTIONS_INTRO)
-    for name, option_set in specs.option_sets().items():
-        lines += _set_section(option_set) if "title" in option_set and name != "common" else []
+    for name, option_set in _documented_sets().items():
+        lines += _set_section(option_set) if name not in ROLLING_SETS else []
+    lines.append(f"## {ROLLING}\n")
+    for name in ROLLING_SETS:
+        lines += _set_section(_documented_sets()[name])
     return page(lines)
 
 

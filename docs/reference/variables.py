@@ -37,6 +37,17 @@ USERS_TOO = {
 }
 # These are derived from other variables, so overriding them would break the cluster.
 PLAYS_ONLY = {"kube_worker_endpoint", "kube_preflight_packages", "kube_node_address"}
+# These steer a single run, so docs/playbooks.md describes them with their playbook.
+RUN_OPTIONS = {
+    "kube_bundle_dest",
+    "kube_bundle_list",
+    "kube_bundle_signing_key_file",
+    "kube_bundle_skopeo_options",
+    "kube_certificates_output",
+    "kube_certificates_output_file",
+    "kube_cni_client_rate",
+    "kube_cni_client_seconds",
+}
 HEAD = ("Variable", "Default", "Description")
 # The sections of the page. A variable is in the one with its longest matching pattern.
 TOPICS = {
@@ -72,21 +83,21 @@ TOPICS = {
 USERS_INTRO = """\
 # Variables
 
-These are all the variables that you can set in the inventory. Only `kube_vip` is required. A value has the type of its
-default, and `ansible-doc -t role quorum.kubeadm.ROLE` shows the exact one. [Configuration](configuration.md) says which
-playbook applies a change to a running cluster, and [Playbooks](playbooks.md) lists the options for `-e`.
+These are the settings of a cluster. Only `kube_vip` is required. A value has the type of its default, and
+`ansible-doc -t role quorum.kubeadm.ROLE` shows the exact one. [Configuration](configuration.md) says which playbook
+applies a change to a running cluster, and [Playbooks](playbooks.md) lists the options of a run.
 
 `make docs` generates this page from `roles/*/meta/argument_specs.yml`.
 """
 ROLES_INTRO = """\
 # Roles
 
-These roles work in custom playbooks. This page names their public entry points (`tasks_from`) and the parameters that a
-playbook passes to them. `ansible-doc -t role quorum.kubeadm.NAME` describes both. Inventory settings are under
-[Variables](variables.md).
+Roles with public entry points (`tasks_from`) work in custom playbooks. `ansible-doc -t role quorum.kubeadm.NAME`
+describes each entry point and its parameters. Inventory settings are under [Variables](variables.md). Other roles and
+entry points are internal steps of the [playbooks](playbooks.md), and cannot be used alone.
 
 A role validates its own variables and the shared ones that it uses. To validate all shared variables, import
-`quorum.kubeadm.kube_inputs` first. Entry points that are not listed here are internal steps of the playbooks.
+`quorum.kubeadm.kube_inputs` first.
 
 `make docs` generates this page from `roles/*/meta`.
 """
@@ -167,6 +178,7 @@ def role_anchors(title: str) -> str:
 
 def render_variables() -> str:
     settings = {name: option for role in ROLES for name, option in options(role).items() if is_for_users(name, option)}
+    settings = {name: option for name, option in settings.items() if name not in RUN_OPTIONS}
     lines = [USERS_INTRO]
     for title in TOPICS:
         section = {name: option for name, option in settings.items() if topic(name) == title}
@@ -177,19 +189,12 @@ def render_variables() -> str:
 
 def render_roles() -> str:
     roles = public("roles")
-    lines = [ROLES_INTRO]
-    for role in (role for role in ROLES if role in roles):
-        entries = [
-            f"- `{name}`: {plain(spec['short_description'])}"
-            for name, spec in specs(role).items()
-            if name in roles[role]
-        ]
-        parameters = [
-            f"`{name}`" for name, option in options(role, roles[role]).items() if not is_for_users(name, option)
-        ]
-        lines += [f"## {role}\n", f"{describes(role)}.\n", *entries, ""]
-        lines += [f"Parameters: {', '.join(parameters)}.\n"] if parameters else []
-    lines.append("## Internal roles\n\nThese roles cannot be used alone. Run the [playbooks](playbooks.md) instead.\n")
-    for role in (role for role in (*ROLES, "kube") if role not in roles):
-        lines += [f"### {role}\n", f"{describes(role)}.\n"]
-    return page(lines)
+    overview = [
+        (
+            f'<a id="{role}"></a>`{role}`',
+            describes(role),
+            ", ".join(f"`{entry}`" for entry in roles.get(role, ())) or "None",
+        )
+        for role in sorted((*ROLES, "kube"), key=lambda role: (role not in roles, role))
+    ]
+    return page([ROLES_INTRO, *table(("Role", "Purpose", "Public entry points"), overview)])

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from docs import generate
-from docs.reference import figures, variables
-from docs.reference.source import public
+from docs.reference import figures, playbooks, variables
 from tests.consistency import pages
 from tests.consistency.pages import DOCUMENTS, MANUAL
 from tests.consistency.repo import ROLES, ROOT, where
@@ -67,6 +67,12 @@ def test_commands_work_as_printed(path: Path) -> None:
         assert not problems, f"{where(path)}: ansible-playbook {command}: {'; '.join(problems)}"
 
 
+@pytest.mark.parametrize("name", playbooks.names())
+def test_the_examples_of_a_specification_work(name: str) -> None:
+    commands = pages.commands(f"```sh\n{playbooks.playbook(name).command}\n```")
+    assert not [problem for command in commands for problem in pages.problems_of_command(command)]
+
+
 def test_bad_commands_are_found() -> None:
     def problems(text: str) -> list[str]:
         return [problem for command in pages.commands(text) for problem in pages.problems_of_command(command)]
@@ -117,14 +123,25 @@ def test_measured_times_stand_in_the_measurements_alone(path: Path) -> None:
 
 
 def test_every_variable_is_in_one_page() -> None:
-    users, plays = ((DOCS / name).read_text() for name in ("variables.md", "variables-roles.md"))
-    parameters = " ".join(re.findall(r"^Parameters: .*", plays, re.MULTILINE))
+    settings, options = ((DOCS / name).read_text() for name in ("variables.md", "playbooks.md"))
     for role in ROLES:
-        for name in variables.options(role):
-            is_public = name in variables.options(role, public("roles").get(role, ()))
-            is_for_users = variables.is_for_users(name, variables.options(role)[name])
-            assert (f"| `{name}` |" in users) == is_for_users, name
-            assert (f"`{name}`" in parameters) == (is_public and not is_for_users), name
+        for name, option in variables.options(role).items():
+            if name in variables.RUN_OPTIONS:
+                assert re.search(rf"`{name}[=`]", options), name
+            else:
+                assert (f"| `{name}` |" in settings) == variables.is_for_users(name, option), name
+
+
+@pytest.mark.parametrize("name", playbooks.names())
+def test_every_option_has_a_row_or_links_to_one(name: str) -> None:
+    text = "\n".join(playbooks.section(playbooks.playbook(name)))
+    for option in specs.entry(name).get("options", ()):
+        link = re.search(rf"\[`{option}`\]\(([\w.]*)#([\w-]+)\)", text)
+        home = text
+        if link:
+            sections = re.split(r"^#+ ", (DOCS / (link[1] or "playbooks.md")).read_text(), flags=re.MULTILINE)
+            (home,) = (part for part in sections if part.lower().replace(" ", "-").startswith(f"{link[2]}\n"))
+        assert f"| `{option}=" in home, option
 
 
 @pytest.mark.parametrize("path", [*sorted(DOCS.glob("*.md")), ROOT / "README.md"], ids=lambda path: path.stem)

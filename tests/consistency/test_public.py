@@ -68,10 +68,11 @@ def test_a_standalone_role_validates_the_shared_variables_that_it_reads(role: st
     assert (typed & words) - validated <= {"kube_receipts", "kube_timeout_factor"}
 
 
-def test_the_reference_has_a_heading_for_every_role() -> None:
-    page = variables.render_roles()
+def test_the_reference_has_a_row_for_every_role() -> None:
+    rows = variables.render_roles().splitlines()
     for role in (*ROLES, SHARED_DEFAULTS):
-        assert f"\n{'##' if role in PUBLIC_ROLES else '###'} {role}\n" in page
+        (row,) = (row for row in rows if f'<a id="{role}"></a>' in row)
+        assert re.findall(r"`(\w+)`", row.split(" | ")[-1]) == public("roles").get(role, [])
 
 
 def test_a_playbook_has_a_specification_or_is_marked_internal() -> None:
