@@ -73,10 +73,13 @@ class AddonCampaign:
     def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
         self.site, self.only, self.reuse = site, only, reuse
         site.admin, site.minutes = "cp1", MINUTES
-        site.programs = str(cilium.helm(site.settings.cache))
+        site.programs = self.helm_directory()
         site.version = (
             running_version(site) if (site.inventory / ".kube" / "config").exists() and reuse else KUBE_VERSION_BEFORE
         )
+
+    def helm_directory(self) -> str:
+        return str(cilium.helm(self.site.settings.cache))
 
     def steps(self) -> Iterator[NumberedStep]:
         return numbered_steps.run(self.site, self.groups(), self.only)

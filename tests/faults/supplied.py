@@ -7,12 +7,16 @@ See lab/README.md for the directory's layout. Step 1 builds the cluster, and eac
 
     python3 -m tests.faults supplied --keep --points 1
     python3 -m tests.faults supplied --keep --points 10-19
+
+Without Calico's images, skip its steps. The first step of another group then builds the cluster with flannel.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
+from dataclasses import replace
 
+from lab.podman import containers
 from tests.e2e.support import Site
 from tests.faults import (
     numbered_steps,
@@ -27,7 +31,7 @@ from tests.faults import (
     supplied_rook,
 )
 from tests.faults.numbered_steps import NumberedStep, Steps
-from tests.faults.supplied_cluster import SuppliedCluster
+from tests.faults.supplied_cluster import FLANNEL, SuppliedCluster
 
 # The groups, by the number of their first step.
 GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
@@ -46,14 +50,19 @@ GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
 def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
     """Run the steps with these numbers, or all. `reuse` means that the machines are already running."""
     cluster = SuppliedCluster(site, only, reuse=reuse)
-    return numbered_steps.run(site, {first: GROUPS[first](cluster) for first in sorted(GROUPS)}, only)
+    for step in numbered_steps.run(site, {first: GROUPS[first](cluster) for first in sorted(GROUPS)}, only):
+        if cluster.network == FLANNEL:
+            workers = sum(name.startswith("w") for name in containers(site.settings))
+            yield replace(step, name=f"{step.name} (flannel, workers: {workers})")
+        else:
+            yield step
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
-        "1 load balancer, 1 control plane and 2 workers (3 for Rook), with Calico in VXLAN mode. The images come from "
-        "the archives in `ADDON_FILES`. The times are not a benchmark."
+        "1 load balancer, 1 control plane and 2 workers (3 for Rook), with Calico in VXLAN mode unless a step "
+        "says otherwise. The images come from the archives in `ADDON_FILES`. The times are not a benchmark."
     )
     lines = numbered_steps.section("Calico and add-ons from supplied images", setup, data)
     pending = sorted(GROUPS.keys() - {row["number"] for row in data["runs"]})

@@ -9,7 +9,6 @@ import json
 from collections.abc import Collection
 from typing import NamedTuple
 
-from lab import inventory
 from lab.errors import LabError
 from lab.podman import exec_argv
 from lab.shell import parallel, run, wait_for
@@ -20,7 +19,7 @@ from tests.faults.losses import ADD, REPLACE, LossCampaign
 from tests.faults.numbered_steps import Steps
 from tests.faults.reset import ResetCampaign
 from tests.faults.steps import Passed, problem_of
-from tests.faults.supplied_cluster import SuppliedCluster
+from tests.faults.supplied_cluster import CALICO, SuppliedCluster
 from tests.faults.upgrades import UPGRADE
 from tests.lanes import KUBE_VERSION
 
@@ -120,10 +119,8 @@ class CalicoSteps:
         return ""
 
     def install(self) -> str:
-        if not self.cluster.reuse:
-            self.cluster.recreate_machines()
-            inventory.write(self.site.settings, self.site.inventory)
-            self.cluster.choose(())
+        if self.cluster.network != CALICO:
+            raise LabError("This step needs Calico.", "Supply images/calico.tar in ADDON_FILES, and use a new lab")
         return self.cluster.install("calico", ())
 
     def enforce(self) -> str:

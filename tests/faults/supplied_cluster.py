@@ -5,23 +5,57 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import json
+import shutil
+from collections.abc import Collection, Sequence
+from pathlib import Path
 from typing import Any
 
-from lab import addons, nodes
+from lab import addon_files, addons, inventory, nodes
+from tests.e2e.support import Site
 from tests.faults.addons import AddonCampaign
 from tests.faults.addons_apps import Object, api_object
 from tests.faults.steps import problem_of
+from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "cp1", "w1", "w2")
+# The lab builds flannel, so it is not a supplied network.
+CALICO, FLANNEL = "calico", ""
+
+
+def selected_network(folder: Path, *, built: bool) -> str:
+    """The pod network of a cluster's inventory directory. A new cluster gets Calico if its images are supplied."""
+    if not built:
+        return CALICO if addon_files.given_images(CALICO) else FLANNEL
+    variables = json.loads((folder / addons.INVENTORY_FILE).read_text(encoding="utf-8"))["all"]["vars"]
+    return str(variables.get("kube_cni", FLANNEL))
 
 
 class SuppliedCluster(AddonCampaign):
-    """A cluster with Calico. Each group adds its add-ons and leaves those of the other groups installed."""
+    """A cluster with Calico or flannel. Each group adds its add-ons and leaves those of other groups installed."""
 
     machines = MACHINES
-    network = "calico"
     later_versions = ()
+
+    def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
+        super().__init__(site, only, reuse=reuse)
+        self.built = reuse and (site.inventory / ".kube" / "config").exists()
+        self.network = selected_network(site.inventory, built=self.built)
+        if self.network == FLANNEL and not self.built:
+            # Only Calico's steps upgrade the cluster.
+            site.version = KUBE_VERSION
+
+    def helm_directory(self) -> str:
+        """Helm is built only if PATH has none."""
+        found = shutil.which("helm")
+        return str(Path(found).parent) if found else super().helm_directory()
+
+    def prepare_machines(self) -> None:
+        """Write an inventory without add-ons, for fresh machines unless the lab is reused."""
+        if not self.reuse:
+            self.recreate_machines()
+        inventory.write(self.site.settings, self.site.inventory)
+        self.choose(())
 
     def chosen(self) -> dict[str, dict[str, Any]]:
         """The settings of the add-ons in the inventory, by name."""
@@ -55,11 +89,14 @@ class SuppliedCluster(AddonCampaign):
         return f"left: {left}" if left else ""
 
     def install(self, label: str, names: Sequence[str], settings: addons.AddonSettings | None = None) -> str:
-        """Add these add-ons and run site. Returns the problem, or ""."""
+        """Add these add-ons and run site, which builds the cluster if there is none. Returns the problem, or ""."""
+        if not self.built:
+            self.prepare_machines()
         self.add(names, settings)
         # Ansible and the add-ons would starve the only API server.
         nodes.favour(self.site.settings, self.site.admin)
-        is_repeated = bool(names) and names[-1] in self.records()
+        is_repeated = self.built and bool(names) and names[-1] in self.records()
+        self.built = True
         if (problem := self.installed(label, list(self.chosen()))) or not is_repeated:
             return problem
         # site skips the proofs of an add-on that it has not changed.
