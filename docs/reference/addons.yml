@@ -131,6 +131,7 @@ opencost:
     - It needs a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads), and shows costs only after several minutes.
     - Its API and web UI have no authentication, and every pod can reach them.
 chaos-mesh:
+  tested: A `pod-kill` experiment kills a pod, and spares a namespace without the annotation.
   pitfalls:
     - Its daemon is privileged on every node that it runs on. Anyone who can create experiments can disrupt the annotated namespaces.
     - The dashboard is not installed. To test the loss of a node or a control plane, use a [drill](drills.md).

@@ -2,7 +2,6 @@
 name: chaos-mesh
 version: 2.8.3
 description: Injects faults into the pods of namespaces that have the annotation chaos-mesh.org/inject=enabled.
-untested: true
 namespace: chaos-mesh
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
 kubernetes: {oldest: "1.34"}
