@@ -8,17 +8,19 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-from dataclasses import replace
 from pathlib import Path
 
-from bench import failover, faults, join, pods, report, reruns, scale, site, sources, upgrades, vrrp
+from bench import failover, faults, gaps, join, operations, pods, report, reruns, scale, site, sources, upgrades, vrrp
 from bench.cluster import BenchCluster
+from bench.store import Results
 from lab import nodes
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings, load, topology
 from lab.shell import say
 
 PARTS = (*report.SECTIONS, "report")
+SCENARIOS = {"faults": faults.SCENARIOS, "operations": operations.SCENARIOS}
+SCENARIO_NAMES = [scenario.name for scenarios in SCENARIOS.values() for scenario in scenarios]
 
 
 def parser() -> argparse.ArgumentParser:
@@ -30,10 +32,16 @@ def parser() -> argparse.ArgumentParser:
     top.add_argument("--upgrade-pairs", type=int, default=1, help="pairs of upgrade.yml and upgrade.sh")
     top.add_argument("--pod-pairs", type=int, default=3, help="pairs of clusters with flannel and with Cilium")
     top.add_argument("--times", type=int, default=5, help="repetitions of each fault, takeover and unchanged run")
-    top.add_argument("--scenario", action="append", default=[], help="run only this fault; can be repeated")
+    top.add_argument(
+        "--scenario",
+        action="append",
+        default=[],
+        choices=SCENARIO_NAMES,
+        help="only this fault or operation; can be repeated",
+    )
     top.add_argument("--old", type=Path, help="reruns: the older checkout to compare with")
     top.add_argument("--inventory", type=Path, default=CHECKOUT / "inventories/lab", help="reruns: a running cluster")
-    top.add_argument("--here", action="store_true", help="faults, failover, vrrp: use the running cluster")
+    top.add_argument("--here", action="store_true", help="faults, operations, failover, vrrp: reuse the cluster")
     top.add_argument("--keep", action="store_true", help="keep the lab running at the end")
     return top
 
@@ -46,6 +54,13 @@ def cluster_for(settings: Settings, machines: str, label: str, args: argparse.Na
         if run["failed"]:
             raise LabError("site.yml failed, so there is nothing to measure:\n" + "\n".join(run["tail"]))
     return cluster
+
+
+def measure_gaps(settings: Settings, part: str, args: argparse.Namespace) -> None:
+    if settings.cpus:
+        raise LabError("A CPU limit throttles the nodes, which clients see as an outage.", "Unset LAB_CPUS")
+    results = Results(part, f"python3 -m bench {part} --times {args.times}")
+    gaps.campaign(cluster_for(settings, site.FULL, part, args), results, SCENARIOS[part], args.times, args.scenario)
 
 
 def selected_parts(args: argparse.Namespace) -> list[str]:
@@ -65,7 +80,6 @@ def main() -> int:
     os.environ["LAB_NAME"] = os.environ.get("BENCH_LAB_NAME", "bench")
     os.environ.pop("LAB_SUBNET", None)
     settings = load()
-    limited = replace(settings, cpus=settings.cpus or faults.CPUS)
     todo = {
         "site": lambda: site.pairs(settings, args.pairs),
         "small": lambda: site.small(settings, args.small_pairs),
@@ -74,7 +88,8 @@ def main() -> int:
         "join": lambda: join.campaign(cluster_for(settings, join.TOPOLOGY, "join", args)),
         "sources": lambda: sources.compare(settings, args.source_times),
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
-        "faults": lambda: faults.campaign(cluster_for(limited, site.FULL, "faults", args), args.times, args.scenario),
+        "faults": lambda: measure_gaps(settings, "faults", args),
+        "operations": lambda: measure_gaps(settings, "operations", args),
         "failover": lambda: failover.campaign(cluster_for(settings, site.FULL, "failover", args), args.times),
         "vrrp": lambda: vrrp.curve(cluster_for(settings, vrrp.TOPOLOGY, "vrrp", args), args.times),
         "pods": lambda: pods.compare(settings, args.pod_pairs),

@@ -188,8 +188,8 @@ class BenchCluster:
         """Run site.yml. Also returns the report of the ssh_calls callback."""
         return self.play("site", "site.yml", *arguments)
 
-    def play(self, what: str, book: str, *arguments: str) -> tuple[MeasuredRun, dict[str, Any]]:
-        """Run a playbook. Also returns the report of the ssh_calls callback."""
+    def play(self, what: str, book: str, *arguments: str, wait: bool = True) -> tuple[MeasuredRun, dict[str, Any]]:
+        """Run a playbook, with `wait` once the host is idle. Also returns the report of the ssh_calls callback."""
         report = self.work / "budget.json"
         report.unlink(missing_ok=True)
         playbook = Path(sys.executable).parent / "ansible-playbook"
@@ -204,7 +204,7 @@ class BenchCluster:
         with tempfile.TemporaryDirectory(prefix="bench-") as sockets:
             env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = sockets
             argv: list[str | Path] = [playbook, book, "-i", self.work / "inventory", *arguments]
-            measured = timed(argv, self._log(what), env)
+            measured = timed(argv, self._log(what), env, idle=None if wait else idle_share(1.0))
         say(f"{self.label}: {what} took {measured.wall:.1f} s, status {measured.status}")
         found: dict[str, Any] = json.loads(report.read_text(encoding="utf-8")) if report.exists() else {}
         return measured, found

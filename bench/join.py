@@ -17,6 +17,7 @@ from lab.settings import topology
 TOPOLOGY = "lb=1,cp=1"
 WORKERS = topology("w=20")
 PER_MINUTE = 50
+CPU = Goal("CPU time for each worker", 20, "s")
 SLOWEST = 5
 
 
@@ -40,7 +41,7 @@ def _run_lines(run: Run, cores: int) -> list[str]:
     roles = sorted(run["roles"].items(), key=lambda item: -item[1])[:SLOWEST]
     return [
         *table(columns, [row]),
-        *table(["figure", "measured", "goal", "met"], [figure_row(goal, wall)]),
+        *table(["figure", "measured", "goal", "met"], [figure_row(goal, wall), figure_row(CPU, round(cpu / count, 1))]),
         *table(["role", "wall s"], [[name, round(seconds)] for name, seconds in roles]),
     ]
 

@@ -46,6 +46,11 @@ class Section:
         """The machines that it ran on. A campaign that runs in parts can have several."""
         return sorted(set(HARDWARE.findall(self.text)))
 
+    @property
+    def processors(self) -> list[str]:
+        """The short names of those machines' CPUs."""
+        return [re.sub(r"\(R\)| Processor.*|.*cores \(|\), .*", "", machine) for machine in self.hardware]
+
     def select(self, column: str, row: str = "") -> list[Row]:
         """The rows that have this column and whose first cell starts with `row`."""
         found = [one for one in self.rows if column in one and next(iter(one.values())).startswith(row)]

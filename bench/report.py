@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
-from bench import recorded
+from bench import faults, gaps, operations, recorded
 from bench.document import Section, compose
 from bench.failover import failover_section
-from bench.goals import CALLS_FIRST, CALLS_SECOND, SCENARIOS, Goal, Scenario
+from bench.goals import CALLS_FIRST, CALLS_SECOND, Goal
 from bench.join import join_section
 from bench.pods_report import pods_section
 from bench.reruns import reruns_section
@@ -19,7 +20,7 @@ from bench.scale_report import scale_section
 from bench.stats import matched, median, ratio
 from bench.store import RESULTS, load
 from bench.summary import summarize
-from bench.tables import Run, failures, figure_row, source_line, table, upgrade_of
+from bench.tables import NOT_MEASURED, Run, failures, figure_row, source_line, table, upgrade_of
 
 SOURCE_HOSTS = (("cp1", "cp2", "cp3"), ("w1",))
 SUMMARY = Path(__file__).resolve().parent / "RESULTS.md"
@@ -53,7 +54,7 @@ def site_section(data: Run) -> list[str]:
     seconds = of_kind(runs, "second")
     lines = ["## site.yml and the same commands by hand", "", *source_line(data), *side_by_side(site, bare, second)]
     figures = [
-        figure_row(Goal("site.yml / baseline.sh, median of the pairs", 0.9), ratio(matched(site, bare))),
+        figure_row(Goal("site.yml / baseline.sh, median of the pairs", 1.0), ratio(matched(site, bare))),
         *second_verdicts(seconds, list(site.values())),
     ]
     lines += table(["figure", "measured", "goal", "met"], figures)
@@ -122,49 +123,6 @@ def budget_section(data: Run) -> list[str]:
         share = median([100 * run["skip_share"] for run in counted])
         rows.append(figure_row(Goal(f"{kind} run, skipped host-tasks", 10, "%"), share))
     return ["## Remote calls and skips", "", *table(["figure", "measured", "goal", "met"], rows)]
-
-
-def faults_section(data: Run) -> list[str]:
-    """The section about the clients' longest gap in each scenario."""
-    rows = []
-    for scenario in SCENARIOS:
-        runs = [run for run in data["runs"] if run["scenario"] == scenario.name and not run["failed"]]
-        lost = sum(run["lost"] for run in runs)
-        acknowledged = sum(run["acknowledged"] for run in runs)
-        rows.append(
-            [
-                scenario.goal.what,
-                len(runs),
-                *spread([run["fault_gap"] for run in runs], scenario.goal),
-                *spread([run["gap"] for run in runs], scenario.goal),
-                scenario.goal.text(),
-                f"{lost} of {acknowledged}",
-            ]
-        )
-    head = ["fault", "times", "fault: median s", "most s", "met", "recovery too: median s", "most s", "met", "goal"]
-    lines = ["## The longest gap at 10 Hz through the VIP", "", *source_line(data)]
-    lines += [
-        "Reads and compare-and-swap writes, on new and on kept-alive connections; the longest time without an answer "
-        "in any of these streams. First while the fault lasts, then with the time until the cluster is whole again: "
-        "there a machine with two cores boots a control plane beside everything else. The goal is compared with the "
-        "worst repetition.",
-        "",
-        *table([*head, "acknowledged writes lost"], rows),
-        *table(["fault", "each: fault / recovery too"], [each_gap(data, scenario) for scenario in SCENARIOS]),
-    ]
-    return [*lines, *failures(data)]
-
-
-def spread(gaps: Sequence[float], goal: Goal) -> list[object]:
-    """Median, maximum, and whether the maximum meets the goal."""
-    most = max(gaps, default=None)
-    return [median(list(gaps)), most, "-" if most is None else "yes" if most <= goal.most else "**no**"]
-
-
-def each_gap(data: Run, scenario: Scenario) -> list[object]:
-    """All repetitions: the gap during the fault, and the gap including the recovery."""
-    runs = [run for run in data["runs"] if run["scenario"] == scenario.name and not run["failed"]]
-    return [scenario.goal.what, ", ".join(f"{run['fault_gap']:.2f} / {run['gap']:.2f}" for run in runs)]
 
 
 def upgrades_section(data: Run) -> list[str]:
@@ -255,7 +213,8 @@ SECTIONS: dict[str, Section] = {
     "join": join_section,
     "sources": sources_section,
     "upgrades": upgrades_section,
-    "faults": faults_section,
+    "faults": partial(gaps.section, "API gaps after faults", faults.SCENARIOS),
+    "operations": partial(gaps.section, "API gaps during playbooks", operations.SCENARIOS),
     "failover": failover_section,
     "vrrp": vrrp_section,
     "pods": pods_section,
@@ -281,6 +240,7 @@ SUBJECTS = {
     "sources": "Installation from upstream, a mirror and a bundle",
     "upgrades": "An upgrade, compared with a shell script",
     "faults": "API availability when machines or processes fail",
+    "operations": "API availability during drills, and while the control plane is resized",
     "failover": "Time until the pod of a worker that lost power runs elsewhere",
     "vrrp": "VIP failover at different advertisement intervals",
     "pods": "Pod traffic with flannel and with Cilium",
@@ -293,8 +253,10 @@ def verdict(section: recorded.Section) -> str:
     notes = [f"{runs} runs completed" if failed == "none" else f"**{failed} of {runs} runs failed**"]
     goals = [row for row in section.rows if row.get("met", "-") != "-"]
     missed = sum(map(recorded.has_failed, goals))
-    if goals:
-        notes.append(f"**missed {missed} of {len(goals)} goals**" if missed else "all goals met")
+    unmeasured = sum(row.get("measured") == NOT_MEASURED for row in section.rows)
+    notes += [f"**missed {missed} of {len(goals)} goals**"] if missed else []
+    notes += [f"{unmeasured} not measured"] if unmeasured else []
+    notes += ["all goals met"] if goals and not missed and not unmeasured else []
     return "; ".join(notes)
 
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection, Mapping
 
 from bench.recorded import VERSIONS, Section, parse
@@ -14,8 +13,7 @@ from bench.tables import table
 
 def _origin(section: Section, uses_kubernetes: bool) -> list[str | None]:
     versions = VERSIONS.search(section.text)
-    vendors = [re.sub(r"\(R\)| Processor.*|.*cores \(|\), .*", "", machine) for machine in section.hardware]
-    return [versions[1] if versions and uses_kubernetes else None, section.date, ", ".join(vendors)]
+    return [versions[1] if versions and uses_kubernetes else None, section.date, ", ".join(section.processors)]
 
 
 def summarize(

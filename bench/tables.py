@@ -12,6 +12,7 @@ from typing import Any
 from bench.goals import Goal
 
 Run = Mapping[str, Any]
+NOT_MEASURED = "not measured"
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> list[str]:
@@ -23,7 +24,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> list[str]:
 def figure_row(goal: Goal, value: float | None) -> list[object]:
     """The table row for a figure: name, measured value, goal, met or not."""
     if value is None:
-        return [goal.what, "not measured", goal.text(), "-"]
+        return [goal.what, NOT_MEASURED, goal.text(), "-"]
     return [goal.what, goal.show(value), goal.text(), "yes" if value <= goal.most else "**no**"]
 
 

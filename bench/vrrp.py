@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from bench.cluster import BenchCluster
-from bench.faults import heal
+from bench.health import heal
 from bench.store import Results
 from lab import faults
 from lab.errors import LabError

@@ -67,7 +67,7 @@ def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0], vms: Co
     with step(f"nodes {' '.join(names)}"):
         parallel(lambda node: _start_node(settings, node, existing.get(node.name), blanks[node.name]), nodes)
         if settings.cpus:
-            _set_cpu_weight()
+            set_cpu_weight()
         _wait_until_booted(settings, nodes, blanks)
         allow_reboots(settings, names)
     if settings.machines == delivered.KIND:
@@ -154,7 +154,7 @@ def remove(settings: Settings, names: Sequence[str]) -> None:
 
 def down(settings: Settings) -> None:
     remove(settings, list(containers(settings)))
-    _set_cpu_weight()
+    set_cpu_weight()
     network.remove(settings)
 
 
@@ -181,11 +181,11 @@ def limit_cpus(settings: Settings, names: Sequence[str]) -> None:
 
 def favour(settings: Settings, name: str) -> None:
     """Give this node four times the CPU weight of the others."""
-    _set_cpu_weight()
+    set_cpu_weight()
     run(["podman", "update", "--cpu-shares", str(4 * 1024), settings.container(name)])
 
 
-def _set_cpu_weight() -> None:
+def set_cpu_weight() -> None:
     """Give the containers the CPU weight of one process each. By default, those of all labs share that of one."""
     machines = max(running_machines(), 1)
     for path, each in WEIGHTS:

@@ -10,12 +10,12 @@ import json
 import signal
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.access import open_access
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.prober import KINDS, NAMESPACE, ProbePlan, Prober
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from lab import probe_control
 from lab.errors import LabError
 from lab.settings import Settings
 
@@ -63,14 +63,16 @@ def _probe(_lab: Settings, args: argparse.Namespace) -> int:
     )
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: prober.stop.set())
-    prober.run()
-    return _show(probe_report.report(args.out), args.json)
+    with probe_control.controlled(args.out):
+        prober.run()
+    return _show(args.out, args.json)
 
 
 def _report(_lab: Settings, args: argparse.Namespace) -> int:
-    return _show(probe_report.report(args.directory), args.json)
+    return _show(args.directory, args.json)
 
 
-def _show(content: dict[str, Any], as_json: bool) -> int:
-    print(json.dumps(content, indent=1) if as_json else probe_report.text(content))
+def _show(directory: Path, as_json: bool) -> int:
+    content = probe_control.with_control(directory, probe_report.report(directory))
+    print(json.dumps(content, indent=1) if as_json else f"{probe_report.text(content)}\n{probe_control.text(content)}")
     return 1 if content["ledger"]["problems"] else 0

@@ -18,15 +18,13 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import PROBES, SUMMARY
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab.settings import IPV6
 from tests.e2e.support import Site
 from tests.e2e.workload import RATE, Workload
 
 # The prober's summary is refreshed this often, so that the upgrade record can include it.
 SUMMARY_SECONDS = 60.0
-# The probe kinds. Between them they cover both new and reused connections.
-ASKED = ("read", "write")
 # End-to-end tests fail if clients get no answer for this long. A control plane takes three times as long to restart, so
 # a missing failover exceeds it. The campaigns check the much shorter targets, which need an idle host.
 OUTAGE_SECONDS = 10.0

@@ -22,11 +22,10 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import release_for
-from bench.faults import WARM_UP, probing, report
+from bench.probing import ASKED, WARM_UP, probing, report
 from lab import faults, nodes
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED
 from tests.faults import adoption_client, adoption_cluster, numbered_steps, report_rows
 from tests.faults.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
 from tests.faults.adoption_workload import LEDGER, SHOP, traffic

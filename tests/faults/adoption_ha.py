@@ -18,13 +18,12 @@ from ipaddress import IPv4Interface
 
 import yaml
 
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab import faults, nodes
 from lab.podman import exec_argv
 from lab.shell import run
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.e2e.upgrading import ASKED
 from tests.faults import adoption, adoption_ha_cluster, numbered_steps, operations_drift, report_rows
 from tests.faults.adoption import play, unchanged
 from tests.faults.adoption_cluster import EXTRAS, PLANE, WORKER

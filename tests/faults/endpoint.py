@@ -17,10 +17,10 @@ from typing import Any
 
 import yaml
 
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab import inventory, nodes
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED, GENTLY
+from tests.e2e.upgrading import GENTLY
 from tests.faults import numbered_steps, operations, report_rows
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at

@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab import faults
 from lab.releases import release
 from lab.shell import say
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED, GENTLY, Watched
+from tests.e2e.upgrading import GENTLY, Watched
 from tests.faults.cases import save_output
 from tests.faults.steps import StepResult, problem_of, run_steps
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE

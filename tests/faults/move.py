@@ -20,10 +20,9 @@ from ipaddress import IPv4Interface
 
 import yaml
 
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab.podman import inside
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED
 from tests.faults import numbered_steps, operations_drift, report_rows
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at

@@ -16,7 +16,7 @@ from typing import Any
 
 import yaml
 
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab.errors import LabError
 from lab.releases import release
 from lab.shell import wait_for
@@ -24,7 +24,7 @@ from tests.e2e.support import Run, Site
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.operations_reboot import RATE
-from tests.faults.rotate_key import ASKED, ETCDCTL, LONGEST_GAP
+from tests.faults.rotate_key import ETCDCTL, LONGEST_GAP
 from tests.faults.steps import Passed, StepAction, problem_of, refused
 
 CERTS_D, UNIT = "/etc/containerd/certs.d", "registry-stand-in"

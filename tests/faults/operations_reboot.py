@@ -12,13 +12,13 @@ from dataclasses import replace
 from functools import partial
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.record import PATH
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab import nodes, vm
 from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.shell import parallel, wait_for
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED, GENTLY
+from tests.e2e.upgrading import GENTLY
 from tests.faults.cases import save_output
 from tests.faults.killing import Point, kill_at
 from tests.faults.steps import Passed, StepAction, problem_of

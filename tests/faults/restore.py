@@ -17,7 +17,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import FINAL, LEDGER, load
-from bench.faults import probing
+from bench.probing import probing
 from lab import nodes, sshkey
 from lab.errors import LabError
 from lab.podman import exec_argv

@@ -22,11 +22,11 @@ from functools import partial
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
-from bench.faults import probing, report
+from bench.probing import ASKED, probing, report
 from lab import addons, faults, inventory, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import ASKED, GENTLY
+from tests.e2e.upgrading import GENTLY
 from tests.faults import alert_faults, numbered_steps, operations, own_ca, report_rows
 from tests.faults import rotate_ca_clients as clients
 from tests.faults.addons_thanos import settle

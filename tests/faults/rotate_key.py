@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from bench.faults import probing, report
+from bench.probing import ASKED, RATE, probing, report
 from lab.errors import LabError
 from lab.podman import exec_argv
 from lab.shell import output
@@ -31,8 +31,6 @@ PLANES = ("cp1", "cp2", "cp3")
 ROTATE = "playbooks/rotate_encryption_key.yml"
 SECRETS = 300
 LONGEST_GAP = 1.0
-RATE = 10.0
-ASKED = ("read", "write")
 ETCDCTL = (
     "etcdctl", "--endpoints=https://127.0.0.1:2379", "--cacert=/etc/kubernetes/pki/etcd/ca.crt",
     "--cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt", "--key=/etc/kubernetes/pki/etcd/healthcheck-client.key",

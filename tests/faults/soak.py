@@ -23,7 +23,7 @@ from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import FINAL, LEDGER, load
-from bench.faults import probing
+from bench.probing import probing
 from bench.tables import source_line, table
 from lab.errors import LabError
 from lab.releases import release

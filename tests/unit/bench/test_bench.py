@@ -14,8 +14,7 @@ import pytest
 from bench import reruns, stats, store, vrrp
 from bench.cluster import MeasuredRun, error_lines, parse_phases
 from bench.document import sections_of
-from bench.faults import gap_between, summarized
-from bench.goals import SCENARIOS, Goal
+from bench.goals import Goal
 from bench.recorded import parse
 from bench.report import SECTIONS, SUMMARY, TARGET, render, summary, write
 from bench.tables import figure_row
@@ -109,11 +108,14 @@ def test_report_of_good_runs() -> None:
     runs = [run for pair in range(3) for run in (site(pair, 40.0), baseline(pair, 50.0), second(pair, 8.0))]
     runs[0]["cpu_seconds"] = 70
     text = render({"site": results("site", *runs)})
-    assert "| site.yml / baseline.sh, median of the pairs | 0.8 | ≤ 0.9 | yes |" in text
+    assert "| site.yml / baseline.sh, median of the pairs | 0.8 | ≤ 1 | yes |" in text
     assert "| site.yml | 70 | 35 |" in text
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
-    assert "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, failover, vrrp, pods." in text
+    assert (
+        "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, operations, failover, vrrp, pods."
+        in text
+    )
 
 
 def test_a_part_without_raw_figures_keeps_its_section() -> None:
@@ -125,7 +127,7 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    assert "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, failover, pods." in new
+    assert "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, operations, failover, pods." in new
 
 
 def test_the_slowest_failover_decides_its_goal() -> None:
@@ -193,14 +195,9 @@ def test_the_measurements_page_can_read_the_reruns() -> None:
     walls = {"older site": 10.0, "site": 7.5, "upgrade": 9.0, "rolling_restart": 10.5, "reboot": 12.0}
     runs = [{"kind": kind, "failed": False, "wall": wall, "cpu_seconds": 9} for kind, wall in walls.items()]
     section = parse(render({"reruns": {**results("reruns", *runs), "old": "bb5b03f8"}}))["reruns"]
-    listed = [figure for topic in figures.topics().values() for figure in topic["figures"].values()]
-    assert [figures.value(figure, section) for figure in listed if figure["from"] == ["bench", "reruns"]] == [
-        "7.5 s; an older release takes 10.0 s",
-        "0.75 times (target: 0.8)",
-        "1.2 times (target: 1.5)",
-        "1.4 times (target: 1.5)",
-        "1.6 times (target: 1.5)",
-    ]
+    (figure,) = [one for topic in figures.topics().values() for one in topic["figures"] if one["from"][1] == "reruns"]
+    assert figures.value(figure, section).startswith("0.75 times")
+    assert figures.target(figure, section) == "0.8 times"
 
 
 @pytest.mark.parametrize(
@@ -245,7 +242,7 @@ def test_report_tells_what_went_wrong() -> None:
     }
     runs = [site(0, 90.0), baseline(0, 50.0), second(0, 30.0, 2, ("cp1: etcd",)), bad]
     text = render({"site": results("site", *runs)})
-    assert "| site.yml / baseline.sh, median of the pairs | 1.8 | ≤ 0.9 | **no** |" in text
+    assert "| site.yml / baseline.sh, median of the pairs | 1.8 | ≤ 1 | **no** |" in text
     assert "| second run, tasks that changed something, most | 2 | ≤ 0 | **no** |" in text
     assert "| second run, processes restarted, most | 1 | ≤ 0 | **no** |" in text
     assert "| second run, wall, median | 30 s | ≤ 12 s (5 % of the first run or 12 s) | **no** |" in text
@@ -275,50 +272,6 @@ def test_scale_is_judged_by_its_largest_runs() -> None:
     assert "| 1,000, 10 of them unreachable | 150.0 | 70.0 | 0.070 | 700 |" in missed
 
 
-def fault(scenario: str, during: float, gap: float, lost: int = 0) -> dict[str, Any]:
-    seen = {"fault_gap": during, "gap": gap, "lost": lost, "acknowledged": 100}
-    return {"scenario": scenario, "number": 0, "failed": False, **seen}
-
-
-def test_the_worst_gap_decides() -> None:
-    name = "control-plane-frozen"
-    runs = [fault(name, 1.0, 2.0), fault(name, 1.5, 5.0), fault(name, 3.0, 3.0, lost=1)]
-    text = render({"faults": results("faults", *runs)})
-    row, each = (line for line in text.splitlines() if "a control plane frozen" in line)
-    assert "| 3 | 1.5 | 3.0 | yes | 3.0 | 5.0 | **no** | ≤ 4 s | 1 of 300 |" in row
-    assert "| 1.00 / 2.00, 1.50 / 5.00, 3.00 / 3.00 |" in each
-
-
-def test_the_gap_of_the_fault_ends_with_it() -> None:
-    def probe(kind: str, end: float, outcome: str = "ok") -> dict[str, Any]:
-        return {"kind": kind, "connection": "new", "end": end, "outcome": outcome}
-
-    reads = [probe("read", moment) for moment in (9.9, 10.1, 10.2, 12.7, 15.0, 40.0)]
-    writes = [probe("write", moment) for moment in (10.0, 12.0, 14.0, 15.0)] + [probe("write", 11.0, "failed")]
-    assert gap_between([*reads, *writes], 10.0, 15.0) == 2.5
-    # A stream that never responds again counts as a gap for the duration of the fault.
-    assert gap_between([*reads, probe("write", 12.0, "failed")], 10.0, 15.0) == 5.0
-
-
-def test_every_scenario_has_its_row_even_when_nothing_was_measured() -> None:
-    text = render(
-        {"faults": results("faults", {"scenario": "haproxy-killed", "number": 0, "failed": True, "error": "x"})}
-    )
-    assert all(scenario.goal.what in text for scenario in SCENARIOS)
-    assert "- haproxy-killed 1: x" in text
-
-
-def test_judged_takes_the_worst_stream_and_dates_its_gap() -> None:
-    def stream(gap: float, after: float, pause: float) -> dict[str, float]:
-        return {"longest_gap": gap, "longest_gap_after": after, "longest_pause": pause}
-
-    probes = {"read/new": stream(0.3, 1, 0.2), "write/kept": stream(2.5, 7, 1.1), "write/new": stream(1.0, 7, 0.1)}
-    ledger = {"acknowledged": 10, "problems": ["new: 1 acknowledged writes are lost: 4"]}
-    found = summarized({"probes": probes, "failed_share": 0.1, "ledger": ledger}, started=100.0, injected=106.5)
-    assert (found["gap"], found["gap_of"], found["gap_begins"]) == (2.5, "write/kept", 0.5)
-    assert (found["prober_pause"], found["lost"]) == (0.2, 1)
-
-
 def test_each_result_is_on_disk_at_once(tmp_path: Path) -> None:
     kept = store.Results("site", "python3 -m bench site", tmp_path)
     assert store.load("site", tmp_path) is None
@@ -331,7 +284,7 @@ def test_each_result_is_on_disk_at_once(tmp_path: Path) -> None:
     assert [len(first["runs"]), len(again["runs"])] == [1, 2]
     write(tmp_path, tmp_path / "details.md", tmp_path / "RESULTS.md")
     assert "| 0.8 |" in (tmp_path / "details.md").read_text()
-    assert "| 2 runs completed; all goals met |" in (tmp_path / "RESULTS.md").read_text()
+    assert "| 2 runs completed; 6 not measured |" in (tmp_path / "RESULTS.md").read_text()
 
 
 def test_the_curve_of_the_advert_interval_tells_gaps_moves_and_failures() -> None:

@@ -1,0 +1,70 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the prober against a lab, isolated from the load, and reads its report."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shutil
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from bench.cluster import BenchCluster
+from lab.settings import CHECKOUT
+from lab.shell import run, wait_for
+
+# Every availability figure uses these kinds of probes, each on a new and a persistent connection.
+RATE = 10.0
+ASKED = ("read", "write")
+WARM_UP = 5.0
+
+
+def raise_priority(pid: int) -> None:
+    """Raise the priority of a whole session. With kernel autogrouping, renicing a single process has no effect."""
+    with contextlib.suppress(OSError):
+        Path(f"/proc/{pid}/autogroup").write_text("-10", encoding="ascii")
+
+
+@contextlib.contextmanager
+def probing(
+    cluster: BenchCluster, out: Path, rate: float = RATE, kinds: Sequence[str] = (), words: Sequence[str] = ()
+) -> Iterator[None]:
+    """Run the prober for the duration of the block, at `rate` probes per second.
+
+    The prober gets the highest priority on this machine, so that the gaps reflect the cluster and not a starved prober.
+    It exits with this process, so that it never probes the next lab.
+    """
+    shutil.rmtree(out, ignore_errors=True)
+    argv = ["setpriv", "--pdeathsig", "INT", "nice", "-n", "-10", sys.executable, "-m", "lab", "probe"]
+    argv += ["--kubeconfig", str(cluster.kubeconfig)]
+    argv += ["--out", str(out), "--rate", str(rate), *(f"--kind={kind}" for kind in kinds), *words]
+    with subprocess.Popen(
+        [*argv, "--seconds", "0"],
+        cwd=CHECKOUT,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.PIPE,
+        start_new_session=True,
+    ) as prober:
+        raise_priority(prober.pid)
+        try:
+            wait_for("the prober", lambda: (out / "meta.json").exists() or prober.poll() is not None, 90)
+            yield
+        finally:
+            prober.send_signal(signal.SIGINT)
+            try:
+                prober.wait(timeout=120)
+            except subprocess.TimeoutExpired:
+                prober.kill()
+
+
+def report(out: Path) -> dict[str, Any]:
+    """Create the prober's report."""
+    text = run([sys.executable, "-m", "lab", "probe-report", str(out), "--json"], cwd=CHECKOUT, check=False).stdout
+    found: dict[str, Any] = json.loads(text)
+    return found

@@ -1,0 +1,100 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The control of a probe run, which shows whether the host stalled instead of the cluster.
+
+All nodes share this host's processors and disk, so they stall in ways that separate machines would not. In each tick,
+the control makes a synced write, and reads how long each node has waited for a processor. It does not use the cluster.
+"""
+
+from __future__ import annotations
+
+import collections
+import itertools
+import json
+import os
+import re
+import threading
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.prober import ticks
+
+CONTROL = "control.jsonl"
+RATE = 10.0
+# Half of the smallest target for a gap.
+STALL_SECONDS = 0.5
+# The kernel's pressure stall information for each container, with cgroup v1 and v2.
+CGROUPS = Path("/sys/fs/cgroup")
+PRESSURE = tuple(
+    f"{parent}/libpod-*/cpu.pressure" for parent in ("unified/libpod_parent", "libpod_parent", "machine.slice")
+)
+# The microseconds in which a container had work to do, but none of it ran.
+STARVED = re.compile(r"^full .*total=(\d+)", re.MULTILINE)
+Tick = Mapping[str, Any]
+
+
+@contextmanager
+def controlled(directory: Path) -> Iterator[None]:
+    """Run the control for the duration of the block. It runs in the prober's process, so it stalls with the prober."""
+    directory.mkdir(parents=True, exist_ok=True)
+    stop = threading.Event()
+    thread = threading.Thread(target=_record, args=(directory / CONTROL, stop))
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+
+
+def _record(path: Path, stop: threading.Event) -> None:
+    with path.open("w", encoding="utf-8") as stream:
+        for _tick in ticks(stop, time.monotonic(), RATE, 0):
+            stream.write(json.dumps({"at": round(time.monotonic(), 3), "starved": starved_seconds()}) + "\n")
+            stream.flush()
+            os.fdatasync(stream.fileno())
+
+
+def starved_seconds() -> dict[str, float]:
+    """How long each container has waited for a processor since it started."""
+    found = {}
+    for path in (path for pattern in PRESSURE for path in CGROUPS.glob(pattern)):
+        with suppress(OSError):  # the container has just stopped
+            if match := STARVED.search(path.read_text(encoding="ascii")):
+                found[path.parent.name[:19]] = int(match[1]) / 1e6
+    return found
+
+
+def stall_during(recorded: Sequence[Tick], begin: float, end: float) -> float:
+    """The longest delay of a tick in this period, or the longest that one node was starved in it, in seconds."""
+    delays, starved = [0.0], collections.defaultdict[str, float](float)
+    for before, after in itertools.pairwise(recorded):
+        if before["at"] < end and after["at"] > begin:
+            delays.append(after["at"] - before["at"] - 1 / RATE)
+            for name in before["starved"].keys() & after["starved"].keys():
+                starved[name] += after["starved"][name] - before["starved"][name]
+    return round(max([*delays, *starved.values()]), 3)
+
+
+def with_control(directory: Path, report: Mapping[str, Any]) -> dict[str, Any]:
+    """Add the control to the prober's report. The run is invalid if the host stalled during its longest gap."""
+    path = directory / CONTROL
+    if not path.exists() or not report["probes"]:
+        return {**report, "host_stall": None, "valid": False}
+    worst = max(report["probes"].values(), key=lambda stream: stream["longest_gap"])
+    begin = probe_files.load(directory / probe_files.META)["started"] + worst["longest_gap_after"]
+    stall = stall_during(probe_files.load_lines(path), begin, begin + worst["longest_gap"])
+    return {**report, "host_stall": stall, "valid": stall < STALL_SECONDS}
+
+
+def text(report: Mapping[str, Any]) -> str:
+    """The control's line of the report."""
+    if report["host_stall"] is None:
+        return "invalid run: it has no control"
+    verdict = "valid run" if report["valid"] else "invalid run, repeat it"
+    return f"{verdict}: the host stalled for {report['host_stall']:.1f} s during the longest gap"
