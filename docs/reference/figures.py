@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 import statistics
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from bench.recorded import BENCH, FAULTS, Row, Section, has_failed, sections
-from bench.report import SUBJECTS as BENCHMARKS
+from bench.recorded import BENCH, FAULTS, Row, Section, sections
+from bench.tables import NOT_MEASURED
 
 from .source import load, page, table
 
@@ -18,31 +18,15 @@ SOURCES = {"bench": BENCH, "faults": FAULTS}
 INTRO = """\
 # Measurements
 
-`make docs` generates this page from the latest [benchmarks](../bench/RESULTS.md) and
-[fault campaigns](../tests/faults/RESULTS.md), which list the date and CPU of each run.
+All machines are containers on one host with two cores, which also runs Ansible and the clients
+([how they differ from real machines](../lab/README.md#what-differs-from-machines)). The figures do not predict
+those of real hardware. Unless noted, the cluster has 2 load balancers, 3 control planes and 2 workers, with flannel.
 
-All machines are containers on one host, which also runs Ansible and the probes
-([how they differ from real machines](../lab/README.md#what-differs-from-machines)).
-Hardware, depending on the run: {hardware}.
-Times vary widely with the host's load, and they do not predict times on real hardware. Repeated runs show the median.
-
-A *gap* is the longest time that a client went without a successful response. Unless noted, clients read and
-write through the VIP ten times a second, over new and persistent connections.
-A *target* is the goal for a figure, and a result above it is a miss. **Failed** marks a run in which an assertion
-broke, such as a lost write or a playbook error.
+`make docs` generates this page. The results of the [benchmarks](../bench/RESULTS.md) and of the
+[campaigns](../tests/faults/RESULTS.md) have the date and the versions of each run, and more figures.
 """
-HEADLINES = {
-    "site": "Install and verify a cluster",
-    "rerun": "Rerun `site` without changes",
-    "upgrade": "Upgrade by one minor version",
-    "upgrade-gap": "API availability during an upgrade",
-    "balancer-killed": "Lose the active load balancer",
-}
 # The problems of a row that only miss a target for time or availability. Any other problem is a broken assertion.
-MISSED_TARGET = re.compile(
-    r"no|the (?:API's longest gap|gap during the work) is [\d.]+ s|[\d.]+% of the probes failed"
-    r"|(?:\d+: )?(?:during the failure|when it ended) a client waited [\d.]+ s, and [\d.]+ s was expected"
-)
+MISSED_TARGET = re.compile(r"no|the API's longest gap is [\d.]+ s|[\d.]+% of the probes failed")
 README_PART = re.compile(r"(?<=<!-- figures -->\n).*?(?=<!-- end -->)", re.DOTALL)
 
 
@@ -57,15 +41,18 @@ def section_of(figure: Figure) -> Section:
     return sections(SOURCES[source])[name]
 
 
-def is_measured(figure: Figure) -> bool:
-    """False for a benchmark that has never run. Any other unknown name is an error in figures.yml."""
-    source, name = figure["from"]
-    return source != "bench" or name not in BENCHMARKS or name in sections(BENCH)
+def rows_of(figure: Figure, section: Section) -> list[Row]:
+    return [] if "pattern" in figure else section.select(_columns(figure)[0], figure.get("row", ""))
 
 
-def short(number: float) -> str:
-    """Round to one decimal, or to a whole number from ten up."""
-    return str(round(number)) if number >= 10 or number == int(number) else f"{number:.1f}"
+def _columns(figure: Figure) -> list[str]:
+    return list(figure.get("take", ["measured"]))
+
+
+def short(cells: Sequence[str], *, is_ratio: bool) -> str:
+    """The median of these cells. Seconds have one decimal, or none from ten up."""
+    number = statistics.median(float(cell.removesuffix(" s")) for cell in cells)
+    return f"{number:.{2 if is_ratio else 0 if number >= 10 else 1}f}"
 
 
 def is_broken(row: Row) -> bool:
@@ -75,81 +62,57 @@ def is_broken(row: Row) -> bool:
     return lost_writes or not all(map(MISSED_TARGET.fullmatch, problems))
 
 
-def target(figure: Figure, row: Row) -> str:
-    """The target in figures.yml, or else the recorded goal without its remark."""
-    goal = re.match(r"≤ ([^(]+)", row.get("goal", ""))
-    return str(figure.get("target") or (goal[1].strip() if goal else ""))
-
-
 def value(figure: Figure, section: Section) -> str:
-    """The result with its unit and its target."""
-    show, columns = str(figure.get("show", "{} s")), figure.get("take")
-    if not columns:
+    """The result with its unit. **Failed** marks a broken assertion, such as a lost write."""
+    show, rows = str(figure.get("show", "{} s")), rows_of(figure, section)
+    if not rows:
         return show.format(*section.search(figure["pattern"]))
-    rows = section.select(columns[0], figure.get("row", ""))
-    if "pattern" in figure:
-        (values,) = [match.groups() for match in re.finditer(figure["pattern"], rows[0][columns[0]])]
+    first, *others = _columns(figure)
+    if rows[0][first] == NOT_MEASURED:
+        result = "No valid run"
     else:
-        values = tuple(short(statistics.median(float(row[column]) for row in rows)) for column in columns)
-    result, goal = show.format(*values), target(figure, rows[0])
-    if goal:
-        result += f" (target: {goal})"
-    if any(map(is_broken, rows)):
-        return f"**Failed**: {result}"
-    if any(map(has_failed, rows)) and not goal:
-        raise LookupError(f"{section.name}: {figure.get('row')!r} missed a target; add that target to figures.yml")
-    return result
+        numbers = [short([row[first] for row in rows], is_ratio="times" in show)]
+        result = show.format(*numbers, *(short([row[name] for row in rows], is_ratio=False) for name in others))
+    return f"**Failed**: {result}" if any(map(is_broken, rows)) else result
 
 
-def version(figure: Figure) -> str:
-    """The Kubernetes version that a figure was measured with, or both versions of an upgrade."""
-    if "column" in figure:
-        return section_of(figure).select(figure["column"], figure["row"])[0][figure["column"]]
-    current, before = section_of(figure).versions
-    if figure.get("upgrade"):
-        return f"{before} to {current}"
-    return before if figure.get("before") else current
+def target(figure: Figure, section: Section) -> str:
+    """The target in figures.yml, or else the recorded goal without its remark."""
+    if "target" in figure:
+        return str(figure["target"])
+    goal = re.match(r"≤ ([^(]+)", rows_of(figure, section)[0].get("goal", ""))
+    if not goal:
+        raise LookupError(f"{section.name}: {figure.get('row')!r} has no goal; add its target to figures.yml")
+    return goal[1].strip() + (" times" if "times" in figure.get("show", "") else "")
 
 
-def drills() -> list[str]:
-    """The section about drills, with the number of failed runs of each."""
-    section = sections(FAULTS)["drills"]
-    rows = []
-    for row in section.select("times"):
-        # A failed row lists its runs as "**19: problem; 24: problem**".
-        failed = len(re.findall(r"(?:^\*\*|; )\d+: ", row["result"]))
-        verdict = "**Failed**" if is_broken(row) else "Missed a target"
-        result = f"{verdict} in {failed} of {row['times']} runs" if has_failed(row) else f"Passed {row['times']} runs"
-        gaps = (row[column] for column in ("wait", "expected", "wait at its end", "expected then"))
-        rows.append((f"`{row['drill']}`", *gaps, result))
-    intro = (
-        f"Median and longest gap in seconds for each [drill](drills.md), measured with `{section.command}` on "
-        f"Kubernetes {section.versions[0]}.\n"
-    )
-    head = ("Drill", "During the failure", "Target", "During recovery", "Target", "Result")
-    return ["## Drills\n", intro, *table(head, rows)]
+def runs(figure: Figure, section: Section) -> str:
+    """How many runs were valid and invalid, if the measurement had a control."""
+    row = next(iter(rows_of(figure, section)), {})
+    return f"{row['valid runs']}, {row['invalid runs']}" if "valid runs" in row else "-"
 
 
 def render() -> str:
     """The measurements page."""
-    lines, hardware = [], set()
+    lines = []
     for title, topic in topics().items():
-        rows = []
-        for figure in filter(is_measured, topic["figures"].values()):
-            section = section_of(figure)
-            hardware.update(section.hardware)
-            rows.append((figure["text"], value(figure, section), version(figure), f"`{section.command}`"))
-        head = ("Measurement", "Result", "Kubernetes", "Command")
-        lines += [f"## {title}\n", topic["intro"], "", *table(head, rows)]
-    return page([INTRO.format(hardware="; ".join(sorted(hardware))), *lines, *drills()])
+        found = [(figure, section_of(figure)) for figure in topic["figures"]]
+        columns = {
+            "Measurement": [figure["text"] for figure, _section in found],
+            "Result": [value(*pair) for pair in found],
+            "Target": [target(*pair) for pair in found],
+            "Valid, invalid runs": [runs(*pair) for pair in found],
+            "CPU": [", ".join(section.processors) for _figure, section in found],
+            "Command": [f"`{section.command}`" for _figure, section in found],
+        }
+        used = {head: cells for head, cells in columns.items() if set(cells) != {"-"}}
+        lines += [f"## {title}\n", topic["intro"], "", *table(tuple(used), list(zip(*used.values(), strict=True)))]
+    return page([INTRO, *lines])
 
 
 def headlines(readme: str) -> str:
     """The README with current figures between its two markers."""
-    figures = {name: figure for topic in topics().values() for name, figure in topic["figures"].items()}
-    rows = [
-        (text, value(figures[name], section_of(figures[name])), version(figures[name]))
-        for name, text in HEADLINES.items()
-    ]
-    text = "\n".join(["", *table(("Operation", "Result", "Kubernetes"), rows), ""])
+    chosen = [figure for topic in topics().values() for figure in topic["figures"] if "headline" in figure]
+    rows = [(one["headline"], value(one, section_of(one)), target(one, section_of(one))) for one in chosen]
+    text = "\n".join(["", *table(("Measurement", "Result", "Target"), rows), ""])
     return README_PART.sub(lambda _match: text, readme)

@@ -22,7 +22,7 @@
 - {text: external etcd, from: losses-external}
 - {text: external etcd, from: conformance, row: "3"}
 - {text: upgraded with an external etcd, from: external-upgrade, row: "`upgrade` to"}
-- {text: "[conformance tests](measurements.md#conformance)", from: conformance}
+- {text: "[conformance tests](test-status.md#platforms)", from: conformance}
 - {text: adopted, from: adoption, row: "4", column: Kubernetes}
 - {text: VIP added, from: adoption, row: "5", column: Kubernetes}
 - {text: containerd upgraded from 1.7, from: adoption, row: "9", column: Kubernetes}

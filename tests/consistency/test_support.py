@@ -30,15 +30,28 @@ def test_a_figure_from_a_failed_row_is_labeled() -> None:
 def test_a_missed_target_is_printed_next_to_the_figure_and_is_no_failure() -> None:
     rows = [
         {"case": "rerun", "s": "11.3", "goal": "≤ 8 s (a remark)", "met": "**no**"},
-        {"case": "slow", "s": "2.9", "result": "**the gap during the work is 2.875 s**"},
-        {"case": "lossy", "s": "2.9", "result": "**the gap during the work is 2.875 s; 3 writes were lost**"},
+        {"case": "slow", "s": "2.875", "result": "**the API's longest gap is 2.875 s**"},
+        {"case": "lossy", "s": "2.9", "result": "**the API's longest gap is 2.875 s; 3 writes were lost**"},
     ]
     section = Section("life", "", "", rows, "")
-    assert figures.value({"take": ["s"], "row": "rerun"}, section) == "11 s (target: 8 s)"
-    assert figures.value({"take": ["s"], "row": "slow", "target": "1 s"}, section) == "2.9 s (target: 1 s)"
-    assert figures.value({"take": ["s"], "row": "lossy", "target": "1 s"}, section).startswith("**Failed**")
-    with pytest.raises(LookupError, match="add that target"):
-        figures.value({"take": ["s"], "row": "slow"}, section)
+    rerun, slow, lossy = ({"take": ["s"], "row": row["case"]} for row in rows)
+    assert (figures.value(rerun, section), figures.target(rerun, section)) == ("11 s", "8 s")
+    assert (figures.value(slow, section), figures.target({**slow, "target": "1 s"}, section)) == ("2.9 s", "1 s")
+    assert figures.value(lossy, section).startswith("**Failed**")
+    with pytest.raises(LookupError, match="add its target"):
+        figures.target(slow, section)
+
+
+def test_a_gap_is_published_with_its_invalid_runs() -> None:
+    rows = [
+        {"figure": "leader", "measured": "1.734 s", "valid runs": "3", "invalid runs": "1"},
+        {"figure": "grow", "measured": "not measured", "valid runs": "0", "invalid runs": "3"},
+    ]
+    section = Section("faults", "", "", rows, "")
+    shown = [
+        (figures.value({"row": name}, section), figures.runs({"row": name}, section)) for name in ("leader", "grow")
+    ]
+    assert shown == [("1.7 s", "3, 1"), ("No valid run", "0, 3")]
 
 
 def test_a_claim_without_a_result_is_an_error() -> None:

@@ -14,7 +14,7 @@ from ..host.manifest_flags import flag
 from .catalog import CONTROL_PLANE, INGRESS, LOAD_BALANCER, Drill
 
 SECONDS = {"us": 1e-6, "ms": 1e-3, "": 1e-3, "s": 1.0, "m": 60.0}
-# The longest gaps measured in the container lab (docs/measurements.md), during the failure and during recovery. They
+# The longest gaps measured in the container lab on a busy host, during the failure and during recovery. They
 # are a floor, because the calculation ignores host load. No API client depends on a worker, so workers get 1 s.
 MEASURED = {
     "api_server": (1.1, 2.9),
