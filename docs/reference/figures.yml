@@ -23,7 +23,7 @@ Durations:
       take: ["measured"]
       row: "site / site at"
       show: "{} times release 0.2.0"
-    - text: "CPU time of each worker's join, on all machines, when 20 join at once"
+    - text: "CPU time of each worker's join, on all machines, when 20 join a single control plane at once"
       from: [bench, join]
       take: ["CPU s per worker"]
       target: "20 s"
@@ -48,8 +48,8 @@ API gaps:
     persistent connections. Each sends ten requests a second, at a higher priority than the nodes, which have no CPU limit.
 
     A control watches the host. A run is invalid if, during its longest gap, the host's disk blocks or a node waits for a processor
-    for half a second. It is then attempted up to three times. Each row shows the worst valid run, so *no valid run* means that the
-    host was too slow to measure on.
+    for half a second. It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps
+    more often than short ones, so a row with many invalid runs is weak evidence.
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
     - {text: "The control plane with the etcd leader loses power", from: [bench, faults], row: "the etcd leader's"}
@@ -59,7 +59,7 @@ API gaps:
     - {text: "The load balancer with the VIP loses power", from: [bench, faults], row: "the load balancer with the VIP"}
     - {text: "The active HAProxy is killed", from: [bench, faults], row: "the active HAProxy"}
     - text: "Upgrade by one minor version; measured without the control, with one core per node and two Ansible forks"
-      headline: "API gap during that upgrade"
+      headline: "API gap during an upgrade"
       from: [faults, upgrade]
       take: ["API gap s"]
       row: "an undisturbed upgrade"
