@@ -80,12 +80,83 @@ TOPICS = {
     ),
 }
 
+# These variables show only their first sentence, and link to the guide that has the rest. Before you add one, check
+# that the guide states every limit and warning of its description.
+GUIDES = {
+    "addons.md#configure-an-add-on": "kube_addons",
+    "backups.md": "etcd_backup_enabled",
+    "backups.md#backup-contents": "etcd_backup_verify",
+    "backups.md#copies-between-hosts": "etcd_backup_peers",
+    "backups.md#destinations": "etcd_backup_destinations",
+    "backups.md#protect-the-pki": "etcd_backup_recipient etcd_backup_allow_unencrypted_pki",
+    "certificates.md#automatic-renewal": "kube_certificates_renewal_timer",
+    "certificates.md#kubelet-serving-certificates": "kube_kubelet_serving_certificates kube_node_serving_names",
+    "configuration.md#containerd-settings-and-node-files": "containerd_config kube_host_files",
+    "configuration.md#other-runtimes": "containerd_runtimes",
+    "configuration.md#slow-machines": "kube_timeout_factor",
+    "control-plane.md#additional-static-pods": "kube_control_plane_host_files",
+    "control-plane.md#authorization": "kube_control_plane_authorization",
+    "control-plane.md#files": "kube_control_plane_files",
+    "control-plane.md#patches": "kube_control_plane_patches",
+    "control-plane.md#pod-failover-time": "kube_control_plane_toleration_seconds",
+    "control-plane.md#pod-security": "kube_control_plane_pod_security",
+    "control-plane.md#stacked-etcd": "kube_control_plane_etcd_args",
+    "dns.md#coredns": "kube_control_plane_coredns",
+    "install.md#access-the-cluster": "kube_kubeconfig",
+    "kubelet.md": "kubelet_config",
+    "kubelet.md#defaults-for-new-clusters": "kubelet_reserve_resources kubelet_graceful_shutdown",
+    "kubelet.md#external-cloud-providers": "kubelet_cloud_provider",
+    "monitoring.md#configure-receivers": "kube_monitor_receivers",
+    "monitoring.md#host-metrics": "kube_certificates_metrics_dir etcd_backup_metrics_dir",
+    "monitoring.md#long-term-storage-with-thanos": "kube_monitor_thanos kube_monitor_thanos_s3",
+    "monitoring.md#use-an-existing-prometheus": "kube_monitor_server",
+    "own-ca.md": "kube_ca_cert kube_ca_key kube_ca_chain kube_front_proxy_ca_cert etcd_ca_cert",
+    "pod-network.md": "kube_cni kube_pod_cidr kube_service_cidr kube_proxy",
+    "pod-network.md#cilium": "kube_cni_cilium_values",
+    "pod-network.md#ipv6-and-dual-stack": "kube_node_ip",
+    "pod-network.md#migrate-from-flannel-to-cilium": "kube_cni_cilium_pod_cidr",
+    "requirements.md#firewalls": "kube_host_firewall kube_host_firewall_clients",
+    "requirements.md#jump-hosts": "kube_api_via",
+    "sources.md": "kube_source",
+    "sources.md#air-gapped-bundle": "kube_bundle_share",
+    "sources.md#http-proxy": "kube_source_proxy kube_source_no_proxy",
+    "sources.md#mirror": "kube_source_repository",
+    "sources.md#registry-mirrors": "containerd_registry_mirrors",
+    "sources.md#sign-a-bundle": "kube_bundle_key",
+    "topologies.md": "kube_vip",
+    "topologies.md#colocated-load-balancers": "kube_api_port",
+    "topologies.md#dns-name-for-the-api": "kube_control_plane_endpoint",
+    "topologies.md#external-load-balancer": "kube_preflight_allow_no_lb",
+    "topologies.md#node-pools": "kube_node_labels kube_node_taints",
+    "topologies.md#unmanaged-etcd": "kube_control_plane_etcd_external",
+    "troubleshooting.md#no-space-in-etcd": "etcd_quota_mib",
+    "upgrade.md": "kube_version",
+}
+# These also show only their first sentence. The rest is background, without a limit or a warning.
+BRIEF = (
+    "etcd_backup_directory etcd_cert_sans etcd_max_request_kib etcd_metrics_urls "
+    "etcd_snapshot_directory kube_certificates_renewal_schedule kube_cni_release_file "
+    "kube_control_plane_encryption_algorithm kube_host_sysctls kube_lb_advert_seconds"
+)
+# Few clusters change these, so the page only names them.
+ADVANCED = (
+    "*_limit_nofile *_oom_score_adjust *_health_port containerd_sandbox_image etcd_backup_ca etcd_backup_delay_minutes "
+    "etcd_cluster_token etcd_wait_seconds kube_bundle_share_* kube_certificates_timeout kube_cni_flannel_image "
+    "kube_control_plane_credentials_minutes kube_control_plane_etcd_image_tag kube_control_plane_pods_timeout "
+    "kube_control_plane_timeout kube_lb_drain_seconds kube_lb_metrics kube_lb_restore_seconds "
+    "kube_preflight_arp_address kube_preflight_min_* kube_preflight_*_seconds kube_worker_timeout "
+    "kubelet_settle_timeout kubelet_stable_seconds"
+)
+
 USERS_INTRO = """\
 # Variables
 
-These are the settings of a cluster. Only `kube_vip` is required. A value has the type of its default, and
-`ansible-doc -t role quorum.kubeadm.ROLE` shows the exact one. [Configuration](configuration.md) says which playbook
+These are the settings of a cluster. Only `kube_vip` is required. [Configuration](configuration.md) says which playbook
 applies a change to a running cluster, and [Playbooks](playbooks.md) lists the options of a run.
+
+Many descriptions are shortened here, and advanced variables are only named. For the full text, types and fields, run
+`ansible-doc -t role quorum.kubeadm.ROLE`. `ROLE` is the [role](variables-roles.md) that the variable's name starts
+with, or `kube_inputs` for a shared variable.
 
 `make docs` generates this page from `roles/*/meta/argument_specs.yml`.
 """
@@ -142,19 +213,33 @@ def shown(option: Mapping[str, Any]) -> str:
     return "**required**" if option.get("required") else "none"
 
 
-def described(option: Mapping[str, Any]) -> str:
-    """Return the description, with the choices if it does not name them all."""
+def guide(name: str) -> str:
+    """Return the address of the guide that explains a variable, or "" if it has none."""
+    return next((address for address, names in GUIDES.items() if name in names.split()), "")
+
+
+def is_advanced(name: str) -> bool:
+    return any(fnmatchcase(name, pattern) for pattern in ADVANCED.split())
+
+
+def described(name: str, option: Mapping[str, Any]) -> str:
+    """Return the description, with the choices if it does not name them all, and the names of its fields."""
     text = plain(option.get("description"))
+    if guide(name) or name in BRIEF.split():
+        text = text.partition(". ")[0].removesuffix(".") + "."
     choices = [f"`{choice}`" for choice in option.get("choices", ())]
-    return text if all(choice in text for choice in choices) else f"{text} One of {', '.join(choices)}."
+    if not all(choice in text for choice in choices):
+        text += f" One of {', '.join(choices)}."
+    if fields := option.get("options"):
+        text += f" Fields: {', '.join(f'`{field}`' for field in fields)}."
+    return text
 
 
-def rows(given: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str, str]]:
-    """Yield a table row for each option, followed by its suboptions."""
+def rows(given: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
+    """Yield a table row for each option."""
     for name, option in given.items():
-        label = f"{prefix}{name}"
-        yield f"`{label}`", shown(option), described(option)
-        yield from rows(option.get("options") or {}, f"{label}.")
+        link = f" [Details]({guide(name)})" if guide(name) else ""
+        yield f"`{name}`", shown(option), described(name, option) + link
 
 
 def topic(name: str) -> str:
@@ -176,14 +261,21 @@ def role_anchors(title: str) -> str:
     return "".join(f'<a id="{role}"></a>' for role in roles if role != title.lower())
 
 
+def section(title: str, settings: Mapping[str, Any]) -> list[str]:
+    """Return a topic's table, followed by the names of its advanced variables."""
+    usual = [(name, option) for name, option in settings.items() if not is_advanced(name)]
+    required_first = dict(sorted(usual, key=lambda item: not item[1].get("required")))
+    advanced = ", ".join(f"`{name}`" for name in settings if is_advanced(name))
+    heading = [f"{role_anchors(title)}\n", f"## {title}\n"]
+    return [*heading, *table(HEAD, rows(required_first)), f"Advanced: {advanced}.\n" if advanced else ""]
+
+
 def render_variables() -> str:
     settings = {name: option for role in ROLES for name, option in options(role).items() if is_for_users(name, option)}
     settings = {name: option for name, option in settings.items() if name not in RUN_OPTIONS}
     lines = [USERS_INTRO]
     for title in TOPICS:
-        section = {name: option for name, option in settings.items() if topic(name) == title}
-        required_first = dict(sorted(section.items(), key=lambda item: not item[1].get("required")))
-        lines += [f"{role_anchors(title)}\n", f"## {title}\n", *table(HEAD, rows(required_first))]
+        lines += section(title, {name: option for name, option in settings.items() if topic(name) == title})
     return page(lines)
 
 

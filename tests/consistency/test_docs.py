@@ -129,7 +129,8 @@ def test_every_variable_is_in_one_page() -> None:
             if name in variables.RUN_OPTIONS:
                 assert re.search(rf"`{name}[=`]", options), name
             else:
-                assert (f"| `{name}` |" in settings) == variables.is_for_users(name, option), name
+                entry = rf"(?m)^Advanced: .*`{name}`" if variables.is_advanced(name) else rf"\| `{name}` \|"
+                assert bool(re.search(entry, settings)) == variables.is_for_users(name, option), name
 
 
 @pytest.mark.parametrize("name", playbooks.names())

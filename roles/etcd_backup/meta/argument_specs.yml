@@ -72,7 +72,7 @@ argument_specs:
         default: [/etc/kubernetes/pki, /etc/kubernetes/encryption]
       etcd_backup_recipient:
         description:
-          - An X.509 certificate (PEM). The PKI archive is encrypted for it with C(openssl cms) and AES-256-GCM. Only
+          - An X.509 certificate (PEM) for which the PKI archive is encrypted, with C(openssl cms) and AES-256-GCM. Only
             its private key can decrypt the archive, so keep that key away from the cluster's hosts.
           - If it is empty, the archive is not encrypted. It then contains the private key of every CA, protected only
             by its mode 0600.
