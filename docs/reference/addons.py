@@ -19,8 +19,9 @@ INTRO = """\
 `make docs` generates this page from the [add-on files](../playbooks/addons). To install an add-on, see
 [add-ons](addons.md).
 
-*Tested* add-ons have run in the [lab](test-status.md), with images built from upstream's source code.
-*Untested* add-ons have not passed their proofs on a cluster. Preflight warns about those that the lab cannot run.
+*Tested* add-ons have passed their proofs in the lab, with images built from source. The
+[test status](test-status.md#supplied-images) says what has run. *Untested* add-ons have never run on a cluster, and
+preflight warns about them. It also refuses a Kubernetes version below an add-on's range, and warns about one above it.
 
 A setting has the type of its default. Without one, it is a string unless marked otherwise.
 """
@@ -46,8 +47,8 @@ def supported(addon: AddonRelease) -> str:
         addon.kubernetes.newest,
         addon.kubernetes.tested,
     )
-    text = f"{oldest} to {newest}" if newest else f"{oldest} or newer"
-    return f"{text}; warning after {tested}" if tested else text
+    text = f"{oldest} to {tested or newest}" if tested or newest else f"{oldest} or newer"
+    return f"{text}; refused after {newest}" if newest else text
 
 
 def default(setting: Setting) -> str:
@@ -91,17 +92,23 @@ def description(addon: AddonRelease) -> str:
     return addon.description or str(notes()[addon.name]["description"])
 
 
+def settings(addon: AddonRelease) -> list[str]:
+    """The table of settings. For an untested add-on, only their names and a link to its file."""
+    if not addon.untested:
+        return table(("Setting", "Default", "Description"), [setting_row(*one) for one in addon.settings.items()])
+    names = ", ".join(f"`{name}`" + " (required)" * one.required for name, one in addon.settings.items())
+    return [f"**Untested.** [Its file](../playbooks/addons/{addon.name}.yml) describes the settings: {names}.\n"]
+
+
 def section(addon: AddonRelease, note: Notes) -> list[str]:
     """The section of one add-on."""
-    status = f"**Tested:** {note['tested']}" if "tested" in note else "**Untested.**"
     # The overview has the first sentence, which the others need as their context.
     details = description(addon) if ". " in description(addon) else ""
-    settings = [setting_row(*one) for one in addon.settings.items()]
     return [
         f"## {addon.name}\n",
-        f"{details}\n\n{status}\n",
+        f"{details}\n",
         " ".join(f"{label}: {value}." for label, value in facts(addon) if value) + "\n",
-        *table(("Setting", "Default", "Description"), settings),
+        *settings(addon),
         *(f"- {text}" for text in note["pitfalls"]),
         "",
     ]
@@ -118,7 +125,7 @@ def render() -> str:
             cell(description(one).partition(". ")[0].removesuffix(".")),
             one.version,
             supported(one),
-            "Tested" if "tested" in notes()[one.name] else "Untested",
+            "Untested" if one.untested else "Tested",
         )
         for one in addons
     ]

@@ -1,9 +1,7 @@
 ---
 # Notes that docs/addon-catalog.md adds to the facts in each add-on's file.
-#   tested    what has passed in the lab; without it, the page says that the add-on is untested
 #   pitfalls  what an operator should know before installing it
 metallb:
-  tested: A LoadBalancer Service responds from outside the cluster, and a drain moves the address before it evicts pods.
   pitfalls:
     - >-
       It uses layer 2 mode: one node receives all traffic for an address, and open connections break when the address moves.
@@ -11,28 +9,23 @@ metallb:
     - Preflight refuses a range that contains `kube_vip`, a host's address or a cluster CIDR. Keep the range out of DHCP yourself.
     - The controller has one replica. While it is down, existing addresses work, but new Services get none.
 traefik:
-  tested: An Ingress and an HTTPRoute respond over HTTP and TLS. The lab ran Traefik 3.7.1, not the pinned patch release.
   pitfalls:
-    - Set `address` before you create DNS records. Otherwise a rebuilt cluster may get another address.
+    - Without `address`, a rebuilt cluster may get another address.
     - HTTP is not redirected to HTTPS. Every Ingress is served on both ports.
     - Routes from every namespace can attach to the Gateway and claim any host name.
     - Traefik retries a request on another pod only if none of it was sent. Raise `dial_timeout` if nodes are far apart.
     - The add-on defines its own objects instead of using Traefik's chart, so change it with `args` or `patches`, not `values`.
 gateway-api:
-  tested: Traefik serves an HTTPRoute.
   pitfalls:
     - It installs the standard channel, without experimental resources such as TCPRoute.
 local-path:
-  tested: Data outlives its pod, and is deleted with its claim.
   pitfalls:
     - >-
       **A volume exists on one node only.** Its pod cannot move, so it is down while that node is drained or down. If the disk
       fails, the data is lost.
-    - Deleting a claim deletes its data.
-    - A claim stays Pending until a pod uses it.
+    - A claim stays Pending until a pod uses it. Deleting the claim deletes its data.
     - If a volume fills the kubelet's file system, the kubelet evicts pods.
 velero:
-  tested: A namespace with a volume is backed up to SeaweedFS, deleted, and restored byte for byte, also into a rebuilt cluster.
   pitfalls:
     - >-
       It copies the files of volumes that running pods mount. It skips `hostPath` volumes, and takes no snapshots, so databases
@@ -44,7 +37,6 @@ velero:
     - Before `remove_addon`, run `velero restore delete --all`, because only Velero can clear their finalizers. Backups stay in the bucket.
     - It does not replace [etcd backups](backups.md), which also contain the cluster's keys.
 gatekeeper:
-  tested: A privileged pod is denied, except in `kube-system`. Upgrades, rolling restarts, the `ingress` drill and etcd restores work.
   pitfalls:
     - Policies fail open. While all webhook pods are down, privileged pods are admitted, and the audit reports them later.
     - "No policy applies in `kube-system`, `kube-node-lease` and `kube-flannel`, so that the cluster can start without Gatekeeper."
@@ -57,14 +49,12 @@ gatekeeper:
       With `kube_cni: none` or `manifest`, as on adopted clusters, the usual namespaces of pod networks are exempt: `kube-flannel`,
       `calico-system`, `calico-apiserver`, `tigera-operator`, `cilium` and `cilium-system`. Add any other to `exempt_namespaces`.
 argo-rollouts:
-  tested: A bad canary is aborted while the old pods keep serving.
   pitfalls:
     - A Rollout that never becomes ready is aborted only if it sets `progressDeadlineAbort`.
     - Analyses need a metrics source, such as a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads).
     - Traffic routing through Traefik or Gateway API is untested. Without it, the canary's share follows the number of pods.
 metrics-server:
   description: CPU and memory of nodes and pods, for `kubectl top` and HorizontalPodAutoscalers.
-  tested: "`kubectl top` and a HorizontalPodAutoscaler work."
   pitfalls:
     - >-
       It verifies each kubelet's certificate, so preflight refuses it without
@@ -74,10 +64,8 @@ metrics-server:
       On a test cluster, you can skip the verification with `args: [--kubelet-insecure-tls]`. An attacker on the network could then
       forge metrics.
 rook-ceph:
-  tested: >-
-    With `fuse`, files survive the loss of their node, and `reboot` waits for recovery. Block volumes and kernel mounts are untested.
   pitfalls:
-    - Upstream supports this version only up to Kubernetes 1.36. With a newer one, preflight warns.
+    - Upstream supports only Kubernetes 1.36 and older. Block volumes and kernel mounts are untested.
     - "**Ceph overwrites the disks that you name.** Use paths in `/dev/disk/by-id`, because names like `/dev/sdb` can change at boot."
     - Taking a disk or node out of `nodes` does not move its data. Remove its OSDs as Rook's documentation describes.
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.
@@ -86,22 +74,18 @@ rook-ceph:
     - Before `remove_addon`, delete the volumes and then the CephCluster yourself. No playbook wipes the disks or `/var/lib/rook`.
     - "`remove_addon` leaves the CSIDriver objects that the operator has created. Delete them with kubectl."
 cert-manager:
-  tested: >-
-    Traefik serves an Ingress with certificates from a CA issuer and from the ACME server Pebble, and both are renewed.
   pitfalls:
     - HTTP-01 challenges need port 80 to be reachable from the ACME server, and cannot issue wildcard certificates.
     - Try the ACME server's staging URL first, because the production server has rate limits.
     - "No alert reports a renewal that fails. Monitor your hosts' certificates, or check `kubectl get certificates -A`."
     - The controller reads `config` only at startup. After you change it in `values`, restart the Deployment `cert-manager`.
 fluent-bit:
-  tested: Pod logs, journals and the audit log reach OpenSearch, and no line is lost or repeated after an outage of the store.
   pitfalls:
-    - Start from the [example for OpenSearch](logs.md). With an output's defaults, records are dropped after one retry.
+    - Start from the [example for OpenSearch](logs.md), because an output's defaults can lose records.
     - "`outputs` is stored in a ConfigMap. Put passwords in `secrets`."
     - "`remove_addon` keeps the read positions and the unsent logs in `/var/lib/fluent-bit`."
     - The proof checks that one pod has delivered records since it started. It does not notice a later outage of the log store.
 kyverno:
-  tested: A fail-closed policy denies a privileged pod, and `rolling_restart` and `restore_etcd` work under it.
   pitfalls:
     - It exempts the same namespaces of pod networks as [gatekeeper](#gatekeeper).
     - It installs no policies. No policy applies to Nodes and CertificateSigningRequests, which a cold start needs.
@@ -115,23 +99,25 @@ falco:
   pitfalls:
     - It uses the driver and the rules in its image, and downloads no rule updates.
     - Its pods mount containerd's socket. Restart them after containerd restarts, or events can lack container names.
+    - "`http_output` is stored in a ConfigMap."
     - The proof checks that Falco runs, but triggers no rule.
 nvidia-device-plugin:
   pitfalls:
     - Install the driver and the container toolkit yourself, and [add the runtime to containerd](configuration.md#other-runtimes).
-    - "Pods need `runtimeClassName: nvidia`."
+    - "Pods need `runtimeClassName: nvidia`. To change `runtime`, delete that RuntimeClass first."
 prometheus-adapter:
-  tested: With the default rules, a custom metric scales a Deployment up and down.
   pitfalls:
-    - It needs a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads). The monitors do not scrape pods.
+    - It needs a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads).
     - Upstream's last release is from May 2024, and it plans to deprecate the adapter in favor of KEDA.
     - While its API is down, no namespace can finish deleting.
 opencost:
   pitfalls:
-    - It needs a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads), and shows costs only after several minutes.
+    - >-
+      It needs a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads) that scrapes cAdvisor and port 9003 of the
+      OpenCost pods. Costs appear only after several minutes.
+    - Prices are per month, and must be in quotes.
     - Its API and web UI have no authentication, and every pod can reach them.
 chaos-mesh:
-  tested: A `pod-kill` experiment kills a pod, and spares a namespace without the annotation.
   pitfalls:
     - Its daemon is privileged on every node that it runs on. Anyone who can create experiments can disrupt the annotated namespaces.
     - The dashboard is not installed. To test the loss of a node or a control plane, use a [drill](drills.md).

@@ -22,7 +22,7 @@ settings:
     type: string
     pattern: '(?s)\s*-----BEGIN CERTIFICATE-----.*'
     description: >-
-      The PEM certificate chain for hosts that have no certificate of their own. Without it, Traefik serves a self-signed
+      The PEM certificate chain for hosts without a dedicated certificate. Without it, Traefik serves a self-signed
       certificate, and the Gateway has no HTTPS listener.
   tls_key:
     type: string

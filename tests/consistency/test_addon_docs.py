@@ -20,7 +20,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import alertmanager_config
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons
-from docs.reference import addons
 from lab.addons import ALL
 from tests.consistency.repo import ROOT
 from tests.faults import addons_example
@@ -104,8 +103,3 @@ def test_the_example_file_is_valid(tmp_path: Path) -> None:
 def test_every_field_is_documented(page: str, names: list[str]) -> None:
     text = (DOCS / page).read_text()
     assert not [name for name in names if f"`{name}`" not in text]
-
-
-def test_no_addon_is_both_tested_and_untested() -> None:
-    tested = {name for name, note in addons.notes().items() if "tested" in note}
-    assert not [name for name in tested if catalog.load(name).untested]
