@@ -10,16 +10,16 @@ from .source import documentation, page, plain, plugin_names, public, table
 INTRO = """\
 # Modules and plugins
 
-Use these in custom playbooks. Anything that this page does not list is internal: it serves the collection's
-playbooks, and `ansible-doc` shows it with "(Internal)". Internal plugins from earlier releases keep working with their
-options and results, but do not build on them. Those that ran only on the controller are now deprecated aliases of
-`quorum.kubeadm.step`, and have no `ansible-doc` page.
+Use these in custom playbooks. Anything that this page does not list is internal. Internal plugins from earlier releases
+keep working, but do not build on them. Those that ran only on the controller are deprecated aliases of
+`quorum.kubeadm.step`.
 
 `make docs` generates this page from the plugins' documentation.
 
 ## Modules
 
-`ansible-doc quorum.kubeadm.NAME` shows a module's options, examples and return values. All of them support `--check`.
+`ansible-doc -l quorum.kubeadm` shows what each module does, and `ansible-doc quorum.kubeadm.NAME` shows its options,
+examples and return values. All of them support `--check`.
 To set `kubeconfig` and `endpoints` once for the Kubernetes API modules, use `group/quorum.kubeadm.api` in
 `module_defaults`.
 """
@@ -35,7 +35,7 @@ def purpose(document: Mapping[str, Any]) -> str:
 
 
 def render() -> str:
-    modules = [(f"`{name}`", purpose(documentation("modules", name))) for name in public("modules")]
+    modules = ", ".join(f"`{name}`" for name in public("modules"))
     names = {"filter": public("filter"), "lookup": public("lookup"), "callback": plugin_names("callback")}
     plugins = [(f"`{name}`", kind, purpose(documentation(kind, name))) for kind in names for name in names[kind]]
-    return page([INTRO, *table(("Name", "Purpose"), modules), PLUGINS, *table(("Name", "Type", "Purpose"), plugins)])
+    return page([INTRO, f"The modules are {modules}.\n", PLUGINS, *table(("Name", "Type", "Purpose"), plugins)])

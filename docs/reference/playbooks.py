@@ -28,7 +28,7 @@ TOPICS = (
     "Add-ons",
     "Air-gapped installs",
 )
-# A playbook with a guide links to it, instead of repeating it in a description.
+# A playbook with a guide links to it, instead of repeating it in a description and notes.
 GUIDES = {
     "site": "install.md#build-the-cluster",
     "adopt": "adopt.md",
@@ -47,6 +47,8 @@ GUIDES = {
     "reset": "nodes.md#reset-machines",
     "upgrade": "upgrade.md",
     "rolling_restart": "upgrade.md#rolling-restart",
+    "upgrade_containerd": "upgrade.md#upgrade-containerd",
+    "upgrade_etcd": "upgrade.md#component-order",
     "upgrade_cni": "pod-network.md#upgrade-the-pod-network",
     "migrate_cni": "pod-network.md#migrate-from-flannel-to-cilium",
     "change_endpoint": "endpoint.md#change-the-api-endpoint",
@@ -77,7 +79,7 @@ ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
 
 Every playbook runs like this, in a clone and with the installed collection. Separate the values of a list with commas.
 With `output=json`, a report is one line that starts with `{"PLAYBOOK":`. [How runs work](runs.md) explains the plan,
-`--check`, the run lock and resuming.
+`--check`, the run lock and resuming. Each playbook's file starts with a fuller description.
 
 `make docs` generates this page from `playbooks/*.meta.yml` and `playbooks/options/`.
 """
@@ -110,20 +112,8 @@ ignoring it would run the playbook on every machine. It is accepted if the playb
 is in a file and the playbook has no selector. Other unknown options get a warning with the right name.
 """
 # The introduction says these once, for all playbooks.
-USUAL_CHECKS = (
-    "",
-    "Print all findings and the plan.",
-    "Print the plan.",
-    "Print what was found, and its repair.",
-    "Print what would be issued or revoked.",
-    "Show what would be approved.",
-    "Show what would be done.",
-    "Show what would be stored.",
-    "Show what would change.",
-)
 USUAL_JSON = re.compile(r'on a line that starts with `\{"\w+":`')
 USUAL_SEPARATOR = ", separated by commas"
-USUAL_NOTE = "If the run is interrupted, run the same command again to resume."
 SHARED_TABLE = "runs.md#shared-options"
 # Like required options, these get a row in every playbook that declares them.
 ESSENTIAL = ("kube_version", "kube_verify_image")
@@ -295,16 +285,14 @@ def section(one: Playbook) -> list[str]:
         f"[{one.title}]({GUIDES[one.name]}).\n" if one.name in GUIDES else f"{one.summary}\n",
         "" if one.needs_inventory else f"```sh\n{one.command}\n```\n",
         f"**Changes:** {one.changes}\n",
-        f"**With `--check`:** {one.check}\n" if one.check not in USUAL_CHECKS else "",
         *_option_table(option for option in _listed(one) if option not in elsewhere),
         f"{accepts} {_old_names(one)}".strip() + "\n",
-        " ".join(one.notes.replace(USUAL_NOTE, "").split()) + "\n",
+        "" if one.name in GUIDES else f"{one.notes}\n",
     ]
 
 
 def _set_section(option_set: Mapping[str, Any]) -> list[str]:
-    heading = [f"### {option_set['title']}\n", f"{plain(option_set['description'])}\n"]
-    return [*heading, *_option_table(_options(option_set["options"]))]
+    return [f"### {option_set['title']}\n", *_option_table(_options(option_set["options"]))]
 
 
 def render() -> str:

@@ -25,7 +25,7 @@ def test_exactly_the_unlisted_plugins_are_marked_internal(kind: str) -> None:
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_reference_shows_exactly_the_public_plugins(kind: str) -> None:
     page = modules.render()
-    assert [name for name in plugin_names(kind) if f"| `{name}` |" in page] == public(kind)
+    assert [name for name in plugin_names(kind) if f"`{name}`" in page] == public(kind)
 
 
 def test_public_modules_support_check_mode() -> None:
