@@ -17,7 +17,7 @@ INTRO = """\
 
 An operation that is interrupted or paused leaves a record on its hosts, so any controller can resume it.
 `verify` warns about each one. A playbook that would conflict with it stops before its first change, and prints the
-record's location and the command that resumes it.
+command that resumes it.
 
 These playbooks are permitted unless the table refuses them: {repairs}.
 So are playbooks that change no host, such as `verify`.
@@ -28,6 +28,7 @@ RULES = """\
 - A playbook that another one imports counts as that one. For example, `move_node` can run `site` at its end.
 - If several operations are unfinished, resume the first one in the table. The later ones never refuse its playbook.
 - `rotate_ca -e rotate_mode=extend` is never refused after a CA has expired, because the API is down.
+- `rotate_ca -e rotate_mode=leak` shuts out the leaked `admin.conf` before it checks this table.
 - `add_nodes` can set up a load balancer during a CA rotation or the response to a leak, because both need one.
 - A playbook reads the records of the hosts that it inspects, so a host that is down refuses nothing.
 - A permitted playbook still runs its own checks. It may refuse a node that the operation has left stopped or cordoned.
@@ -61,6 +62,12 @@ def changing_playbooks() -> set[str]:
     return set(playbooks.names()) - set(WITHOUT_LOCK)
 
 
+def record(operation: Operation) -> str:
+    stages = f" with {' or '.join(f'`{stage}`' for stage in operation.stages)}" if operation.stages else ""
+    config_map = f", and the ConfigMap `kube-system/{operation.config_map}`" if operation.config_map else ""
+    return f"`{operation.path}`{stages}{config_map}"
+
+
 def resume(operation: Operation) -> str:
     advice = CODE.sub(r"`\g<0>`", operation.advice)
     if operation.ends_itself:
@@ -89,8 +96,13 @@ def other_playbooks(operation: Operation) -> str:
 
 def render() -> str:
     rows = [
-        (operation.title[0].upper() + operation.title[1:], resume(operation), other_playbooks(operation))
+        (
+            operation.title[0].upper() + operation.title[1:],
+            record(operation),
+            resume(operation),
+            other_playbooks(operation),
+        )
         for operation in OPERATIONS
     ]
-    head = ("Operation", "Resume with", "Other playbooks")
+    head = ("Operation", "Record", "Resume with", "Other playbooks")
     return page([INTRO.format(repairs=listed(REPAIRS)), *table(head, rows), RULES])
