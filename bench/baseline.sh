@@ -91,7 +91,7 @@ peers() {
 
 # files MACHINE DIRECTORIES...: the rendered files of these directories as a tar archive, one round trip's worth.
 files() {
-    local name=$1 tree=$WORK/files.$1 directory path
+    local name=$1 tree=$WORK/files.$1 directory path server
     shift
     rm -rf "$tree"
     for directory in "$@"; do
@@ -103,7 +103,8 @@ files() {
     if [ -f "$tree/etc/haproxy/haproxy.cfg" ]; then
         cp "$WORK/ca.crt" "$tree/etc/haproxy/kube-ca.crt"
         for directory in "${CONTROL_PLANES[@]}"; do
-            echo "    server $directory ${ADDRESS[$directory]}:6443" >>"$tree/etc/haproxy/haproxy.cfg"
+            server="\\    server $directory ${ADDRESS[$directory]}:6443"
+            sed -i -e "/on-marked-down/a$server track kube_api_checks/$directory" -e "\$a$server" "$tree/etc/haproxy/haproxy.cfg"
         done
     fi
     find "$tree" -type d -exec chmod 0755 {} +

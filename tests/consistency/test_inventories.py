@@ -237,6 +237,9 @@ def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
         assert re.findall(r"^ +server (\S+) (\S+)$", haproxy, re.MULTILINE) == [
             (other, f"{at}:6443") for other, at in addresses.items()
         ]
+        assert re.findall(r"^ +server (\S+) (\S+) track kube_api_checks/\1$", haproxy, re.MULTILINE) == [
+            (other, f"{at}:6443") for other, at in addresses.items()
+        ]
         assert f"unicast_src_ip {address}" in keepalived
         (peers,) = re.findall(r"unicast_peer \{(.*?)\}", keepalived, re.DOTALL)
         assert peers.split() == sorted(set(addresses.values()) - {address})

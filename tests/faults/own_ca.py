@@ -45,7 +45,8 @@ import csv, socket
 client = socket.socket(socket.AF_UNIX)
 client.connect("/run/haproxy/admin.sock")
 client.sendall(b"show stat\\n")
-print(*(row["status"] for row in csv.DictReader(client.makefile()) if row["svname"] == "cp2"))
+rows = csv.DictReader(client.makefile())
+print(*(row["status"] for row in rows if (row["# pxname"], row["svname"]) == ("kube_api", "cp2")))
 """
 
 

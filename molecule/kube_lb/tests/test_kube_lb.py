@@ -14,7 +14,8 @@ from testinfra.host import Host
 from lab import settings as lab_settings
 from tests.lanes import scenario_lab
 
-VIP = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab("kube_lb")}).vip
+LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab("kube_lb")})
+VIP = LAB.vip
 NAMES = ("lb1", "lb2")
 
 
@@ -37,11 +38,13 @@ def until(condition: Callable[[], bool], seconds: float) -> float:
     return time.monotonic() - began
 
 
+def admin(host: Host, command: str) -> str:
+    return host.check_output("echo %s | socat -t 5 - UNIX-CONNECT:/run/haproxy/admin.sock", command)
+
+
 def servers(host: Host) -> dict[str, str]:
     """State of each API server, as HAProxy sees it."""
-    reader = "import socket; s = socket.socket(socket.AF_UNIX); s.connect('/run/haproxy/admin.sock'); "
-    reader += "s.sendall(b'show stat\\n'); print(b''.join(iter(lambda: s.recv(65536), b'')).decode())"
-    rows = [line.split(",") for line in host.check_output(f'python3 -c "{reader}"').splitlines() if line]
+    rows = [line.split(",") for line in admin(host, "show stat").splitlines() if line]
     return {
         row[1]: row[17].split()[0] for row in rows if row[0] == "kube_api" and row[1] not in ("FRONTEND", "BACKEND")
     }
@@ -67,6 +70,22 @@ def test_the_vip_answers_with_the_clusters_certificate(balancers: dict[str, Host
     ask = f"curl -fsS -m 3 --cacert /etc/haproxy/kube-ca.crt https://{VIP}:6443/readyz"
     answers = [balancers["lb1"].check_output(ask) for _number in range(4)]
     assert answers == ["w1"] * 4, "w2 responds too, but its certificate is untrusted"
+
+
+def test_a_dead_server_is_skipped_before_its_checks_have_failed(balancers: dict[str, Host]) -> None:
+    host = balancers[holders(balancers)[0]]
+    rule = f"INPUT --source {LAB.node('w2').address} --jump DROP"
+    host.run_expect([0], f"iptables --insert {rule}")
+    try:
+        admin(host, "disable health kube_api_checks/w2")
+        admin(host, "set server kube_api_checks/w2 health up")
+        assert servers(host) == {"w1": "UP", "w2": "UP"}
+        ask = f"curl -fsS -m 1.9 --cacert /etc/haproxy/kube-ca.crt https://{VIP}:6443/readyz"
+        assert [host.check_output(ask) for _number in range(4)] == ["w1"] * 4
+    finally:
+        host.run_expect([0], f"iptables --delete {rule}")
+        admin(host, "enable health kube_api_checks/w2")
+    until(lambda: servers(host) == {"w1": "UP", "w2": "DOWN"}, 15)
 
 
 @pytest.mark.parametrize("name", NAMES)

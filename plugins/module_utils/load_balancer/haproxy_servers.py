@@ -47,21 +47,27 @@ def read_servers(send: SendCommand, backend: str) -> dict[str, BackendServer]:
     """All servers of this backend, by name."""
     states = _states(send(f"show servers state {backend}"), backend)
     found = {}
-    for row in csv.DictReader(send("show stat").removeprefix("# ").splitlines()):
+    stats = csv.DictReader(send("show stat").removeprefix("# ").splitlines())
+    rows = {f"{row['pxname']}/{row['svname']}": row for row in stats}
+    for row in rows.values():
         name = row["svname"]
         if row["pxname"] == backend and name in states:
             state = states[name]
-            # HAProxy prefixes the last result with an asterisk while the next check is running.
-            check = (row["check_status"].lstrip("* "), row.get("last_chk") or row.get("check_desc") or "")
             found[name] = BackendServer(
                 name=name,
                 status=row["status"],
                 admin=_admin(int(state["srv_admin_state"])),
                 up=state["srv_op_state"] == OPERATIONAL,
                 sessions=int(row["scur"] or 0),
-                check=" ".join(part for part in check if part),
+                check=_last_check(rows.get(row.get("tracked") or "", row)),
             )
     return found
+
+
+def _last_check(row: Mapping[str, str]) -> str:
+    """HAProxy prefixes the last result with an asterisk while the next check is running."""
+    parts = (row["check_status"].lstrip("* "), row.get("last_chk") or row.get("check_desc") or "")
+    return " ".join(part for part in parts if part)
 
 
 def _states(response: str, backend: str) -> dict[str, dict[str, str]]:

@@ -62,7 +62,9 @@ def servers(written: Call) -> list[str]:
     """The API servers in the HAProxy configuration that a call writes, in order."""
     files = {entry["path"]: entry["content"] for entry in written.arguments["files"]}
     lines = [line.split() for line in files["/etc/haproxy/haproxy.cfg"].splitlines()]
-    return [words[1] for words in lines if words[:1] == ["server"]]
+    balanced = [words[1] for words in lines if words[:1] == ["server"] and "track" in words]
+    assert balanced == [words[1] for words in lines if words[:1] == ["server"] and "track" not in words]
+    return balanced
 
 
 def doubted(plays: Rehearsal) -> list[list[str]]:

@@ -68,6 +68,16 @@ DOWN = BackendServer("cp2", "DOWN 1/2", "ready", up=False, sessions=0, check="Co
 TEN = replace(UP, name="cp10", sessions=0)
 
 
+def test_a_server_that_tracks_another_reports_its_check() -> None:
+    answers = {
+        "show servers state kube_api": f"{STATES}3 kube_api 1 cp1 192.0.2.1 0 0 -\n",
+        "show stat": "# pxname,svname,scur,status,tracked,check_status,last_chk,\n"
+        "kube_api,cp1,2,DOWN,kube_api_checks/cp1,,,\nkube_api_checks,cp1,0,DOWN,,L4CON,Connection refused,\n",
+    }
+    (found,) = read_servers(answers.__getitem__, "kube_api").values()
+    assert (found.sessions, found.check) == (2, "L4CON Connection refused")
+
+
 def test_what_is_read_and_who_is_in_service() -> None:
     found = read_servers(HAProxy(UP, DOWN, TEN, replace(UP, name="cp3", admin="maint", up=False)), "kube_api")
     assert list(found) == ["cp1", "cp2", "cp10", "cp3"]
