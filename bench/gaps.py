@@ -37,7 +37,6 @@ class Scenario:
 
 
 def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, Any]:
-    """One run. Afterwards, the machines that it has stopped are started again."""
     health.wait_healthy(cluster)
     action = scenario.prepare(cluster)
     nodes.set_cpu_weight()
@@ -47,7 +46,6 @@ def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, 
         warm_up = WARM_UP + random.random()  # noqa: S311 - no secret
         time.sleep(warm_up)
         action()
-    health.heal(cluster)
     return summarized(report(out), warm_up)
 
 
@@ -88,8 +86,9 @@ def _attempt(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str,
         run = measure(cluster, scenario, label)
     except (LabError, ValueError, KeyError) as exc:
         say(f"{label}: {exc}")
-        health.heal(cluster)
         return {"failed": True, "error": str(exc)}
+    finally:
+        health.heal(cluster)
     say(f"{label}: longest gap {run['gap']:.2f} s" + ("" if run["valid"] else ", but the host stalled"))
     return {**run, "failed": False}
 

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from functools import partial
 
-from bench import health
+from bench import health, upgrades
 from bench.cluster import BenchCluster
 from bench.gaps import Action, Scenario
 from bench.goals import Goal
 from lab import inventory, nodes
 from lab.errors import LabError
+from tests.lanes import KUBE_VERSION
 
 PLANNED_SECONDS = 1
 ADDED = ("cp4", "cp5")
@@ -62,6 +63,13 @@ def _shrink(cluster: BenchCluster) -> Action:
     return action
 
 
+def _upgrade(cluster: BenchCluster) -> Action:
+    cluster.names = [name for name in cluster.names if name not in ADDED]
+    upgrades.build(cluster)
+    health.wait_healthy(cluster)
+    return partial(_play, cluster, "upgrade", "-e", f"kube_version={KUBE_VERSION}")
+
+
 def _drill(name: str, cluster: BenchCluster) -> Action:
     if not _is_grown(cluster):
         _recreate_added(cluster, present=False)
@@ -69,6 +77,7 @@ def _drill(name: str, cluster: BenchCluster) -> Action:
 
 
 SCENARIOS = (
+    Scenario("upgrade", Goal("upgrade, by one minor version", PLANNED_SECONDS, "s"), _upgrade),
     Scenario(
         "worker-drained", Goal("the worker_drained drill", PLANNED_SECONDS, "s"), partial(_drill, "worker_drained")
     ),

@@ -71,13 +71,19 @@ def starved_seconds() -> dict[str, float]:
 
 
 def stall_during(recorded: Sequence[Tick], begin: float, end: float) -> float:
-    """The longest delay of a tick in this period, or the longest that one node was starved in it, in seconds."""
+    """The longest delay of a tick in this period, or the longest that one node was starved in it, in seconds.
+
+    Short waits are normal on shared processors, and their sum would invalidate every long gap. So a node counts as
+    starved only for the time by which, in each tick, it has waited more than it has not.
+    """
     delays, starved = [0.0], collections.defaultdict[str, float](float)
     for before, after in itertools.pairwise(recorded):
         if before["at"] < end and after["at"] > begin:
-            delays.append(after["at"] - before["at"] - 1 / RATE)
+            seconds = after["at"] - before["at"]
+            delays.append(seconds - 1 / RATE)
             for name in before["starved"].keys() & after["starved"].keys():
-                starved[name] += after["starved"][name] - before["starved"][name]
+                waited = after["starved"][name] - before["starved"][name]
+                starved[name] += max(0.0, waited - (seconds - waited))
     return round(max([*delays, *starved.values()]), 3)
 
 

@@ -47,8 +47,8 @@ API gaps:
     A *gap* is the longest time that a client waits for a successful response. Four clients read or write through the VIP, on new or
     persistent connections. Each sends ten requests a second, at a higher priority than the nodes, which have no CPU limit.
 
-    A control watches the host. A run is invalid if, during its longest gap, the host's disk blocks or a node waits for a processor
-    for half a second. It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps
+    Requests time out after one second. A run is invalid if, for half a second of its longest gap, the host's disk blocks or a node is
+    starved of CPU time. It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps
     more often than short ones, so a row with many invalid runs is weak evidence.
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}

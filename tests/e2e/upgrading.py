@@ -18,10 +18,10 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import PROBES, SUMMARY
-from bench.probing import ASKED, probing, report
+from bench.probing import ASKED, RATE, probing, report
 from lab.settings import IPV6
 from tests.e2e.support import Site
-from tests.e2e.workload import RATE, Workload
+from tests.e2e.workload import Workload
 
 # The prober's summary is refreshed this often, so that the upgrade record can include it.
 SUMMARY_SECONDS = 60.0

@@ -54,7 +54,7 @@ def test_only_a_stall_during_the_longest_gap_invalidates_a_run(
     assert probe_control.text(found).startswith("valid run" if valid else "invalid run")
 
 
-@pytest.mark.parametrize(("share", "seconds", "valid"), [(0.1, 0.25, True), (0.4, 1.0, False)])
+@pytest.mark.parametrize(("share", "seconds", "valid"), [(0.5, 0.0, True), (0.55, 0.25, True), (0.7, 1.0, False)])
 def test_a_starved_node_invalidates_a_run(tmp_path: Path, share: float, seconds: float, valid: bool) -> None:
     found = controlled(tmp_path, (0, 0), share)
     assert (found["host_stall"], found["valid"]) == (seconds, valid)
