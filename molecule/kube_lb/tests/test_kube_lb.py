@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import csv
 import os
 import time
 from collections.abc import Callable
@@ -42,12 +43,15 @@ def admin(host: Host, command: str) -> str:
     return host.check_output("echo %s | socat -t 5 - UNIX-CONNECT:/run/haproxy/admin.sock", command)
 
 
+def stats(host: Host) -> dict[str, dict[str, str]]:
+    """HAProxy's statistics of each API server."""
+    rows = csv.DictReader(admin(host, "show stat").splitlines())
+    return {row["svname"]: row for row in rows if row["# pxname"] == "kube_api" and row["svname"].startswith("w")}
+
+
 def servers(host: Host) -> dict[str, str]:
     """State of each API server, as HAProxy sees it."""
-    rows = [line.split(",") for line in admin(host, "show stat").splitlines() if line]
-    return {
-        row[1]: row[17].split()[0] for row in rows if row[0] == "kube_api" and row[1] not in ("FRONTEND", "BACKEND")
-    }
+    return {name: row["status"].split()[0] for name, row in stats(host).items()}
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -79,9 +83,9 @@ def test_a_dead_server_is_skipped_before_its_checks_have_failed(balancers: dict[
     try:
         admin(host, "disable health kube_api_checks/w2")
         admin(host, "set server kube_api_checks/w2 health up")
-        assert servers(host) == {"w1": "UP", "w2": "UP"}
         ask = f"curl -fsS -m 1.9 --cacert /etc/haproxy/kube-ca.crt https://{VIP}:6443/readyz"
         assert [host.check_output(ask) for _number in range(4)] == ["w1"] * 4
+        assert int(stats(host)["w2"]["wredis"]) > 0, "HAProxy has never tried w2"
     finally:
         host.run_expect([0], f"iptables --delete {rule}")
         admin(host, "enable health kube_api_checks/w2")
