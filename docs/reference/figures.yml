@@ -10,7 +10,7 @@
 Durations:
   intro: |-
     Times exclude downloads, and repeated runs show the median. The [baseline scripts](../bench/README.md#baselines) run the same
-    commands without any checks.
+    commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios depend on the CPU.
   figures:
     - text: "Install and verify a cluster"
       headline: "Install and verify a cluster"
@@ -50,9 +50,15 @@ API gaps:
     Requests time out after one second. A run is invalid if, for half a second of its longest gap, the host's disk blocks or a node is
     starved of CPU time. It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps
     more often than short ones, so a row with many invalid runs is weak evidence.
+
+    Two faults can time out two requests in a row. etcd needs one to two seconds to replace its leader. A frozen control plane still
+    accepts connections until its health checks fail, which caused a gap of 2.1 s in a valid run before this series.
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
-    - {text: "The control plane with the etcd leader loses power", from: [bench, faults], row: "the etcd leader's"}
+    - text: "The control plane with the etcd leader loses power"
+      headline: "API gap when the etcd leader dies"
+      from: [bench, faults]
+      row: "the etcd leader's"
     - {text: "A control plane returns after a power loss", from: [bench, faults], row: "a control plane returns"}
     - {text: "A control plane freezes and resumes", from: [bench, faults], row: "a control plane freezes"}
     - {text: "An API server is killed", from: [bench, faults], row: "an API server"}
