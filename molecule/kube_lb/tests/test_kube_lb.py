@@ -92,6 +92,15 @@ def test_a_dead_server_is_skipped_before_its_checks_have_failed(balancers: dict[
     until(lambda: servers(host) == {"w1": "UP", "w2": "DOWN"}, 15)
 
 
+def test_connections_to_a_failed_server_are_closed(balancers: dict[str, Host]) -> None:
+    host = balancers[holders(balancers)[0]]
+    host.run_expect([0], f"systemd-run --collect socat -u OPENSSL:{VIP}:6443,verify=0 STDOUT")
+    until(lambda: stats(host)["w1"]["scur"] == "1", 15)
+    admin(host, "set server kube_api_checks/w1 health down")
+    until(lambda: stats(host)["w1"]["scur"] == "0", 15)
+    until(lambda: servers(host)["w1"] == "UP", 15)
+
+
 @pytest.mark.parametrize("name", NAMES)
 def test_the_configuration_is_valid_and_private(balancers: dict[str, Host], name: str) -> None:
     found = balancers[name].file("/etc/keepalived/keepalived.conf")
