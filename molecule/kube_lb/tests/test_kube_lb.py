@@ -40,7 +40,7 @@ def until(condition: Callable[[], bool], seconds: float) -> float:
 
 
 def admin(host: Host, command: str) -> str:
-    return host.check_output("echo %s | socat -t 5 - UNIX-CONNECT:/run/haproxy/admin.sock", command)
+    return str(host.check_output("echo %s | socat -t 5 - UNIX-CONNECT:/run/haproxy/admin.sock", command))
 
 
 def stats(host: Host) -> dict[str, dict[str, str]]:
