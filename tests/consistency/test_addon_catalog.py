@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every built-in add-on can be verified, and a campaign covers those that the lab cannot run."""
+"""Every built-in add-on can be verified, and a campaign covers those that the lab has no images for."""
 
 from __future__ import annotations
 

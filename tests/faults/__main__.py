@@ -301,7 +301,7 @@ def adopted(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
 
 
 def validated_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
-    """Validate the add-ons that the lab cannot run against an API server."""
+    """Validate the add-ons that the lab has no images for against an API server."""
     yield from map(asdict, untested_addons.rows(settings.cache, work, args.points or args.point or ()))
 
 

@@ -271,8 +271,8 @@ class RestoreCampaign:
         problem = problem_of(run, unchanged=False) or self.same_hash()
         if not problem and self.containers() != pods:
             problem = "the workload's pods were replaced"
-        if not problem and self.running() != running:
-            problem = "processes of the workload were restarted"
+        if not problem and (after := self.running()) != running:
+            problem = f"processes of the workload were restarted: {running} became {after}"
         name = "all control planes blank: restore_cluster.yml; the workers' pods survive"
         return RestoreResult(name, problem, round(seconds, 1))
 
@@ -291,9 +291,15 @@ class RestoreCampaign:
         return RestoreResult(name, problem, round(time.monotonic() - began, 1))
 
     def running(self) -> dict[str, list[str]]:
-        """The workload's processes on the workers, with their start times."""
-        script = "for p in $(pgrep -f '[n]etexec' || true); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done"
+        """The workload's processes on the workers, with their start times.
+
+        Verify's probe pods run the same server and can outlive the playbook, but they have no shutdown delay.
+        """
+        pids = "pgrep -f '[n]etexec .*--delay-shutdown' || true"
+        script = f"for p in $({pids}); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done"
         told = {name: output(exec_argv(self.site.settings, name, ["sh", "-c", script])) for name in ("w1", "w2")}
+        if not any(told.values()):
+            raise LabError("the workers run no process of the workload")
         return {name: sorted(text.splitlines()) for name, text in told.items()}
 
     def steps(self) -> Iterator[RestoreResult]:

@@ -62,7 +62,7 @@ SUBJECTS = {
     "metrics-server": "metrics-server and an autoscaler",
     "addons": "The add-on catalog: proofs, pruning, removal, restores and availability",
     "supplied": "Calico and the add-ons that the lab does not build, from supplied images",
-    "untested-addons": "The add-ons that the lab cannot run, applied to an API server without nodes",
+    "untested-addons": "The add-ons that the lab has no images for, applied to an API server without nodes",
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
     "own_ca": "A new cluster under a company's intermediate CAs",

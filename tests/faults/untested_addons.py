@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Render, install, reconfigure and remove the add-ons that the lab cannot run, on an API server without nodes.
+"""Render, install, reconfigure and remove the add-ons that the lab has no images for, on an API server without nodes.
 
 No pod starts, so this shows that an add-on's file fits upstream's files and the API, not that the add-on works.
 Needs no lab, only helm and the upstream files in the directory ADDON_FILES.
@@ -308,7 +308,7 @@ def section(data: Run) -> list[str]:
     done = {(run["name"], run["kubernetes"]) for run in data["runs"]}
     pending = [f"{name} on {version}" for name, version in cases() if (name, version) not in done]
     return [
-        "## Add-ons that the lab cannot run",
+        "## Add-ons on an API server without nodes",
         "",
         *source_line(data),
         "One etcd and one API server with strict field validation, without nodes or webhooks. No pod runs. Each add-on "
