@@ -21,7 +21,7 @@ options:
     description:
       - V(drained) stops new connections to the server and waits until it has no sessions. Sessions that remain after
         O(wait_seconds) are reported in RV(sessions). They are not an error, because watches can stay open for hours.
-        The API server closes them when it stops.
+        The API server closes them when it stops, or O(close_sessions) does.
       - V(ready) returns the server to service, even from maintenance mode. It fails if the server's health check has
         not passed within O(wait_seconds), unless that is V(0).
       - V(queried) only reads the state of all servers.
@@ -43,6 +43,13 @@ options:
     description: Seconds to wait for the new state.
     type: float
     default: 5.0
+  close_sessions:
+    description:
+      - With O(state=drained), close the sessions that remain after O(wait_seconds). Use it before you remove the API
+        server's local etcd member, because requests on those sessions would hang.
+    type: bool
+    default: false
+    version_added: 0.4.0
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
 attributes:
@@ -135,7 +142,7 @@ def run(params: dict[str, Any], effects: bool) -> dict[str, Any]:
     send, backend, state = AdminSocket(params["socket"]), params["backend"], params["state"]
     if state == "queried":
         return read_state(send, backend)
-    request = ServerRequest(params["server"], state, backend, params["wait_seconds"])
+    request = ServerRequest(params["server"], state, backend, params["wait_seconds"], params["close_sessions"])
     return set_state(send, request, SYSTEM_CLOCK, effects)
 
 
@@ -147,6 +154,7 @@ def main() -> None:
             "backend": {"type": "str", "default": "kube_api"},
             "socket": {"type": "path", "default": "/run/haproxy/admin.sock"},
             "wait_seconds": {"type": "float", "default": 5.0},
+            "close_sessions": {"type": "bool", "default": False},
         },
         required_if=[("state", "drained", ["server"]), ("state", "ready", ["server"])],
         supports_check_mode=True,

@@ -71,6 +71,8 @@
     rolespec_validate: false
   vars:
     kube_lb_server: "{{ inventory_hostname }}"
+    # A removal does not stop the API server before its etcd member, so requests on open connections would hang.
+    kube_lb_close_sessions: "{{ inventory_hostname in __cluster.leaving }}"
   loop: "{{ __service.drain_on }}"
   loop_control:
     loop_var: __service_balancer

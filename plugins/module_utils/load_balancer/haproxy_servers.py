@@ -117,6 +117,7 @@ class ServerRequest:
     state: str  # drained or ready
     backend: str = "kube_api"
     wait: float = 5.0
+    close_sessions: bool = False  # those that remain after a drain
 
     @property
     def admin(self) -> str:
@@ -140,12 +141,18 @@ def set_state(send: SendCommand, request: ServerRequest, clock: polling.Clock, e
     servers = read_servers(send, request.backend)
     server = request.find(servers)
     changes = not request.is_set(server)
-    if not effects:
-        servers[server.name] = replace(server, admin=request.admin) if changes else server
-        return report(servers, server.name, changes)
-    if changes:
-        run_command(send, f"set server {request.backend}/{server.name} state {request.admin}", request.backend)
-    return report(_wait_for_state(send, request, clock), server.name, changes)
+    if effects:
+        if changes:
+            run_command(send, f"set server {request.backend}/{server.name} state {request.admin}", request.backend)
+        servers = _wait_for_state(send, request, clock)
+    elif changes:
+        servers[server.name] = replace(server, admin=request.admin)
+    closes = request.close_sessions and request.state == "drained" and servers[server.name].sessions > 0
+    if closes:
+        if effects:
+            run_command(send, f"shutdown sessions server {request.backend}/{server.name}", request.backend)
+        servers[server.name] = replace(servers[server.name], sessions=0)
+    return report(servers, server.name, changes or closes)
 
 
 def run_command(send: SendCommand, command: str, backend: str) -> None:

@@ -11,4 +11,5 @@ kube_lb_max_connections: 8000
 kube_lb_health_port: 8405
 kube_lb_metrics: false
 kube_lb_drain_seconds: 5
+kube_lb_close_sessions: false
 kube_lb_restore_seconds: 30

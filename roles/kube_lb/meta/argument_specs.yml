@@ -96,6 +96,10 @@ argument_specs:
         description: Seconds to wait for a drained API server's sessions to close. It closes the remaining ones when it stops.
         type: int
         default: 5
+      kube_lb_close_sessions:
+        description: Set by the playbooks. Whether to close the sessions that remain, because the machine is leaving the cluster.
+        type: bool
+        default: false
   restore:
     short_description: Put an API server back into service on this load balancer
     description: Fails when the server's health check does not pass.

@@ -4,4 +4,5 @@
     state: drained
     server: "{{ kube_lb_server }}"
     wait_seconds: "{{ kube_lb_drain_seconds }}"
+    close_sessions: "{{ kube_lb_close_sessions }}"
   register: __kube_lb_drain

@@ -127,6 +127,8 @@ def test_a_living_control_plane_member_before_data_and_the_node_last(make: Make)
     assert order[:4] == ["kube_drain cp3", "lb_backend lb1", "lb_backend lb2", "etcd_member cp1"]
     assert sorted(order[4:6]) == ["host_config lb1", "host_config lb2"]
     assert order[6:] == ["node_reset cp3", "kube_node_absent cp3"]
+    drains = [call.arguments for call in plays.of("lb_backend") if call.arguments["state"] == "drained"]
+    assert [drain["close_sessions"] for drain in drains] == [True, True]
     (member,) = plays.of("etcd_member")
     asked = member.arguments
     assert (asked["state"], asked["name"], asked["confirm_no_tolerance"]) == ("absent", "cp3", True)

@@ -51,6 +51,8 @@ class HAProxy:
         return f"{self.refusal}\n\n"
 
     def _follow(self, command: str) -> None:
+        if command.startswith("shutdown sessions"):
+            return
         name, state = command.split()[2].partition("/")[2], command.split()[4]
         self.servers[name] = replace(self.servers[name], admin=state)
 
@@ -91,6 +93,29 @@ def test_what_is_read_and_who_is_in_service() -> None:
     assert found["cp3"].admin == "maint"
     assert report(found)["backends_up"] == 2
     assert report({"cp1": replace(UP, admin="drain")})["backends_up"] == 0
+
+
+@pytest.mark.parametrize(
+    ("server", "state", "effects", "orders", "changed", "sessions"),
+    [
+        (
+            UP,
+            "drained",
+            True,
+            ["set server kube_api/cp1 state drain", "shutdown sessions server kube_api/cp1"],
+            True,
+            0,
+        ),
+        (replace(UP, admin="drain"), "drained", True, ["shutdown sessions server kube_api/cp1"], True, 0),
+        (replace(UP, admin="drain"), "drained", False, [], True, 0),
+        (replace(UP, admin="drain", sessions=0), "drained", True, [], False, 0),
+        (UP, "ready", True, [], False, 2),
+    ],
+)
+def test_only_sessions_that_outlast_a_drain_are_closed(server, state, effects, orders, changed, sessions) -> None:
+    haproxy = HAProxy(server, TEN)
+    result = set_state(haproxy, ServerRequest("cp1", state, close_sessions=True), haproxy.clock, effects)
+    assert (haproxy.orders, result["changed"], result["sessions"]) == (orders, changed, sessions)
 
 
 def test_drained_waits_for_its_sessions() -> None:
