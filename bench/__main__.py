@@ -10,7 +10,22 @@ import os
 import sys
 from pathlib import Path
 
-from bench import failover, faults, gaps, join, operations, pods, report, reruns, scale, site, sources, upgrades, vrrp
+from bench import (
+    cilium,
+    failover,
+    faults,
+    gaps,
+    join,
+    operations,
+    pods,
+    report,
+    reruns,
+    scale,
+    site,
+    sources,
+    upgrades,
+    vrrp,
+)
 from bench.cluster import BenchCluster
 from bench.store import Results
 from lab import nodes
@@ -19,7 +34,7 @@ from lab.settings import CHECKOUT, Settings, load, topology
 from lab.shell import say
 
 PARTS = (*report.SECTIONS, "report")
-SCENARIOS = {"faults": faults.SCENARIOS, "operations": operations.SCENARIOS}
+SCENARIOS = {"faults": faults.SCENARIOS, "operations": operations.SCENARIOS, "cilium": cilium.SCENARIOS}
 SCENARIO_NAMES = [scenario.name for scenarios in SCENARIOS.values() for scenario in scenarios]
 
 
@@ -60,7 +75,14 @@ def measure_gaps(settings: Settings, part: str, args: argparse.Namespace) -> Non
     if settings.cpus:
         raise LabError("A CPU limit throttles the nodes, which clients see as an outage.", "Unset LAB_CPUS")
     results = Results(part, f"python3 -m bench {part} --times {args.times}")
-    gaps.campaign(cluster_for(settings, site.FULL, part, args), results, SCENARIOS[part], args.times, args.scenario)
+    chosen = gaps.selected(SCENARIOS[part], args.scenario)
+    if not chosen:
+        return
+    if chosen[0].builds:
+        cluster = BenchCluster(settings, topology(site.FULL), part)
+    else:
+        cluster = cluster_for(settings, site.FULL, part, args)
+    gaps.campaign(cluster, results, SCENARIOS[part], args.times, args.scenario)
 
 
 def selected_parts(args: argparse.Namespace) -> list[str]:
@@ -69,6 +91,9 @@ def selected_parts(args: argparse.Namespace) -> list[str]:
         parser().error(f"no such part: {', '.join(unknown)}")
     if "reruns" in parts and not args.old:
         parser().error("reruns needs --old CHECKOUT")
+    known = {scenario.name for part in parts for scenario in SCENARIOS.get(part, ())}
+    if unknown := sorted(set(args.scenario) - known):
+        parser().error(f"no scenario of {', '.join(parts)}: {', '.join(unknown)}")
     return parts
 
 
@@ -90,6 +115,7 @@ def main() -> int:
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
         "faults": lambda: measure_gaps(settings, "faults", args),
         "operations": lambda: measure_gaps(settings, "operations", args),
+        "cilium": lambda: measure_gaps(settings, "cilium", args),
         "failover": lambda: failover.campaign(cluster_for(settings, site.FULL, "failover", args), args.times),
         "vrrp": lambda: vrrp.curve(cluster_for(settings, vrrp.TOPOLOGY, "vrrp", args), args.times),
         "pods": lambda: pods.compare(settings, args.pod_pairs),

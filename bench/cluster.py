@@ -29,7 +29,7 @@ from lab.shell import output, parallel, say
 from tests.lanes import KUBE_VERSION
 
 WORK = CHECKOUT / ".build" / "bench"
-TIMEOUT = 1200
+TIMEOUT = 3600
 ERROR_LINE = re.compile(r"fatal: |\[ERROR\]|error: |\S+ failed on ")
 KINDS = {"lb": "lb", "cp": "control_plane", "w": "worker", "etcd": "etcd"}
 WATCHED = (

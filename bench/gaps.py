@@ -14,11 +14,13 @@ from typing import Any
 from bench import health
 from bench.cluster import BenchCluster
 from bench.goals import Goal
+from bench.priority import prioritizing
 from bench.probing import ASKED, RATE, WARM_UP, probing, report
 from bench.store import Results
 from bench.tables import Run, failures, figure_row, source_line, table
 from lab import nodes
 from lab.errors import LabError
+from lab.podman import containers
 from lab.probe_control import STALL_SECONDS
 from lab.shell import say
 
@@ -29,19 +31,25 @@ Action = Callable[[], object]
 
 @dataclass(frozen=True)
 class Scenario:
-    """A fault or an operation. `prepare` runs before the prober starts, and returns what to measure."""
+    """A fault or an operation. `prepare` runs before the prober starts, and returns what to measure.
+
+    builds: `prepare` creates its own cluster.
+    """
 
     name: str
     goal: Goal
     prepare: Callable[[BenchCluster], Action]
+    builds: bool = False
 
 
 def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, Any]:
-    health.wait_healthy(cluster)
+    if not scenario.builds:
+        health.wait_healthy(cluster)
     action = scenario.prepare(cluster)
     nodes.set_cpu_weight()
     out = cluster.work / "probes" / label
-    with probing(cluster, out, RATE, ASKED):
+    machines = {container.identifier for container in containers(cluster.settings).values()}
+    with prioritizing(machines), probing(cluster, out, RATE, ASKED):
         # Health checks and VRRP advertisements are periodic, so start at a random moment between them.
         warm_up = WARM_UP + random.random()  # noqa: S311 - no secret
         time.sleep(warm_up)
@@ -65,11 +73,15 @@ def summarized(found: Run, warm_up: float) -> dict[str, Any]:
     }
 
 
+def selected(scenarios: Sequence[Scenario], only: Collection[str]) -> list[Scenario]:
+    return [scenario for scenario in scenarios if not only or scenario.name in only]
+
+
 def campaign(
     cluster: BenchCluster, results: Results, scenarios: Sequence[Scenario], times: int, only: Collection[str] = ()
 ) -> None:
     """Run every scenario `times` times, interleaved so that changes in the host's speed affect them equally."""
-    chosen = [scenario for scenario in scenarios if not only or scenario.name in only]
+    chosen = selected(scenarios, only)
     results.data["partial"] = len(chosen) < len(scenarios)
     for number in range(times):
         for scenario in chosen:
@@ -110,7 +122,7 @@ def section(title: str, scenarios: Sequence[Scenario], data: Run) -> list[str]:
         f"## {title}",
         "",
         *source_line(data),
-        f"A run is invalid if the host or a node stalled for {STALL_SECONDS:g} s or more during its longest gap.",
+        f"A run is invalid if the host or a serving process stalled for {STALL_SECONDS:g} s during its longest gap.",
         "",
         *table(
             ["figure", "measured", "goal", "met", "valid runs", "invalid runs", "acknowledged writes lost"], summary

@@ -20,6 +20,7 @@ from bench.cluster import BenchCluster
 from lab import faults
 from lab.errors import LabError
 from lab.podman import inside
+from lab.settings import IPV6
 from lab.shell import output, wait_for
 
 HEALTHY_SECONDS, POLL_SECONDS = 240.0, 2.0
@@ -55,7 +56,9 @@ def etcd_follower(cluster: BenchCluster) -> str:
 
 
 def _serves(cluster: BenchCluster, name: str) -> bool:
-    access = open_access(str(cluster.kubeconfig), https_url(cluster.settings.node(name).address, 6443))
+    address = cluster.settings.node(name).address
+    address = cluster.settings.ipv6(address) if cluster.settings.family == IPV6 else address
+    access = open_access(str(cluster.kubeconfig), https_url(address, 6443))
     channel = Channel(access.server, access.user, 5.0, kept=False)
     if not channel.send(ProbeRequest("GET", "/readyz")).ok:
         return False

@@ -6,17 +6,15 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import CILIUM, FLANNEL
-from bench import pod_objects
+from bench import cilium, pod_objects
 from bench.cluster import BenchCluster, wait_quiet
 from bench.pod_objects import CLIENT, PROGRAM, SERVER, Object
 from bench.stats import median
 from bench.store import Results
-from lab import cilium as cilium_build
 from lab.errors import LabError
 from lab.podman import inside
 from lab.releases import release
@@ -105,15 +103,6 @@ def medians(rounds: Sequence[Mapping[str, float]]) -> dict[str, float | None]:
     return {name: median([one[name] for one in rounds]) for name in rounds[0]}
 
 
-def cilium(settings: Settings) -> dict[str, Any]:
-    """Build or reuse the lab's Cilium. Returns the variables that make site install it."""
-    wanted = release(KUBE_VERSION)
-    cilium_build.make_cilium_bundle(settings.cache, wanted)
-    # site looks up the helm binary on PATH.
-    os.environ["PATH"] = f"{cilium_build.helm(settings.cache)}{os.pathsep}{os.environ['PATH']}"
-    return cilium_build.variables(settings.cache, wanted)
-
-
 def build(cluster: BenchCluster, variables: Mapping[str, Any]) -> None:
     """Create a new cluster with the given pod network."""
     cluster.recreate()
@@ -144,7 +133,7 @@ def measured(cluster: BenchCluster, network: str, variables: Mapping[str, Any]) 
 def compare(settings: Settings, count: int) -> None:
     """Measure pairs of clusters, one cluster at a time, alternating which pod network goes first."""
     results = Results("pods", f"python3 -m bench pods --pod-pairs {count}")
-    variables: dict[str, dict[str, Any]] = {FLANNEL: {"kube_cni": FLANNEL}, CILIUM: cilium(settings)}
+    variables: dict[str, dict[str, Any]] = {FLANNEL: {"kube_cni": FLANNEL}, CILIUM: cilium.variables(settings)}
     for pair in range(count):
         cluster = BenchCluster(settings, topology(TOPOLOGY), f"pods{pair + 1}")
         for network in NETWORKS if pair % 2 == 0 else NETWORKS[::-1]:

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.cluster import BenchCluster
+from bench.priority import PROBER_NICE, raise_priority
 from lab.settings import CHECKOUT
 from lab.shell import run, wait_for
 
@@ -23,12 +24,6 @@ from lab.shell import run, wait_for
 RATE = 10.0
 ASKED = ("read", "write")
 WARM_UP = 5.0
-
-
-def raise_priority(pid: int) -> None:
-    """Raise the priority of a whole session. With kernel autogrouping, renicing a single process has no effect."""
-    with contextlib.suppress(OSError):
-        Path(f"/proc/{pid}/autogroup").write_text("-10", encoding="ascii")
 
 
 @contextlib.contextmanager
@@ -51,7 +46,7 @@ def probing(
         stderr=subprocess.PIPE,
         start_new_session=True,
     ) as prober:
-        raise_priority(prober.pid)
+        raise_priority(prober.pid, PROBER_NICE)
         try:
             wait_for("the prober", lambda: (out / "meta.json").exists() or prober.poll() is not None, 90)
             yield

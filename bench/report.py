@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from bench import faults, gaps, operations, recorded
+from bench import cilium, faults, gaps, operations, recorded
 from bench.document import Section, compose
 from bench.failover import failover_section
 from bench.goals import CALLS_FIRST, CALLS_SECOND, Goal
@@ -215,6 +215,7 @@ SECTIONS: dict[str, Section] = {
     "upgrades": upgrades_section,
     "faults": partial(gaps.section, "API gaps after faults", faults.SCENARIOS),
     "operations": partial(gaps.section, "API gaps during playbooks", operations.SCENARIOS),
+    "cilium": partial(gaps.section, "API gaps during upgrades with Cilium", cilium.SCENARIOS),
     "failover": failover_section,
     "vrrp": vrrp_section,
     "pods": pods_section,
@@ -240,7 +241,8 @@ SUBJECTS = {
     "sources": "Installation from upstream, a mirror and a bundle",
     "upgrades": "An upgrade, compared with a shell script",
     "faults": "API availability when machines or processes fail",
-    "operations": "API availability during drills, and while the control plane is resized",
+    "operations": "API availability during an upgrade and drills, and while the control plane is resized",
+    "cilium": "API availability during upgrades with Cilium",
     "failover": "Time until the pod of a worker that lost power runs elsewhere",
     "vrrp": "VIP failover at different advertisement intervals",
     "pods": "Pod traffic with flannel and with Cilium",

@@ -17,6 +17,7 @@ PACKAGES = (
     "podman",
     "runc",
     "iproute2",
+    "procps",
     "iptables",
     "nftables",
     "netavark",

@@ -4,7 +4,8 @@
 """The control of a probe run, which shows whether the host stalled instead of the cluster.
 
 All nodes share this host's processors and disk, so they stall in ways that separate machines would not. In each tick,
-the control makes a synced write, and reads how long each node has waited for a processor. It does not use the cluster.
+the control makes a synced write, and reads how long each serving process has waited for a processor. It does not use
+the cluster.
 """
 
 from __future__ import annotations
@@ -23,17 +24,15 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.prober import ticks
+from lab import serving
 
 CONTROL = "control.jsonl"
 RATE = 10.0
 # Half of the smallest target for a gap.
 STALL_SECONDS = 0.5
-# The kernel's pressure stall information for each container, with cgroup v1 and v2.
-CGROUPS = Path("/sys/fs/cgroup")
-PRESSURE = tuple(
-    f"{parent}/libpod-*/cpu.pressure" for parent in ("unified/libpod_parent", "libpod_parent", "machine.slice")
-)
-# The microseconds in which a container had work to do, but none of it ran.
+# The unified hierarchy, which has the kernel's pressure stall information, with cgroup v1 and v2.
+HIERARCHIES = (Path("/sys/fs/cgroup/unified"), Path("/sys/fs/cgroup"))
+# The microseconds in which a cgroup had work to do, but none of it ran.
 STARVED = re.compile(r"^full .*total=(\d+)", re.MULTILINE)
 Tick = Mapping[str, Any]
 
@@ -53,28 +52,44 @@ def controlled(directory: Path) -> Iterator[None]:
 
 
 def _record(path: Path, stop: threading.Event) -> None:
-    with path.open("w", encoding="utf-8") as stream:
+    files: dict[str, Path] = {}
+
+    def scan() -> None:
+        nonlocal files
+        files = pressure_files()
+
+    with serving.rescanning(scan), path.open("w", encoding="utf-8") as stream:
         for _tick in ticks(stop, time.monotonic(), RATE, 0):
-            stream.write(json.dumps({"at": round(time.monotonic(), 3), "starved": starved_seconds()}) + "\n")
+            stream.write(json.dumps({"at": round(time.monotonic(), 3), "starved": starved_seconds(files)}) + "\n")
             stream.flush()
             os.fdatasync(stream.fileno())
 
 
-def starved_seconds() -> dict[str, float]:
-    """How long each container has waited for a processor since it started."""
+def pressure_files() -> dict[str, Path]:
+    """The pressure file of each serving process, by its PID."""
+    return {
+        str(process.pid): path
+        for process in serving.processes()
+        for root in HIERARCHIES
+        if (path := root / process.cgroup / "cpu.pressure").exists()
+    }
+
+
+def starved_seconds(files: Mapping[str, Path]) -> dict[str, float]:
+    """How long each process's cgroup has waited for a processor since it was created."""
     found = {}
-    for path in (path for pattern in PRESSURE for path in CGROUPS.glob(pattern)):
-        with suppress(OSError):  # the container has just stopped
+    for name, path in files.items():
+        with suppress(OSError):  # the process has just exited
             if match := STARVED.search(path.read_text(encoding="ascii")):
-                found[path.parent.name[:19]] = int(match[1]) / 1e6
+                found[name] = int(match[1]) / 1e6
     return found
 
 
 def stall_during(recorded: Sequence[Tick], begin: float, end: float) -> float:
-    """The longest delay of a tick in this period, or the longest that one node was starved in it, in seconds.
+    """The longest delay of a tick in this period, or the longest that one process was starved in it, in seconds.
 
-    Short waits are normal on shared processors, and their sum would invalidate every long gap. So a node counts as
-    starved only for the time by which, in each tick, it has waited more than it has not.
+    Short waits are normal on shared processors, and their sum would invalidate every long gap. So a process counts
+    as starved only for the time by which, in each tick, it has waited more than it has not.
     """
     delays, starved = [0.0], collections.defaultdict[str, float](float)
     for before, after in itertools.pairwise(recorded):

@@ -45,14 +45,15 @@ Durations:
 API gaps:
   intro: |-
     A *gap* is the longest time that a client waits for a successful response. Four clients read or write through the VIP, on new or
-    persistent connections. Each sends ten requests a second, at a higher priority than the nodes, which have no CPU limit.
+    persistent connections. Each sends ten requests a second, with a timeout of one second. Nodes have no CPU limit. The clients, load
+    balancers, API servers and etcd get CPU time first, so these figures do not show the effect of an overloaded control plane.
 
-    Requests time out after one second. A run is invalid if, for half a second of its longest gap, the host's disk blocks or a node is
-    starved of CPU time. It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps
-    more often than short ones, so a row with many invalid runs is weak evidence.
+    A run is invalid if, for half a second of its longest gap, the host's disk blocks or one of those processes is starved of CPU time.
+    It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps more often than short
+    ones, so a row with many invalid runs is weak evidence.
 
-    Two faults can time out two requests in a row. etcd needs one to two seconds to replace its leader. A frozen control plane still
-    accepts connections until its health checks fail, which caused a gap of 2.1 s in a valid run before this series.
+    Two faults can time out two requests in a row, and both have reached 2.1 s when the servers had no priority. etcd needs one to two
+    seconds to replace its leader, and a frozen control plane accepts connections until its health checks fail.
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
     - text: "The control plane with the etcd leader loses power"
@@ -64,9 +65,11 @@ API gaps:
     - {text: "An API server is killed", from: [bench, faults], row: "an API server"}
     - {text: "The load balancer with the VIP loses power", from: [bench, faults], row: "the load balancer with the VIP"}
     - {text: "The active HAProxy is killed", from: [bench, faults], row: "the active HAProxy"}
-    - text: "Upgrade by one minor version; measured without the control, with one core per node and two Ansible forks"
+    - text: "Upgrade by one minor version"
       headline: "API gap during an upgrade"
-      from: [faults, upgrade]
-      take: ["API gap s"]
-      row: "an undisturbed upgrade"
-      target: "1 s"
+      from: [bench, operations]
+      row: "upgrade"
+    - {text: "Grow from 3 control planes to 5", from: [bench, operations], row: "add_nodes"}
+    - {text: "Shrink from 5 control planes to 3", from: [bench, operations], row: "remove_node"}
+    - {text: "The `worker_drained` drill", from: [bench, operations], row: "the worker_drained"}
+    - {text: "The `worker_lost` drill", from: [bench, operations], row: "the worker_lost"}

@@ -7,17 +7,23 @@ from __future__ import annotations
 
 import json
 import os
+import subprocess
+import tempfile
 import time
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from bench import faults, gaps, store
+from bench import faults, gaps, operations, priority, store
 from bench.recorded import parse
 from bench.report import render, verdict
-from lab import probe_control
+from lab import probe_control, serving
 from lab.errors import LabError
+from lab.shell import wait_for
 
 FOLLOWER = faults.SCENARIOS[0]
 
@@ -27,7 +33,7 @@ def stream(gap: float, after: float) -> dict[str, float]:
 
 
 def controlled(folder: Path, stalled: tuple[float, float], starved: float = 0.0) -> dict[str, Any]:
-    """A run of 20 seconds whose longest gap lasts from second 7 to second 9.5. One node waits `starved` of the time."""
+    """A run of 20 seconds whose longest gap lasts from second 7 to 9.5. One process waits `starved` of the time."""
     (folder / "meta.json").write_text(json.dumps({"started": 100.0}))
     moments = [tick / 10 for tick in range(200) if not stalled[0] < tick / 10 < stalled[1]]
     lines = [json.dumps({"at": 100 + at, "starved": {"cp1": 50 + at * starved, "cp2": 70.0}}) for at in moments]
@@ -55,17 +61,74 @@ def test_only_a_stall_during_the_longest_gap_invalidates_a_run(
 
 
 @pytest.mark.parametrize(("share", "seconds", "valid"), [(0.5, 0.0, True), (0.55, 0.25, True), (0.7, 1.0, False)])
-def test_a_starved_node_invalidates_a_run(tmp_path: Path, share: float, seconds: float, valid: bool) -> None:
+def test_a_starved_process_invalidates_a_run(tmp_path: Path, share: float, seconds: float, valid: bool) -> None:
     found = controlled(tmp_path, (0, 0), share)
     assert (found["host_stall"], found["valid"]) == (seconds, valid)
 
 
-def test_the_control_reads_the_pressure_of_each_container(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(probe_control, "CGROUPS", tmp_path)
-    for name in ("unified/libpod_parent/libpod-a", "machine.slice/libpod-b.scope", "machine.slice/other"):
-        (tmp_path / name).mkdir(parents=True)
-        (tmp_path / name / "cpu.pressure").write_text("some avg10=9.0 total=9000000\nfull avg10=1.0 total=2500000\n")
-    assert probe_control.starved_seconds() == {"libpod-a": 2.5, "libpod-b.scope": 2.5}
+Start = Callable[[str, str], str]
+
+
+@pytest.fixture
+def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
+    """Starts a real process with a given name, and returns its PID. Only its cgroup is simulated."""
+    monkeypatch.setattr(serving, "PROC", tmp_path / "proc")
+    monkeypatch.setattr(serving, "RESCAN_SECONDS", 0.01)
+    monkeypatch.setattr(priority, "TOP_LEVEL", tmp_path / "cgroup.procs")
+    with ExitStack() as stack:
+
+        def launch(program: str, cgroup: str) -> str:
+            path = Path(tempfile.mkdtemp(dir=tmp_path), program)
+            path.symlink_to("/bin/sleep")
+            process = stack.enter_context(subprocess.Popen([path, "300"]))
+            stack.callback(process.kill)
+            folder = serving.PROC / str(process.pid)
+            folder.mkdir(parents=True)
+            (folder / "cgroup").write_text(f"1:cpu:/\n0::/{cgroup}\n")
+            return folder.name
+
+        yield launch
+
+
+def test_the_control_reads_only_the_pressure_of_servers_on_nodes(
+    start: Start, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    root = tmp_path / "cgroup"
+    monkeypatch.setattr(probe_control, "HIERARCHIES", (root / "unified", root))
+    cgroups = {
+        "etcd": "libpod_parent/libpod-aa/kubepods.slice/etcd.scope",
+        "keepalived": "machine.slice/libpod-bb.scope/container/keepalived.service",
+        "etcdctl": "libpod_parent/libpod-aa/system.slice/ssh.service",
+        "haproxy": "system.slice/haproxy.service",
+    }
+    pids = {program: start(program, cgroup) for program, cgroup in cgroups.items()}
+    for cgroup in cgroups.values():
+        (root / cgroup).mkdir(parents=True)
+        (root / cgroup / "cpu.pressure").write_text("some avg10=9.0 total=9000000\nfull avg10=1.0 total=2500000\n")
+    found = probe_control.starved_seconds(probe_control.pressure_files())
+    assert found == {pids["etcd"]: 2.5, pids["keepalived"]: 2.5}
+
+
+def prioritized() -> set[str]:
+    return {path.parent.name for path in serving.PROC.glob("*/autogroup")}
+
+
+def test_only_the_servers_of_this_lab_get_priority(start: Start) -> None:
+    priority.TOP_LEVEL.touch()
+    etcd = start("etcd", "libpod-aa/etcd.scope")
+    start("kubelet", "libpod-aa/kubelet.service")
+    start("etcd", "libpod-bb/etcd.scope")
+    with priority.prioritizing({"aa"}):
+        assert (prioritized(), priority.TOP_LEVEL.read_text()) == ({etcd}, etcd)
+        api = start("kube-apiserver", "libpod-aa/api.scope")
+        wait_for("the new API server", lambda: prioritized() == {etcd, api}, 60, pause=0.01)
+
+
+def test_no_process_is_moved_with_cgroup_v2(start: Start) -> None:
+    start("etcd", "libpod-aa/etcd.scope")
+    with priority.prioritizing({"aa"}):
+        assert not prioritized()
+    assert not priority.TOP_LEVEL.exists()
 
 
 def test_a_run_without_a_control_is_invalid(tmp_path: Path) -> None:
@@ -76,7 +139,6 @@ def test_a_run_without_a_control_is_invalid(tmp_path: Path) -> None:
 
 def test_the_control_notices_a_blocked_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     delays = [0.0, 0.8, 0.0]
-    monkeypatch.setattr(probe_control, "CGROUPS", tmp_path)
     monkeypatch.setattr(os, "fdatasync", lambda _file: time.sleep(delays.pop(0) if delays else 0))
     began = time.monotonic()
     with probe_control.controlled(tmp_path):
@@ -133,3 +195,33 @@ def test_a_failed_run_is_reported_and_not_repeated(tmp_path: Path, monkeypatch: 
     text = campaign(tmp_path, monkeypatch, 1, LabError("cp1 is not ready"))
     assert "- follower-killed 1: cp1 is not ready" in text
     assert all(scenario.goal.what in text for scenario in faults.SCENARIOS)
+
+
+WAITED = "during recovery a client waited 3.8 s (expected at most 1 s)"
+
+
+@pytest.mark.parametrize(
+    ("verdict", "reasons", "age", "fails"),
+    [
+        ("slower", [WAITED], 0, False),
+        ("not measured", [f"{WAITED}, but the prober itself paused for 2.0 s"], 0, False),
+        ("slower", [WAITED], 600, True),
+        ("slower", [WAITED, "not all evicted pods have started on other nodes"], 0, True),
+        ("not measured", ["nothing was stopped: a client waited 2.0 s"], 0, True),
+        ("failed", ["afterwards verify: failed"], 0, True),
+    ],
+)
+def test_a_drill_fails_the_benchmark_unless_only_its_own_gaps_were_too_long(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, verdict: str, reasons: list[str], age: int, fails: bool
+) -> None:
+    def play(*_arguments: object) -> None:
+        (reports := tmp_path / "inventory" / ".drills").mkdir(parents=True)
+        drill = {"at": time.time() - age, "verdict": verdict, "reasons": reasons}
+        (reports / "drill.json").write_text(json.dumps({"drill": drill}))
+        raise LabError("drill failed")
+
+    monkeypatch.setattr(operations, "play", play)
+    (scenario,) = gaps.selected(operations.SCENARIOS, ["worker-lost"])
+    cluster: Any = SimpleNamespace(names=operations.ADDED, work=tmp_path)
+    with pytest.raises(LabError) if fails else nullcontext():
+        scenario.prepare(cluster)()

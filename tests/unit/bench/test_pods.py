@@ -139,7 +139,7 @@ def test_pairs_alternate_and_a_failure_ends_only_its_cluster(monkeypatch: pytest
         assert variables == {"kube_cni": network}
         yield {"failed": network == "cilium", "error": "site.yml failed"}
 
-    monkeypatch.setattr(pods, "cilium", lambda _settings: {"kube_cni": "cilium"})
+    monkeypatch.setattr(pods.cilium, "variables", lambda _settings: {"kube_cni": "cilium"})
     monkeypatch.setattr(pods, "measured", one)
     monkeypatch.setattr(pods, "Results", lambda name, command: store.Results(name, command, tmp_path))
     pods.compare(settings.load({"XDG_CACHE_HOME": str(tmp_path)}), 2)
