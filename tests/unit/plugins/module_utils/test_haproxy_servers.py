@@ -112,7 +112,9 @@ def test_what_is_read_and_who_is_in_service() -> None:
         (UP, "ready", True, [], False, 2),
     ],
 )
-def test_only_sessions_that_outlast_a_drain_are_closed(server, state, effects, orders, changed, sessions) -> None:
+def test_only_sessions_that_outlast_a_drain_are_closed(
+    server: BackendServer, state: str, effects: bool, orders: list[str], changed: bool, sessions: int
+) -> None:
     haproxy = HAProxy(server, TEN)
     result = set_state(haproxy, ServerRequest("cp1", state, close_sessions=True), haproxy.clock, effects)
     assert (haproxy.orders, result["changed"], result["sessions"]) == (orders, changed, sessions)
