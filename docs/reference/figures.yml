@@ -69,6 +69,9 @@ API gaps:
       headline: "API gap during an upgrade"
       from: [bench, operations]
       row: "upgrade"
+    - text: "The same with Cilium and dual-stack, on 1 load balancer and 1 worker"
+      from: [bench, cilium]
+      row: "upgrade, with Cilium on dual-stack"
     - {text: "Grow from 3 control planes to 5", from: [bench, operations], row: "add_nodes"}
     - {text: "Shrink from 5 control planes to 3", from: [bench, operations], row: "remove_node"}
     - {text: "The `worker_drained` drill", from: [bench, operations], row: "the worker_drained"}
