@@ -19,12 +19,14 @@ import threading
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.prober import ticks
 from lab import serving
+from lab.background import in_background
 
 CONTROL = "control.jsonl"
 RATE = 10.0
@@ -41,14 +43,8 @@ Tick = Mapping[str, Any]
 def controlled(directory: Path) -> Iterator[None]:
     """Run the control for the duration of the block. It runs in the prober's process, so it stalls with the prober."""
     directory.mkdir(parents=True, exist_ok=True)
-    stop = threading.Event()
-    thread = threading.Thread(target=_record, args=(directory / CONTROL, stop))
-    thread.start()
-    try:
+    with in_background(partial(_record, directory / CONTROL)):
         yield
-    finally:
-        stop.set()
-        thread.join()
 
 
 def _record(path: Path, stop: threading.Event) -> None:

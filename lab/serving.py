@@ -12,6 +12,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from lab.background import in_background
 from lab.shell import run
 
 PROC = Path("/proc")
@@ -44,17 +45,11 @@ def processes() -> list[ServingProcess]:
 @contextmanager
 def rescanning(scan: Callable[[], None]) -> Iterator[None]:
     """Call `scan` now, and then in the background during the block, because faults and playbooks restart processes."""
-    stop = threading.Event()
 
-    def repeat() -> None:
+    def repeat(stop: threading.Event) -> None:
         while not stop.wait(RESCAN_SECONDS):
             scan()
 
     scan()
-    thread = threading.Thread(target=repeat)
-    thread.start()
-    try:
+    with in_background(repeat):
         yield
-    finally:
-        stop.set()
-        thread.join()
