@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import counted
 from bench import cilium, faults, gaps, operations, recorded
 from bench.document import Section, compose
 from bench.failover import failover_section
@@ -252,7 +253,7 @@ SUBJECTS = {
 def verdict(section: recorded.Section) -> str:
     """How many runs completed, and how many goals were missed."""
     failed, runs = section.search(r"Failed runs: (\w+) of (\d+)")
-    notes = [f"{runs} runs completed" if failed == "none" else f"**{failed} of {runs} runs failed**"]
+    notes = [f"{counted(int(runs), 'run')} completed" if failed == "none" else f"**{failed} of {runs} runs failed**"]
     goals = [row for row in section.rows if row.get("met", "-") != "-"]
     missed = sum(map(recorded.has_failed, goals))
     unmeasured = sum(row.get("measured") == NOT_MEASURED for row in section.rows)
