@@ -11,7 +11,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -26,6 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.service_addres
     read_services,
 )
 from lab import nodes
+from lab.background import in_background
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
@@ -96,25 +97,17 @@ def serving(site: Site, api: KubeApi) -> Iterator[WebTraffic]:
         api.delete(f"/api/v1/namespaces/{NAMESPACE}")
 
 
-@contextmanager
-def polling(sample: Callable[[], None], pause: float) -> Iterator[None]:
+def polling(sample: Callable[[], None], pause: float) -> AbstractContextManager[None]:
     """Call `sample` in the background. API servers restart during these runs, so a sample may fail."""
-    stop = threading.Event()
 
-    def run() -> None:
+    def run(stop: threading.Event) -> None:
         while not stop.wait(pause):
             try:
                 sample()
             except KubeadmError:
                 continue
 
-    thread = threading.Thread(target=run)
-    thread.start()
-    try:
-        yield
-    finally:
-        stop.set()
-        thread.join()
+    return in_background(run)
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
