@@ -14,13 +14,11 @@ from typing import Any
 from bench import health
 from bench.cluster import BenchCluster
 from bench.goals import Goal
-from bench.priority import prioritizing
 from bench.probing import ASKED, RATE, WARM_UP, probing, report
 from bench.store import Results
 from bench.tables import Run, failures, figure_row, source_line, table
 from lab import nodes
 from lab.errors import LabError
-from lab.podman import containers
 from lab.probe_control import STALL_SECONDS
 from lab.shell import say
 
@@ -48,8 +46,7 @@ def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, 
     action = scenario.prepare(cluster)
     nodes.set_cpu_weight()
     out = cluster.work / "probes" / label
-    machines = {container.identifier for container in containers(cluster.settings).values()}
-    with prioritizing(machines), probing(cluster, out, RATE, ASKED):
+    with probing(cluster, out, RATE, ASKED):
         # Health checks and VRRP advertisements are periodic, so start at a random moment between them.
         warm_up = WARM_UP + random.random()  # noqa: S311 - no secret
         time.sleep(warm_up)

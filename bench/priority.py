@@ -9,11 +9,14 @@ images, or while the controller runs Ansible, and the prober would record that a
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from contextlib import AbstractContextManager, suppress
+from functools import cache
 from pathlib import Path
 
 from lab import serving
+from lab.errors import LabError
+from lab.podman import containers
+from lab.settings import Settings
 
 # Only cgroup v1 can move a process for scheduling alone. With v2 it would leave its container, so it stays.
 TOP_LEVEL = Path("/sys/fs/cgroup/cpu/cgroup.procs")
@@ -27,16 +30,22 @@ def raise_priority(pid: int, nice: int) -> None:
         (serving.PROC / str(pid) / "autogroup").write_text(str(nice), encoding="ascii")
 
 
-def prioritizing(containers: Collection[str]) -> AbstractContextManager[None]:
-    """Raise the priority of these containers' serving processes during the block. They keep it afterwards."""
+def prioritizing(settings: Settings) -> AbstractContextManager[None]:
+    """Raise the priority of this lab's serving processes during the block. They keep it afterwards."""
     done: set[serving.ServingProcess] = set()
+
+    # A machine that is replaced during the block gets a new container.
+    @cache
+    def in_lab(identifier: str) -> bool:
+        return any(container.identifier == identifier for container in containers(settings).values())
 
     def prioritize() -> None:
         for process in set(serving.processes()) - done:
-            if process.container in containers and TOP_LEVEL.exists():
-                done.add(process)
-                with suppress(ProcessLookupError):
+            # The process may exit, and podman may fail while it removes a container. The next scan tries again.
+            with suppress(ProcessLookupError, LabError):
+                if TOP_LEVEL.exists() and in_lab(process.container):
                     TOP_LEVEL.write_text(str(process.pid), encoding="ascii")
                     raise_priority(process.pid, SERVER_NICE)
+                    done.add(process)
 
     return serving.rescanning(prioritize)

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.cluster import BenchCluster
-from bench.priority import PROBER_NICE, raise_priority
+from bench.priority import PROBER_NICE, prioritizing, raise_priority
 from lab.settings import CHECKOUT
 from lab.shell import run, wait_for
 
@@ -32,20 +32,23 @@ def probing(
 ) -> Iterator[None]:
     """Run the prober for the duration of the block, at `rate` probes per second.
 
-    The prober gets the highest priority on this machine, so that the gaps reflect the cluster and not a starved prober.
-    It exits with this process, so that it never probes the next lab.
+    The prober and the processes that serve it get CPU time first, so that the gaps reflect the cluster, not the host.
+    The prober exits with this process, so that it never probes the next lab.
     """
     shutil.rmtree(out, ignore_errors=True)
     argv = ["setpriv", "--pdeathsig", "INT", "nice", "-n", "-10", sys.executable, "-m", "lab", "probe"]
     argv += ["--kubeconfig", str(cluster.kubeconfig)]
     argv += ["--out", str(out), "--rate", str(rate), *(f"--kind={kind}" for kind in kinds), *words]
-    with subprocess.Popen(
-        [*argv, "--seconds", "0"],
-        cwd=CHECKOUT,
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.PIPE,
-        start_new_session=True,
-    ) as prober:
+    with (
+        prioritizing(cluster.settings),
+        subprocess.Popen(
+            [*argv, "--seconds", "0"],
+            cwd=CHECKOUT,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            start_new_session=True,
+        ) as prober,
+    ):
         raise_priority(prober.pid, PROBER_NICE)
         try:
             wait_for("the prober", lambda: (out / "meta.json").exists() or prober.poll() is not None, 90)

@@ -13,11 +13,12 @@ from __future__ import annotations
 import collections
 import itertools
 import json
+import math
 import os
 import re
 import threading
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
@@ -96,6 +97,18 @@ def stall_during(recorded: Sequence[Tick], begin: float, end: float) -> float:
                 waited = after["starved"][name] - before["starved"][name]
                 starved[name] += max(0.0, waited - (seconds - waited))
     return round(max([*delays, *starved.values()]), 3)
+
+
+def longest_outage(directory: Path, answered: Iterable[float]) -> float:
+    """The longest time between two of these monotonic times, less the time for which the host stalled in it."""
+    recorded = probe_files.load_lines(directory / CONTROL)
+    return max(
+        (
+            end - begin - (stall_during(recorded, begin, end) if end - begin > STALL_SECONDS else 0.0)
+            for begin, end in itertools.pairwise(sorted(answered))
+        ),
+        default=math.inf,
+    )
 
 
 def with_control(directory: Path, report: Mapping[str, Any]) -> dict[str, Any]:

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from lab import faults, nodes
+from lab.probe_control import longest_outage
 from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, members, state, watched
@@ -96,7 +97,7 @@ def test_no_write_was_lost(replaced: tuple[Run, Watched, Witness]) -> None:
     assert len(witness.acknowledged) > 20
     assert witness.lost == []
     assert seen.silence < OUTAGE_SECONDS, seen.api
-    assert witness.longest_outage < OUTAGE_SECONDS
+    assert longest_outage(seen.out, witness.times) < OUTAGE_SECONDS
 
 
 def test_site_has_nothing_to_do_afterwards(site: Site, replaced: tuple[Run, Watched, Witness]) -> None:

@@ -9,6 +9,7 @@ import json
 
 import pytest
 
+from lab.probe_control import longest_outage
 from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, state, watched
@@ -82,7 +83,7 @@ def test_clients_saw_no_outage(upgraded: tuple[Run, Watched, Witness]) -> None:
     assert len(witness.acknowledged) > 20
     assert witness.lost == []
     assert seen.silence < OUTAGE_SECONDS, seen.api
-    assert witness.longest_outage < OUTAGE_SECONDS
+    assert longest_outage(seen.out, witness.times) < OUTAGE_SECONDS
 
 
 def test_the_upgrade_is_recorded(site: Site, upgraded: tuple[Run, Watched, Witness]) -> None:

@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-import itertools
 import json
-import math
 import shutil
 import threading
 from collections.abc import Iterator
@@ -19,6 +17,8 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import PROBES, SUMMARY
 from bench.probing import ASKED, RATE, probing, report
+from lab.background import in_background
+from lab.probe_control import longest_outage
 from lab.settings import IPV6
 from tests.e2e.support import Site
 from tests.e2e.workload import Workload
@@ -49,10 +49,9 @@ class Watched:
 
     @property
     def silence(self) -> float:
-        """The longest time in seconds without any answered request. Unlike a gap, it excludes mere slowness."""
+        """The longest time in seconds without any answered request. It excludes mere slowness and host stalls."""
         rows = map(json.loads, (self.out / PROBES).read_text(encoding="utf-8").splitlines())
-        answered = sorted(row["end"] for row in rows if row["outcome"] in {"ok", "conflict"})
-        return max((after - before for before, after in itertools.pairwise(answered)), default=math.inf)
+        return longest_outage(self.out, (row["end"] for row in rows if row["outcome"] in {"ok", "conflict"}))
 
     @property
     def problems(self) -> list[str]:
@@ -86,23 +85,18 @@ def watched(site: Site, workload: Workload, name: str, rate: float = RATE) -> It
     """Probe the API `rate` times per second, and the workload, until the block exits."""
     out = site.cluster.work / "probes" / name
     shutil.rmtree(out, ignore_errors=True)
-    seen, ended = Watched(out), threading.Event()
+    seen = Watched(out)
 
-    def summarize() -> None:
-        while not ended.wait(SUMMARY_SECONDS):
+    def summarize(stop: threading.Event) -> None:
+        while not stop.wait(SUMMARY_SECONDS):
             report(out)
 
     client = workload.ask()
-    summarizing = threading.Thread(target=summarize, daemon=True)
     try:
-        with probing(site.cluster, out, rate, ASKED):
-            summarizing.start()
+        with probing(site.cluster, out, rate, ASKED), in_background(summarize):
             yield seen
             seen.shop = workload.told()
-            ended.set()
-            summarizing.join()
     finally:
-        ended.set()
         workload.leave(client)
     seen.api = report(out)
 

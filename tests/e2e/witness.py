@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 import itertools
-import math
 import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 
+from lab.background import in_background
 from tests.e2e.observer import API_ERRORS, Observer
 from tests.e2e.support import Site
 
@@ -30,11 +30,6 @@ class Witness:
     # When observation started, when each request succeeded, and when observation stopped.
     times: list[float] = field(default_factory=list)
 
-    @property
-    def longest_outage(self) -> float:
-        """The longest time in seconds without a successful request."""
-        return max((after - before for before, after in itertools.pairwise(self.times)), default=math.inf)
-
     def probe(self, api: Observer, name: str, key: str) -> None:
         """Add a key to the ConfigMap, then read the ConfigMap."""
         with suppress(*API_ERRORS):
@@ -49,24 +44,19 @@ class Witness:
 @contextmanager
 def witnessed(site: Site, name: str) -> Iterator[Witness]:
     """Write to a new ConfigMap through the VIP until the block exits, then look for every acknowledged write."""
-    witness, stop = Witness(), threading.Event()
+    witness = Witness()
     with site.api(retries=0) as api:
         api.core.create_namespaced_config_map(NAMESPACE, {"metadata": {"name": name}})
 
-        def probe_until_stopped() -> None:
+        def probe_until_stopped(stop: threading.Event) -> None:
             for number in itertools.count():
                 witness.probe(api, name, str(number))
                 if stop.wait(INTERVAL_SECONDS):
                     return
 
-        thread = threading.Thread(target=probe_until_stopped, daemon=True)
         witness.times.append(time.monotonic())
-        thread.start()
-        try:
+        with in_background(probe_until_stopped):
             yield witness
-        finally:
-            stop.set()
-            thread.join()
         witness.times.append(time.monotonic())
     with site.api() as api:
         stored = api.core.read_namespaced_config_map(name, NAMESPACE).data or {}

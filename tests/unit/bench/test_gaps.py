@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import subprocess
 import tempfile
@@ -23,6 +24,7 @@ from bench.recorded import parse
 from bench.report import render, verdict
 from lab import probe_control, serving
 from lab.errors import LabError
+from lab.settings import load
 from lab.shell import wait_for
 
 FOLLOWER = faults.SCENARIOS[0]
@@ -64,6 +66,22 @@ def test_only_a_stall_during_the_longest_gap_invalidates_a_run(
 def test_a_starved_process_invalidates_a_run(tmp_path: Path, share: float, seconds: float, valid: bool) -> None:
     found = controlled(tmp_path, (0, 0), share)
     assert (found["host_stall"], found["valid"]) == (seconds, valid)
+
+
+@pytest.mark.parametrize(
+    ("stalled", "starved", "seconds"),
+    [((0, 0), 0.0, 12.0), ((0, 0), 0.5, 12.0), ((0, 0), 0.8, 4.8), ((3.0, 11.1), 0.0, 4.0), ((14.0, 16.0), 0.0, 12.0)],
+)
+def test_an_outage_excludes_only_the_time_for_which_the_host_stalled(
+    tmp_path: Path, stalled: tuple[float, float], starved: float, seconds: float
+) -> None:
+    controlled(tmp_path, stalled, starved)
+    assert probe_control.longest_outage(tmp_path, [117.0, 101.0, 102.0, 114.0]) == pytest.approx(seconds)
+
+
+def test_an_api_that_never_answers_is_an_outage(tmp_path: Path) -> None:
+    controlled(tmp_path, (0, 0))
+    assert probe_control.longest_outage(tmp_path, []) == math.inf
 
 
 Start = Callable[[str, str], str]
@@ -113,20 +131,46 @@ def prioritized() -> set[str]:
     return {path.parent.name for path in serving.PROC.glob("*/autogroup")}
 
 
+@pytest.fixture
+def machines(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """The IDs of the lab's containers. While there are none, podman fails."""
+    identifiers = ["aa"]
+
+    def containers(_settings: object) -> dict[str, Any]:
+        if not identifiers:
+            raise LabError("podman ps failed")
+        return {name: SimpleNamespace(identifier=name) for name in identifiers}
+
+    monkeypatch.setattr(priority, "containers", containers)
+    return identifiers
+
+
+@pytest.mark.usefixtures("machines")
 def test_only_the_servers_of_this_lab_get_priority(start: Start) -> None:
     priority.TOP_LEVEL.touch()
     etcd = start("etcd", "libpod-aa/etcd.scope")
     start("kubelet", "libpod-aa/kubelet.service")
     start("etcd", "libpod-bb/etcd.scope")
-    with priority.prioritizing({"aa"}):
+    with priority.prioritizing(load({})):
         assert (prioritized(), priority.TOP_LEVEL.read_text()) == ({etcd}, etcd)
         api = start("kube-apiserver", "libpod-aa/api.scope")
         wait_for("the new API server", lambda: prioritized() == {etcd, api}, 60, pause=0.01)
 
 
+def test_a_new_machine_gets_priority_after_podman_has_failed(start: Start, machines: list[str]) -> None:
+    priority.TOP_LEVEL.touch()
+    etcd = start("etcd", "libpod-cc/etcd.scope")
+    machines.clear()
+    with priority.prioritizing(load({})):
+        assert not prioritized()
+        machines.append("cc")
+        wait_for("the new machine's etcd", lambda: prioritized() == {etcd}, 60, pause=0.01)
+
+
+@pytest.mark.usefixtures("machines")
 def test_no_process_is_moved_with_cgroup_v2(start: Start) -> None:
     start("etcd", "libpod-aa/etcd.scope")
-    with priority.prioritizing({"aa"}):
+    with priority.prioritizing(load({})):
         assert not prioritized()
     assert not priority.TOP_LEVEL.exists()
 
