@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's Cilium in benchmarks, and the API gap during a Kubernetes upgrade on a cluster that runs it."""
+"""The lab's Cilium in benchmarks, and the API gaps during a Kubernetes upgrade with it and a migration to it."""
 
 from __future__ import annotations
 
@@ -23,6 +23,8 @@ from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 # Every node compiles Cilium's BPF programs, so the cluster is small, and its first pods still take long to start.
 TOPOLOGY = "lb=1,cp=3,w=1"
+# A migration stops no control plane, but it needs a second worker for the drained pods.
+MIGRATION_TOPOLOGY = "lb=1,cp=1,w=2"
 PATIENT = {"verify_timeout": 1000}
 
 
@@ -42,12 +44,22 @@ def _upgrade(family: str, cluster: BenchCluster) -> Action:
     return partial(play, cluster, "upgrade", "-e", json.dumps({**after, "kube_version": KUBE_VERSION}))
 
 
+def _migrate(cluster: BenchCluster) -> Action:
+    cluster.settings, cluster.names = replace(cluster.settings, family=""), topology(MIGRATION_TOPOLOGY)
+    after = variables(cluster.settings) | PATIENT | {"kube_proxy": True, "kube_cni_cilium_pod_cidr": cilium.POOL}
+    cluster.recreate()
+    play(cluster, "site", "-e", json.dumps({**after, "kube_cni": "flannel"}))
+    health.wait_healthy(cluster)
+    # The playbook's own prober is starved like the rest of Ansible, so it must not pause the run.
+    own_prober = {"kube_cni_client_rate": 1, "kube_cni_client_seconds": 60}
+    return partial(play, cluster, "migrate_cni", "-e", json.dumps(after | own_prober))
+
+
 SCENARIOS = tuple(
-    Scenario(
-        f"cilium-{family}",
-        Goal(f"upgrade, with Cilium on {title}", PLANNED_SECONDS, "s"),
-        partial(_upgrade, family),
-        builds=True,
+    Scenario(f"cilium-{name}", Goal(title, PLANNED_SECONDS, "s"), prepare, builds=True)
+    for name, title, prepare in (
+        (DUAL, "upgrade, with Cilium on dual-stack", partial(_upgrade, DUAL)),
+        (IPV6, "upgrade, with Cilium on IPv6", partial(_upgrade, IPV6)),
+        ("migration", "migrate_cni, from flannel to Cilium", _migrate),
     )
-    for family, title in ((DUAL, "dual-stack"), (IPV6, "IPv6"))
 )

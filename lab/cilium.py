@@ -31,6 +31,8 @@ NAME = "cilium"
 MODULE = "github.com/cilium/cilium"
 VERSION = RELEASES[NAME].version
 HELM_VERSION = "3.22.2"
+# A migration from flannel needs a second pod range.
+POOL = "10.245.0.0/16"
 
 AGENT, OPERATOR = "cilium-agent", "cilium-operator-generic"
 # Maps Go's default output names to the usual binary names.

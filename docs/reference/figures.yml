@@ -72,6 +72,7 @@ API gaps:
     - text: "The same with Cilium and dual-stack, on 1 load balancer and 1 worker"
       from: [bench, cilium]
       row: "upgrade, with Cilium on dual-stack"
+    - {text: "The same with Cilium and IPv6", from: [bench, cilium], row: "upgrade, with Cilium on IPv6"}
     - {text: "Grow from 3 control planes to 5", from: [bench, operations], row: "add_nodes"}
     - {text: "Shrink from 5 control planes to 3", from: [bench, operations], row: "remove_node"}
     - {text: "The `worker_drained` drill", from: [bench, operations], row: "the worker_drained"}

@@ -35,7 +35,6 @@ FEWER = ("lb1", "cp1", "w1", "w2")
 # A per-machine limit, so that a starting control plane does not slow down the ones that are serving.
 CPUS = 1.0
 MIGRATE, UPGRADE_NETWORK = "playbooks/migrate_cni.yml", "playbooks/upgrade_cni.yml"
-POOL = "10.245.0.0/16"
 # The latest patch of the previous minor version, from which upstream supports upgrading.
 CILIUM_BEFORE = "1.19.7"
 NEWEST_IMAGE = release(KUBE_VERSION).test_image
@@ -122,7 +121,7 @@ class Migration(NetworkCluster):
 
     def prepare(self) -> None:
         self.use(KUBE_VERSION)
-        self.site.variables |= {"kube_proxy": True, "kube_cni_cilium_pod_cidr": POOL}
+        self.site.variables |= {"kube_proxy": True, "kube_cni_cilium_pod_cidr": cilium.POOL}
 
     def install(self) -> str:
         self.site.variables["kube_cni"] = FLANNEL
@@ -146,7 +145,7 @@ class Migration(NetworkCluster):
         others = [
             f"{name} has {address}"
             for name, address in addresses.items()
-            if address and is_inside(address, POOL) != (provider == CILIUM)
+            if address and is_inside(address, cilium.POOL) != (provider == CILIUM)
         ]
         wrong = [f"of the other network: {', '.join(others)}"] if others else []
         wrong += [] if provider in found and len({FLANNEL, CILIUM} & set(found)) == 1 else [f"DaemonSets: {found}"]
