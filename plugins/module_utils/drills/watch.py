@@ -44,6 +44,11 @@ def _elapsed(recording: Recording, phase: str) -> float:
     return recording.now - recording.marks[phase]
 
 
+def _quiet_gap(recording: Recording) -> float:
+    """The longest gap of a healthy cluster. A gap is never shorter than the interval between two requests."""
+    return max(QUIET_GAP, 2 / recording.rate)
+
+
 def _baseline(recording: Recording, request: WatchRequest) -> WatchStatus:
     """Finish after a full period without client waits. If clients already wait, the drill cannot be measured."""
     elapsed = _elapsed(recording, BASELINE)
@@ -51,8 +56,8 @@ def _baseline(recording: Recording, request: WatchRequest) -> WatchStatus:
         return WatchStatus()
     figures = phase_figures(recording.last(BASELINE, request.seconds), BASELINE)
     problem = _latest_problem(recording.health[-1:]) or ("" if recording.health else "no machine responded")
-    if figures.gap > QUIET_GAP:
-        problem = f"{figures.text()} before the drill started, and {QUIET_GAP:g} s is the limit"
+    if figures.gap > (limit := _quiet_gap(recording)):
+        problem = f"{figures.text()} before the drill started, and {limit:g} s is the limit"
     late = elapsed >= QUIET_TRIES * request.seconds
     return WatchStatus(late or not problem, problem if late else "")
 
@@ -88,7 +93,7 @@ def _end(recording: Recording, request: WatchRequest) -> WatchStatus:
     recent = recording.last(END, STABLE_SECONDS)
     problem = _latest_problem(recent.health) or ("" if recent.health else "no machine responded")
     gap = phase_figures(recent, END).gap
-    problem = problem or (f"a client waited {gap:.1f} s" if gap > QUIET_GAP else "")
+    problem = problem or (f"a client waited {gap:.1f} s" if gap > _quiet_gap(recording) else "")
     if elapsed >= STABLE_SECONDS and not problem:
         return WatchStatus(True)
     late = elapsed >= request.seconds

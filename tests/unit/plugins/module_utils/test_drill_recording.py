@@ -101,6 +101,21 @@ def test_clients_or_machines_with_a_problem_allow_no_failure() -> None:
     assert watch(unwell, "baseline", 30) == (True, "w1 is not Ready")
 
 
+@pytest.mark.parametrize("phase", ["baseline", "end"])
+@pytest.mark.parametrize(("rate", "missed", "quiet"), [(1, 0, True), (1, 2, False), (2, 0, True), (2, 2, False)])
+def test_a_low_request_rate_is_not_mistaken_for_waiting_clients(
+    phase: str, rate: int, missed: int, quiet: bool
+) -> None:
+    starts = [number / rate for number in range(95 * rate) if not 90 * rate <= number < 90 * rate + missed]
+    sent = [
+        {"kind": "read", "connection": "new", "outcome": "ok", "start": start, "end": start + number % 2 / 10}
+        for number, start in enumerate(starts)
+    ]
+    marks = MARKS | {"end": 60.0} if phase == "end" else {"baseline": 0.0}
+    finished, problem = watch(Recording(0.0, 94.5, marks, sent, health(95), rate), phase, 30)
+    assert (finished, problem == "") == (True, quiet), problem
+
+
 def test_the_failure_lasts_as_planned() -> None:
     marks = {"baseline": 0.0, "failure": 30.0}
     assert watch(recording(80.0, marks, (31.0, 34.0)), "failure") == (False, "")
