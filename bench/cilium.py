@@ -51,8 +51,7 @@ def _migrate(cluster: BenchCluster) -> Action:
     play(cluster, "site", "-e", json.dumps({**after, "kube_cni": "flannel"}))
     health.wait_healthy(cluster)
     # The playbook's own prober is starved like the rest of Ansible, so it must not pause the run.
-    own_prober = {"kube_cni_client_rate": 1, "kube_cni_client_seconds": 60}
-    return partial(play, cluster, "migrate_cni", "-e", json.dumps(after | own_prober))
+    return partial(play, cluster, "migrate_cni", "-e", json.dumps({**after, "kube_cni_client_seconds": 60}))
 
 
 SCENARIOS = tuple(
