@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 
 
 @contextmanager
@@ -21,3 +21,13 @@ def in_background(loop: Callable[[threading.Event], None]) -> Iterator[None]:
     finally:
         stop.set()
         thread.join()
+
+
+def repeating(action: Callable[[], object], pause: float) -> AbstractContextManager[None]:
+    """Call `action` in the background during the block, with a pause of this many seconds before each call."""
+
+    def loop(stop: threading.Event) -> None:
+        while not stop.wait(pause):
+            action()
+
+    return in_background(loop)

@@ -6,13 +6,12 @@
 from __future__ import annotations
 
 import re
-import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab.background import in_background
+from lab.background import repeating
 from lab.shell import run
 
 PROC = Path("/proc")
@@ -45,11 +44,6 @@ def processes() -> list[ServingProcess]:
 @contextmanager
 def rescanning(scan: Callable[[], None]) -> Iterator[None]:
     """Call `scan` now, and then in the background during the block, because faults and playbooks restart processes."""
-
-    def repeat(stop: threading.Event) -> None:
-        while not stop.wait(RESCAN_SECONDS):
-            scan()
-
     scan()
-    with in_background(repeat):
+    with repeating(scan, RESCAN_SECONDS):
         yield

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import shutil
-import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -17,7 +16,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import PROBES, SUMMARY
 from bench.probing import ASKED, RATE, probing, report
-from lab.background import in_background
+from lab.background import repeating
 from lab.probe_control import longest_outage
 from lab.settings import IPV6
 from tests.e2e.support import Site
@@ -86,14 +85,9 @@ def watched(site: Site, workload: Workload, name: str, rate: float = RATE) -> It
     out = site.cluster.work / "probes" / name
     shutil.rmtree(out, ignore_errors=True)
     seen = Watched(out)
-
-    def summarize(stop: threading.Event) -> None:
-        while not stop.wait(SUMMARY_SECONDS):
-            report(out)
-
     client = workload.ask()
     try:
-        with probing(site.cluster, out, rate, ASKED), in_background(summarize):
+        with probing(site.cluster, out, rate, ASKED), repeating(lambda: report(out), SUMMARY_SECONDS):
             yield seen
             seen.shop = workload.told()
     finally:

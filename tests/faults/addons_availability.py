@@ -8,10 +8,9 @@ from __future__ import annotations
 import json
 import os
 import tempfile
-import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -26,7 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.service_addres
     read_services,
 )
 from lab import nodes
-from lab.background import in_background
+from lab.background import repeating
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
@@ -100,14 +99,11 @@ def serving(site: Site, api: KubeApi) -> Iterator[WebTraffic]:
 def polling(sample: Callable[[], None], pause: float) -> AbstractContextManager[None]:
     """Call `sample` in the background. API servers restart during these runs, so a sample may fail."""
 
-    def run(stop: threading.Event) -> None:
-        while not stop.wait(pause):
-            try:
-                sample()
-            except KubeadmError:
-                continue
+    def attempt() -> None:
+        with suppress(KubeadmError):
+            sample()
 
-    return in_background(run)
+    return repeating(attempt, pause)
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
