@@ -13,7 +13,7 @@ from lab import conda, published
 from lab.components import components
 from lab.errors import LabError
 from lab.prebuilt import bundle_of
-from lab.releases import RELEASES, Release, release
+from lab.releases import RELEASES, RELINKED, Release, label, release
 from lab.settings import Settings
 from lab.shell import say
 
@@ -28,6 +28,8 @@ def build_all(settings: Settings, versions: Sequence[str] = (), *, prefer_publis
     prefer_published: download whatever is not built yet from upstream, if upstream is reachable.
     """
     wanted = [release(version) for version in versions or [one for one in RELEASES if one not in conda.KUBERNETES]]
+    if RELINKED in versions:
+        say(f"Kubernetes {label(RELINKED)} is not the real release. It only tests the steps of an upgrade.")
     take = from_upstream if prefer_published else _never
     return [take(settings.cache, one) or bundle_of(settings.cache, one) for one in wanted]
 
@@ -45,7 +47,7 @@ def from_upstream(
     """Return the upstream bundle, or None if everything is already built or upstream is unreachable."""
     prebuilt = ("kubernetes",) if wanted.kubernetes in conda.KUBERNETES else ()
     missing = [name for name, part in components(wanted).items() if name not in prebuilt and not part.is_built(cache)]
-    if not missing:
+    if not missing or wanted.kubernetes == RELINKED:
         return None
     version = wanted.kubernetes
     if published.exists(cache, version) or answer():

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import tempfile
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -12,9 +13,9 @@ from pathlib import Path
 from lab import golang
 from lab.cache import cached, content_key
 from lab.errors import LabError
-from lab.releases import Release
+from lab.releases import RELINKED, RELINKED_FROM, Release, label
 from lab.settings import LAB_DIR
-from lab.shell import parallel
+from lab.shell import parallel, say
 
 STRIP = "-s -w"
 STATIC = "-extldflags -static"
@@ -97,9 +98,25 @@ class Component:
                 trimmed = Path(scratch, f"{self.name}.go")
                 trimmed.write_text(self.main.rewrite(upstream.read_text(encoding="utf-8")), encoding="utf-8")
                 packages = str(trimmed)
-            golang.build(cache, self.module, work, packages=packages, flags=self.flags, cgo=self.cgo)
+            golang.build(cache, self.module, work, packages=[packages], flags=self.flags, cgo=self.cgo)
         for old, new in self.rename.items():
             (work / old).rename(work / new)
+
+
+class RelinkedKubernetes(Component):
+    """The compiled packages of another Kubernetes version, which Go takes from its build cache and only links."""
+
+    @property
+    def module(self) -> Path:
+        return kubernetes(RELINKED_FROM).module
+
+    def _make(self, cache: Path, work: Path) -> None:
+        original = kubernetes(RELINKED_FROM).build(cache)
+        say(f"Linking Kubernetes {label(self.version)}")
+        # agnhost does not report the Kubernetes version.
+        os.link(original / "agnhost", work / "agnhost")
+        packages = [package for package in golang.tools(cache, self.module) if not package.endswith("/agnhost")]
+        golang.build(cache, self.module, work, packages=packages, flags=self.flags, cgo=self.cgo)
 
 
 def kubernetes(version: str) -> Component:
@@ -109,12 +126,13 @@ def kubernetes(version: str) -> Component:
         "gitVersion": f"v{version}",
         "gitMajor": major,
         "gitMinor": minor,
-        "gitCommit": "unknown",
+        "gitCommit": f"relinked-from-v{RELINKED_FROM}" if version == RELINKED else "unknown",
         "gitTreeState": "archive",
     }
     packages = ("k8s.io/component-base/version", "k8s.io/client-go/pkg/version")
     stamps = tuple(f"{package}.{key}={value}" for package in packages for key, value in values.items())
-    return Component("kubernetes", version, tags="grpcnotrace", stamps=stamps)
+    kind = RelinkedKubernetes if version == RELINKED else Component
+    return kind("kubernetes", version, tags="grpcnotrace", stamps=stamps)
 
 
 def components(release: Release) -> dict[str, Component]:

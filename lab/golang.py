@@ -79,9 +79,16 @@ def sources(cache: Path, module: Path, dependency: str) -> Path:
     return Path(found["Dir"])
 
 
-def build(cache: Path, module: Path, target: Path, *, packages: str, flags: tuple[str, ...], cgo: bool) -> None:
+def build(
+    cache: Path, module: Path, target: Path, *, packages: Sequence[str], flags: tuple[str, ...], cgo: bool
+) -> None:
     """Build packages of a module into `target`. Uses only dependencies in its go.sum."""
-    _go(cache, module, ["build", *BUILD_FLAGS, *COMPILER_FLAGS, *flags, "-o", f"{target}/", packages], cgo=cgo)
+    _go(cache, module, ["build", *BUILD_FLAGS, *COMPILER_FLAGS, *flags, "-o", f"{target}/", *packages], cgo=cgo)
+
+
+def tools(cache: Path, module: Path) -> list[str]:
+    """Return the packages in the `tool` directive of a module's go.mod."""
+    return [tool["Path"] for tool in json.loads(_go(cache, module, ["mod", "edit", "-json"]))["Tool"]]
 
 
 def build_tests(cache: Path, module: Path, target: Path, *, package: str, flags: tuple[str, ...]) -> None:

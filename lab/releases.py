@@ -9,7 +9,7 @@ exception is Kubernetes itself, for the versions in conda.KUBERNETES.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from lab.errors import LabError
 
@@ -48,12 +48,23 @@ RELEASES: dict[str, Release] = {
 }
 # The version that the lab runs by default.
 DEFAULT = next(iter(RELEASES))
+# A stand-in for the previous patch release, so that an upgrade can be tested without compiling Kubernetes twice. It is
+# not in RELEASES, because a result with it says nothing about the real release.
+RELINKED = "1.37.2"
+RELINKED_FROM = "1.37.3"
+
+
+def label(version: str) -> str:
+    """Name a version in messages and reports."""
+    return f"{version} (the code of {RELINKED_FROM}, relinked with this version)" if version == RELINKED else version
 
 
 def release(version: str) -> Release:
     """Look up a Kubernetes version."""
+    if version == RELINKED:
+        return replace(RELEASES[RELINKED_FROM], kubernetes=RELINKED)
     try:
         return RELEASES[version]
     except KeyError:
-        known = ", ".join(RELEASES)
+        known = ", ".join(map(label, (*RELEASES, RELINKED)))
         raise LabError(f"The lab does not know Kubernetes {version!r}.", f"Use one of {known}") from None
