@@ -10,7 +10,8 @@ from dataclasses import dataclass
 RESUME, START, RESTART, RESTART_AGENT = "resume", "start", "restart", "restart_agent"
 ENABLE_SYSCTL, DELETE_LOGS, RELEASE_ADDRESSES = "enable_sysctl", "delete_logs", "release_addresses"
 WRITE_MANIFEST = "write_manifest"
-JOURNAL_SIZE = "200M"
+JOURNAL_MIB = 200
+JOURNAL_SIZE = f"{JOURNAL_MIB}M"
 # In the order in which a machine is repaired: a daemon may need the space or the setting.
 TITLES = {
     DELETE_LOGS: f"delete rotated container logs and the journal beyond {JOURNAL_SIZE} on {{}}",

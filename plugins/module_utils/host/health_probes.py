@@ -23,6 +23,7 @@ from .facts import actual_path, read_disk
 from .host import Host
 from .kernel import read_sysctl
 from .kubelet_dropins import read_effective_config
+from .old_logs import old_log_bytes
 from .pod_addresses import leaked_reservations
 
 DISKS = ("/etc", "/var/lib/containerd", "/var/lib/etcd", "/var/lib/kubelet", "/var/log")
@@ -67,6 +68,7 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
         "suspended": {process["name"]: process["pid"] for process in processes if process["state"] == "T"},
         "errors": errors,
         "leaked_addresses": 0 if "containerd" in errors else len(leaked_reservations(host)),
+        "old_log_bytes": old_log_bytes(host),
         "logs": _read_logs(host, units, errors, [name for name in static_pods if name in errors]),
         "etcd_metrics": metrics.result() if metrics else {},
     }

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import glob
 import os
 from collections.abc import Callable, Iterable
 from contextlib import suppress
@@ -15,12 +14,10 @@ from ..common.light_repair import LightRepair
 from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook
 from ..errors import CommandError
 from ..host.host import Host
+from ..host.old_logs import JOURNALS, is_on, rotated_logs
 from ..host.pod_addresses import leaked_reservations
 from .manifest import rewrite_manifest
 
-# The kubelet appends a time to a log when it rotates it, and no longer writes to that file.
-ROTATED_LOGS = "/var/log/pods/*/*/*.log.*"
-JOURNALS = "/var/log/journal"
 # systemd waits 90 s before it kills a daemon that ignores SIGTERM.
 COMMAND_SECONDS = 180.0
 NO_SUCH_PROCESS = 1
@@ -45,17 +42,10 @@ def _delete(paths: Iterable[str]) -> None:
             os.unlink(path)
 
 
-def _is_on(path: str, mount: str) -> bool:
-    try:
-        return os.stat(path).st_dev == os.stat(mount).st_dev
-    except OSError:
-        return False
-
-
 def _delete_logs(host: Host, mount: str) -> None:
     """Logs on another file system stay, because deleting them would not help."""
-    _delete(path for path in glob.glob(host.real(ROTATED_LOGS)) if _is_on(path, host.real(mount)))
-    if _is_on(host.real(JOURNALS), host.real(mount)):
+    _delete(rotated_logs(host, mount))
+    if is_on(host.real(JOURNALS), host.real(mount)):
         _run(host, "journalctl", f"--vacuum-size={repairs.JOURNAL_SIZE}")
 
 

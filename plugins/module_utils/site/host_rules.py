@@ -29,6 +29,8 @@ Offset = tuple[float, float]
 class DiskShortage:
     mount: str
     found: str
+    # 0 for a shortage of inodes.
+    missing_bytes: int = 0
 
 
 @dataclass(frozen=True)
@@ -60,7 +62,7 @@ def eviction_shortages(disks: Mapping[str, FileSystem], thresholds: Mapping[str,
         signal = f"{kind}.available"
         if disk.free_bytes < (least := _least(thresholds.get(signal), disk.total_bytes)):
             found = f"{disk.free_bytes / GIB:.1f} GiB free, but the kubelet evicts pods below {least / GIB:.1f} GiB"
-            yield DiskShortage(disk.mount, f"{path}: {found} ({signal} {thresholds[signal]})")
+            yield DiskShortage(disk.mount, f"{path}: {found} ({signal} {thresholds[signal]})", least - disk.free_bytes)
         signal = f"{kind}.inodesFree"
         if disk.inodes_total and disk.inodes_free < (least := _least(thresholds.get(signal), disk.inodes_total)):
             found = f"{disk.inodes_free} inodes free, but the kubelet evicts pods below {least}"

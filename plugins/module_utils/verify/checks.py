@@ -40,7 +40,8 @@ from ..site.evidence import traces
 from ..site.facts import parse_kubernetes
 from ..site.host_rules import Offset
 from .host_health import read_log
-from .repairs import repair_for, repair_node
+from .known_errors import LogSource, repair_for
+from .repairs import repair_node
 
 # Description of the bootstrap tokens that this collection creates.
 OWN_DESCRIPTION = "quorum.kubeadm"
@@ -199,7 +200,7 @@ def check_hosts(hosts: HostResults) -> list[Row]:
     return rows or [Row("hosts", names(reached), "ok", f"{len(reached)} reachable")]
 
 
-def check_services(hosts: HostResults, registered: Collection[str] = ()) -> list[Row]:
+def check_services(hosts: HostResults, registered: Collection[str] = (), etcd_members: Sequence[str] = ()) -> list[Row]:
     """All services that a host needs must be active. registered: the names of the Node objects."""
     rows, checked = [], 0
     for name, node in hosts.results.items():
@@ -208,15 +209,17 @@ def check_services(hosts: HostResults, registered: Collection[str] = ()) -> list
             checked += 1
             state = str((units.get(unit) or {}).get("active") or "unknown").replace("unknown", "not installed")
             if state not in RUNNING:
-                rows.append(_service_row(name, node or {}, unit, state, has_joined=name in registered))
+                source = LogSource(unit, name, etcd_members, is_unit=True)
+                rows.append(_service_row(source, node or {}, state, has_joined=name in registered))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
 
 
-def _service_row(name: str, node: Mapping[str, Any], unit: str, state: str, *, has_joined: bool) -> Row:
+def _service_row(source: LogSource, node: Mapping[str, Any], state: str, *, has_joined: bool) -> Row:
+    name, unit = source.host, source.daemon
     # The errors of a service that was stopped are not why it is down.
     log = () if state == "inactive" else read_log(node, unit)
     row = Row("services", name, "fail", f"{unit} is {state}", evidence=log)
-    if known := repair_for(log[-1:], unit, name):
+    if known := repair_for(log[-1:], source):
         return replace(row, next_step=known)
     if state == "not installed" or (unit in NODE_UNITS and _is_fresh(node)):
         step = NextStep("If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name))

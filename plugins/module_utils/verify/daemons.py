@@ -13,9 +13,9 @@ from ..common.next_steps import OR, Manual, NextStep, SetVariable
 from ..common.report_rows import Row
 from .causes import hint, suspect
 from .host_health import HostHealth
+from .known_errors import LogSource, repair_for
 from .repairs import (
     STATELESS,
-    repair_for,
     repair_node,
     restart_agent,
     restart_static_pod,
@@ -73,16 +73,17 @@ def check_static_pods(host: HostHealth, control_planes: Sequence[str], etcd_memb
     if host.name not in control_planes or not host.is_node:
         return
     for component in (*(["etcd"] if host.name in etcd_members else []), *CONTROL_PLANE):
-        if row := _static_pod_row(host, component):
+        if row := _static_pod_row(host, component, etcd_members):
             is_rewritten = component in STATELESS and row.next_step == rewrite_manifest(component, host.name)
             yield replace(row, repair=LightRepair(WRITE_MANIFEST, component) if is_rewritten else None)
 
 
-def _static_pod_row(host: HostHealth, component: str) -> Row | None:
+def _static_pod_row(host: HostHealth, component: str, etcd_members: Sequence[str]) -> Row | None:
     check, kubernetes = "etcd process" if component == "etcd" else component, host.facts.kubernetes
     if component in host.errors:
         log = host.logs.get(component, ())
-        step = repair_for(log, component, host.name) or restart_static_pod(component, host.name)
+        known = repair_for(log, LogSource(component, host.name, etcd_members))
+        step = known or restart_static_pod(component, host.name)
         return suspect(check, host.name, host.errors[component], step, log)
     if component in (*kubernetes.manifests, *kubernetes.stopped_pods.components):
         return None

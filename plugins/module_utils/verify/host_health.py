@@ -37,6 +37,8 @@ class HostHealth:
     # The result of each probe that failed, by daemon. "api" is the kubelet's API endpoint.
     errors: Mapping[str, str] = field(default_factory=dict)
     leaked_addresses: int = 0
+    # The space that deleting old logs would free.
+    old_log_bytes: int = 0
     logs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     etcd: EtcdMetrics = field(default_factory=EtcdMetrics)
 
@@ -69,6 +71,7 @@ def parse_health(name: str, node: Mapping[str, Any]) -> HostHealth:
         suspended=health["suspended"],
         errors=health["errors"],
         leaked_addresses=health.get("leaked_addresses", 0),
+        old_log_bytes=health.get("old_log_bytes", 0),
         logs={daemon: read_log(node, daemon) for daemon in health["logs"]},
         etcd=EtcdMetrics(
             metrics.get("uptime", 0.0),

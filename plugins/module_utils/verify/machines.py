@@ -14,11 +14,12 @@ from ..common.kubelet_values import hard_thresholds
 from ..common.light_repair import DELETE_LOGS, ENABLE_SYSCTL, RELEASE_ADDRESSES, LightRepair
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted
+from ..host.old_logs import LOGS
 from ..site import host_rules
 from ..site.facts import FileSystem
 from .causes import hint, suspect
 from .host_health import HostHealth
-from .repairs import free_space, repair_node, turn_off_swap
+from .repairs import KEEP_DATA, free_space, repair_node, turn_off_swap
 
 # etcd allocates its write-ahead log in files of this size.
 FULL_MIB = 64
@@ -35,7 +36,6 @@ SKEW_FAILURE_SECONDS = 30.0
 # flannel connects pods to this bridge. Replies from a Service on the same node pass only through it.
 POD_BRIDGE = "cni0"
 MANY_LEAKED_ADDRESSES = 32
-LOGS = "/var/log"
 
 
 def check_disks(host: HostHealth) -> list[Row]:
@@ -45,32 +45,42 @@ def check_disks(host: HostHealth) -> list[Row]:
         if row := _unusable_disk(host, path, disk):
             rows.setdefault(disk.mount, row)
     thresholds = hard_thresholds(host.kubelet_config) if host.is_node else {}
-    for shortage in host_rules.eviction_shortages(host.disks, thresholds):
-        rows.setdefault(shortage.mount, replace(_lacks_space(host, shortage.mount, shortage.found), suspect=True))
+    # The kubelet evicts pods until the highest threshold is met.
+    shortages = sorted(host_rules.eviction_shortages(host.disks, thresholds), key=lambda short: -short.missing_bytes)
+    for shortage in shortages:
+        row = _lacks_space(host, shortage.mount, shortage.found, shortage.missing_bytes)
+        rows.setdefault(shortage.mount, replace(row, suspect=True))
     for disk in host.disks.values():
-        if disk.used_percent > NEARLY_FULL_PERCENT and disk.free_bytes < PLENTY_BYTES:
-            rows.setdefault(
-                disk.mount, _lacks_space(host, disk.mount, f"{disk.mount} is {disk.used_percent:.0f} % full")
-            )
+        if (missing := _missing_bytes(disk, PLENTY_BYTES)) > 0:
+            found = f"{disk.mount} is {disk.used_percent:.0f} % full"
+            rows.setdefault(disk.mount, _lacks_space(host, disk.mount, found, missing))
     return list(rows.values())
 
 
-def _lacks_space(host: HostHealth, mount: str, found: str, status: str = "warn") -> Row:
+def _missing_bytes(disk: FileSystem, enough: int) -> int:
+    """How much must be freed until the disk has `enough`, or is no longer nearly full."""
+    return min(enough, disk.total_bytes * (100 - NEARLY_FULL_PERCENT) // 100) - disk.free_bytes
+
+
+def _lacks_space(host: HostHealth, mount: str, found: str, missing: int, status: str = "warn") -> Row:
+    """Logs cannot be brought back, so they are deleted only if that frees the `missing` bytes."""
     has_logs = LOGS in host.disks and host.disks[LOGS].mount == mount
-    step = free_space(mount, host.name, has_logs=has_logs)
-    return Row("disks", host.name, status, found, step, repair=LightRepair(DELETE_LOGS, mount) if has_logs else None)
+    if not (has_logs and 0 < missing <= host.old_log_bytes):
+        return Row("disks", host.name, status, found, free_space(mount, host.name))
+    found = f"{found}; old logs take {host.old_log_bytes >> 20} MiB"
+    step = free_space(mount, host.name, deletes_logs=True)
+    return Row("disks", host.name, status, found, step, repair=LightRepair(DELETE_LOGS, mount))
 
 
 def _unusable_disk(host: HostHealth, path: str, disk: FileSystem) -> Row | None:
     if not disk.writable:
         return Row("disks", host.name, "fail", *host_rules.read_only(path, disk))
-    if disk.total_bytes and disk.free_bytes >> 20 < FULL_MIB and disk.used_percent > NEARLY_FULL_PERCENT:
-        return _lacks_space(
-            host, disk.mount, f"{path} is full: {disk.free_bytes >> 20} MiB free on {disk.mount}", "fail"
-        )
+    if (missing := _missing_bytes(disk, FULL_MIB << 20)) > 0:
+        found = f"{path} is full: {disk.free_bytes >> 20} MiB free on {disk.mount}"
+        return _lacks_space(host, disk.mount, found, missing, "fail")
     if disk.inodes_total and disk.inodes_free < FULL_INODES:
         usage = Shell(f"du -x --inodes --max-depth=3 {shlex.quote(disk.mount)} | sort -n | tail", host.name)
-        step = NextStep("Find the files with ", usage, ", and ", Manual("delete them"))
+        step = NextStep("Find the files with ", usage, ", and ", Manual("delete them"), KEEP_DATA)
         return Row("disks", host.name, "fail", f"{path} is full: {disk.inodes_free} inodes free on {disk.mount}", step)
     return None
 

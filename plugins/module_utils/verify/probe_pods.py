@@ -26,9 +26,10 @@ from ..kube.node import Node
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .dns import UPSTREAM_STEP
 from .etcd_start import DOCS
+from .known_errors import LogSource, repair_for
 from .probe_errors import error_row, is_optional_image, missing_image_row, missing_image_step
 from .probe_manifests import PORT, PROBE_SELECTOR, SERVICE, Object, namespace_object, pod_object, service_object
-from .repairs import RESTART_DNS, repair_for, restart_agent
+from .repairs import RESTART_DNS, restart_agent
 
 POD_UNREACHABLE = "the API server cannot reach the pod"
 MAX_PARALLEL_TESTS = 6
@@ -115,7 +116,7 @@ class ProbePod:
         pulls = self.lacks_image
         step = missing_image_step(image, self.node) if pulls else ""
         found = "the node is not Ready" if self.address else self.waiting
-        step = step or repair_for(events, "kubelet", self.node) or ""
+        step = step or repair_for(events, LogSource("kubelet", self.node)) or ""
         step = step or (NO_NETWORK if found == CREATING else f"Check containerd and the kubelet on {self.node}")
         patience = SHORT_PATIENCE_SECONDS if pulls else PATIENCE_SECONDS
         return Row("probe pods", self.node, "fail", found, step, patience, tuple(map(shortened, events[-1:])))

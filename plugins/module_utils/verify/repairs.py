@@ -1,18 +1,14 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The repairs that the diagnosis recommends, and the error messages that call for a particular one. Pure."""
+"""The repairs that the diagnosis recommends. Pure."""
 
 from __future__ import annotations
 
-import re
 import shlex
-from collections.abc import Callable, Iterable
 
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..host.component_health import LOG_PATTERN
-from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
-from ..site.host_rules import SYNCHRONIZE
 
 # The namespace and the pods' label of each node agent, by the name of its DaemonSet.
 AGENTS = {
@@ -23,6 +19,8 @@ AGENTS = {
 }
 # repair_node can write the manifests of these components.
 STATELESS = ("kube-controller-manager", "kube-scheduler")
+# These are usually the largest directories of a node.
+KEEP_DATA = ". Delete nothing by hand in /var/lib/etcd, /var/lib/containerd or /var/lib/kubelet"
 RESTART_DNS = Shell("kubectl -n kube-system rollout restart deployment coredns", CONTROLLER)
 
 
@@ -63,107 +61,20 @@ def restart_static_pod(component: str, host: str) -> NextStep:
     """A new kubelet starts the pod without the back-off, which lasts up to five minutes."""
     log = Shell(f"tail -n 50 {LOG_PATTERN.format(component=component)}", host)
     restart = Shell(f"pkill -KILL -x {component[:15]}; systemctl restart kubelet", host)
-    return NextStep(f"On {host}, read ", log, ", then restart it: ", restart, OR, ". Otherwise run ", rebuild(host))
+    last_resort = NextStep(
+        ". If etcd and the other control planes work, and only this one keeps failing: ", rebuild(host)
+    )
+    return NextStep(f"On {host}, read ", log, ", then restart it: ", restart, OR, last_resort)
 
 
-def free_space(mount: str, host: str, *, has_logs: bool = True) -> NextStep:
+def free_space(mount: str, host: str, *, deletes_logs: bool = False) -> NextStep:
+    """deletes_logs: old logs are known to free enough space."""
     usage = Shell(f"du -xh --max-depth=3 {shlex.quote(mount)} | sort -h | tail", host)
-    find = NextStep(f"On {host}, find what fills it with ", usage, ", and ", Manual("delete that"))
-    return NextStep("Delete old logs: ", Playbook("repair_node", nodes=host), ". ", find) if has_logs else find
+    find = NextStep(
+        f"On {host}, find what fills it with ", usage, ", and ", Manual("delete what you do not need"), KEEP_DATA
+    )
+    return NextStep("Delete old logs: ", Playbook("repair_node", nodes=host), OR, ". ", find) if deletes_logs else find
 
 
 def turn_off_swap(host: str) -> NextStep:
     return NextStep(f"On {host}: ", Shell("swapoff -a", host), ". To keep it off, run ", Playbook("site"))
-
-
-def _replace_member(_daemon: str, host: str) -> NextStep:
-    return NextStep(
-        "Its data cannot be used. If the other members have quorum, run ",
-        Playbook("replace_node", nodes=host),
-        OR,
-        ". Otherwise restore a backup: ",
-        Playbook("restore_etcd", snapshot="PATH"),
-    )
-
-
-def _fix_settings(daemon: str, host: str) -> NextStep:
-    if daemon.startswith("kube-") or daemon == "etcd":
-        return rewrite_manifest(daemon, host)
-    undo = Manual(f"Undo the last change to the settings of {daemon} on {host}", host)
-    start = Shell(f"systemctl restart {daemon}", host)
-    return NextStep(undo, ", then ", start, OR, ". To list the changes, run ", Playbook("diff"))
-
-
-def _release_addresses(_daemon: str, host: str) -> NextStep:
-    return NextStep(
-        "The node has no pod address left. Release leaked ones: ",
-        Playbook("repair_node", nodes=host),
-        OR,
-        ". If there are none, move pods away, or lower maxPods",
-    )
-
-
-def _reset_bridge(_daemon: str, host: str) -> NextStep:
-    """The pods on the bridge have addresses from its old subnet, and only new sandboxes get others."""
-    return NextStep("The pod bridge is left from another subnet. Run ", Playbook("reboot", nodes=host))
-
-
-def _enable_cri(_daemon: str, host: str) -> NextStep:
-    return NextStep(
-        "containerd does not serve the CRI. ",
-        Manual(f"On {host}, remove it from disabled_plugins in {CONTAINERD_CONFIG}, or correct its settings", host),
-        ", then ",
-        Shell("systemctl restart containerd kubelet", host),
-    )
-
-
-def _restore_software(_daemon: str, _host: str) -> NextStep:
-    return NextStep("Restore the missing binaries and images: ", Playbook("site"))
-
-
-# The first pattern that matches decides. Each repair takes the daemon that has logged the error, and its host.
-KNOWN_ERRORS: tuple[tuple[str, Callable[[str, str], NextStep]], ...] = (
-    ("no space left on device", lambda _daemon, host: free_space("/var", host)),
-    (
-        "read-only file system",
-        lambda _daemon, host: NextStep("Check the disk, then run ", Playbook("reboot", nodes=host)),
-    ),
-    (
-        "failed to find database snapshot file|failed to recover v3 backend|freepages:|failed to open database"
-        "|(?:walpb|snap): crc mismatch|max entry size limit exceeded|Was the raft log corrupted|Page expected to be"
-        "|invalid freelist page|data inconsistency with peers|has been permanently removed",
-        _replace_member,
-    ),
-    ("running with swap on", lambda _daemon, host: turn_off_swap(host)),
-    # Go uses the same words for a certificate that has expired and one that is not valid yet.
-    (r"not yet valid: current time \S+ is before", lambda _daemon, _host: SYNCHRONIZE),
-    (
-        "certificate has expired|client certificate in .* is expired",
-        lambda _daemon, _host: NextStep("Run ", Playbook("renew_certificates")),
-    ),
-    (
-        "address already in use",
-        lambda _daemon, host: NextStep(
-            "Find the other process with ", Shell("ss -ltnp", host), " and ", Manual("stop it")
-        ),
-    ),
-    (
-        "unknown flag|flag provided but not defined|invalid argument .* for|Could not process manifest file"
-        "|failed to (?:load|validate|merge) (?:[Kk]ubelet|TOML)|Fatal errors found in configuration",
-        _fix_settings,
-    ),
-    ("unknown service runtime.v1", _enable_cri),
-    ("no IP addresses available", _release_addresses),
-    ("already has an IP address different from", _reset_bridge),
-    ("flannel/subnet.env", lambda _daemon, host: NextStep("Restart flannel: ", restart_agent("flannel", host))),
-    (
-        "failed to find plugin|Failed at step EXEC|ErrImage|ImagePullBackOff|failed to get sandbox image",
-        _restore_software,
-    ),
-)
-
-
-def repair_for(messages: Iterable[str], daemon: str, host: str) -> NextStep | None:
-    """The repair for a known error in these messages."""
-    text = "\n".join(messages)
-    return next((repair(daemon, host) for pattern, repair in KNOWN_ERRORS if re.search(pattern, text)), None)

@@ -14,8 +14,9 @@ from ..common.report_rows import Row
 from ..kube.node import Node, condition, is_ready
 from .causes import hint
 from .checks import PATIENCE_SECONDS, SITE, ExpectedCluster
+from .known_errors import LogSource, repair_for
 from .nodes import lacks_network
-from .repairs import AGENTS, RESTART_DNS, recreate_addon, repair_for, restart_agent
+from .repairs import AGENTS, RESTART_DNS, recreate_addon, restart_agent
 
 Object = Mapping[str, Any]
 # Returns the end of a pod's log, or "" if it cannot be read.
@@ -55,7 +56,7 @@ def check_agent(agent: str, pods: Sequence[Object], nodes: Sequence[Node], read_
         if pod := by_node.get(node):
             log = last_errors(read_log(pod), or_last_line=True) if number < LOGS_READ else []
             restart = NextStep("Restart it: ", restart_agent(agent, node))
-            step = repair_for([_state(pod), *log], "", node) or restart
+            step = repair_for([_state(pod), *log], LogSource(agent, node)) or restart
             yield Row(CHECK, node, "fail", f"{agent}: {_state(pod)}", step, PATIENCE_SECONDS, tuple(log))
         else:
             describe = Shell(f"kubectl -n {AGENTS[agent][0]} describe daemonset {agent}", CONTROLLER)

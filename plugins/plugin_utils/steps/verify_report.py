@@ -149,7 +149,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     """All rows, and notes about what was not checked. Pass the rows through causes_first before they are shown."""
     cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
     joined = {node["name"] for node in cluster.get("nodes") or ()}
-    rows = check_hosts(hosts) + check_stopped_pods(hosts) + check_services(hosts, joined)
+    rows = check_hosts(hosts) + check_stopped_pods(hosts) + check_services(hosts, joined, args["etcd_members"])
     rows += check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
     rows += check_backends(args.get("backends") or {}, args["control_planes"])
     if etcd.get("etcd"):

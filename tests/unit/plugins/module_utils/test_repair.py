@@ -77,7 +77,7 @@ def planned(result: OperationPlan) -> dict[str, list[str]]:
             ["set net.ipv4.ip_forward to 1", "start kubelet"],
         ),
         (
-            health(disks={"/var/log": FULL}),
+            health(disks={"/var/log": FULL}, old_log_bytes=1 << 30),
             ["delete rotated container logs and the journal beyond 200M on /var"],
         ),
         (
@@ -95,7 +95,8 @@ def test_a_finding_of_verify_gets_its_repair(change: dict[str, Any], expected: l
     [
         {},
         health(errors={"kube-proxy": "does not respond: Connection refused"}),
-        health(disks={"/var/log": DISK, "/var/lib/etcd": {**FULL, "mount": "/var/lib/etcd"}}),
+        health(disks={"/var/log": DISK, "/var/lib/etcd": {**FULL, "mount": "/var/lib/etcd"}}, old_log_bytes=1 << 30),
+        health(disks={"/var/log": FULL}, old_log_bytes=1 << 20),
         {"units": {"kubelet": {"active": "inactive", "enabled": "disabled"}}},
         crashed("kube-apiserver", "Error: unknown flag: --x"),
         crashed("etcd", "panic: freepages: failed to get all"),

@@ -115,7 +115,7 @@ def problems(change: Objects, expected: ExpectedCluster = EXPECTED, log: str = "
         (lease("kube-scheduler", 60), "scheduling", "fail", "no leader for 60 s, so new pods stay Pending"),
         (lease("kube-controller-manager", 60), "controllers", "fail", "component=kube-controller-manager"),
         (restarted(9, 120), "restarts", "warn", "kube-scheduler has restarted 9 times, last 2 min ago"),
-        (node("w1", DiskPressure="True"), "node conditions", "fail", "repair_node"),
+        (node("w1", DiskPressure="True"), "node conditions", "fail", "find what fills it"),
         (node("w1", MemoryPressure="True"), "node conditions", "fail", "--sort=-rss"),
         (node("w1", PIDPressure="True"), "node conditions", "fail", "--sort=-nlwp"),
         (node("w1", NetworkUnavailable="True"), "node conditions", "fail", "reboot -i INVENTORY -e nodes=w1"),
