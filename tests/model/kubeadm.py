@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import KUBELET_CERTIFICATE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.node_name import KUBELET_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import KUBEADM_CONFIG
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import find_document
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import ETCD

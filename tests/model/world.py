@@ -23,7 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of, names_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import KUBELET_CERTIFICATE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.node_name import KUBELET_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
 from tests.model import kubeadm, objects, pki

@@ -25,8 +25,8 @@ from ..errors import CommandError
 from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
-from ..host.kubernetes import node_name
 from ..host.manifest_flags import flag
+from ..host.node_name import node_name
 from .mounted_files import ETCD_CERTIFICATE_VOLUME, additional_pods, used_paths
 from .patches import KEPT_FILE
 from .static_pods import API

@@ -16,7 +16,7 @@ from typing import Any, Protocol
 
 from ..common.urls import https_url
 from ..errors import KubeadmError
-from ..host.kubernetes import KUBELET_CERTIFICATE
+from ..host.node_name import KUBELET_CERTIFICATE
 from .run import find_document
 
 POLL_SECONDS = 0.5

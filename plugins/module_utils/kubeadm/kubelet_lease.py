@@ -11,7 +11,7 @@ from datetime import datetime, timezone
 from ..common.paths import KUBELET_CONF
 from ..errors import KubeadmError
 from ..host.host import Host
-from ..host.kubernetes import node_name
+from ..host.node_name import node_name
 from ..kube.client import open_api
 from ..kube.node_heartbeat import LEASES, lease_age
 

@@ -21,7 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem, x509
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import KUBELET_CERTIFICATE, read_marker
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_marker
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.node_name import KUBELET_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import is_fenced
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import remove_marker, write_marker
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (

@@ -15,6 +15,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubernetes as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.node_name import KUBELET_CERTIFICATE
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 
 PEM = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"
@@ -211,9 +212,9 @@ def test_the_kubelets_certificate_names_the_node(tmp_path: Path) -> None:
     embedded = base64.b64encode(kubelet_certificate("system:node:first").encode()).decode()
     host.write("/etc/kubernetes/kubelet.conf", f"{KUBELET_CONF}\n    client-certificate-data: {embedded}\n")
     assert subject.read_kubernetes(host)["node_name"] == "first"
-    host.write(subject.KUBELET_CERTIFICATE, KEY + kubelet_certificate("system:node:w1"))
+    host.write(KUBELET_CERTIFICATE, KEY + kubelet_certificate("system:node:w1"))
     assert subject.read_kubernetes(host)["node_name"] == "w1"
-    host.write(subject.KUBELET_CERTIFICATE, "-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n")
+    host.write(KUBELET_CERTIFICATE, "-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n")
     assert subject.read_kubernetes(host)["node_name"] is None
 
 
