@@ -14,7 +14,9 @@ author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
   - Configures the repository with its key, updates only this repository's index, then downloads and installs the
-    packages. Holds their versions with a preference (apt) or an exclusion (dnf).
+    packages. Packages that an earlier call has downloaded are installed without the repository.
+  - Holds kubeadm, kubelet and kubectl at their installed versions with a preference (apt) or an exclusion (dnf),
+    whichever of them O(packages) names.
   - Checks the key first, and fails without changes if it is not the expected key, or if it has expired and a package
     must be installed. Otherwise, a key that has expired or expires within 30 days causes a warning.
   - Waits while another process uses the package manager, such as automatic updates after a boot.

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Configuration files for the Kubernetes package repository, and commands that use only this repository. Pure.
 
-The files also pin the version, with a preference for apt and an exclusion for dnf, so upgrading the host's packages
-does not upgrade Kubernetes.
+The files also hold the packages, with a preference for apt and an exclusion for dnf, so upgrading the host's packages
+does not upgrade Kubernetes. Neither hold names the installed version, so both stay correct wherever an upgrade stops.
 """
 
 from __future__ import annotations
@@ -19,12 +19,14 @@ from ..common.user_text import pem
 from ..errors import InputError
 from ..host.file_specs import FileSpec
 from ..host.source_files import APT_AUTH, APT_KEY, APT_SETTINGS, APT_SOURCE, CA_PATH, DNF_KEY, DNF_SOURCE, KEPT, NAME
+from ..releases.download_sources import PACKAGES
 
 PACKAGE = re.compile(r"[a-z0-9][a-z0-9+.-]+")
 VERSION = re.compile(r"\d+\.\d+\.\d+")
-# The other packages in the repository. Their versions are held as well.
+# The other packages in the repository. dnf excludes them as well.
 DEPENDENCIES = ("cri-tools", "kubernetes-cni")
-APT_PREFERENCE = 1001
+# apt selects the version with the highest priority. A repository's versions have 500 by default.
+INSTALLED_PRIORITY, RELEASE_PRIORITY = 1001, 990
 # The hosts that the upstream repository redirects to. apt looks up the proxy separately for each host.
 REDIRECTS = {"pkgs.k8s.io": ("prod-cdn.packages.k8s.io",)}
 
@@ -49,6 +51,11 @@ class Repository:
     @property
     def host(self) -> str:
         return urlsplit(self.url).hostname or ""
+
+    @property
+    def held(self) -> tuple[str, ...]:
+        """All Kubernetes packages, even if this call installs only some."""
+        return tuple(dict.fromkeys((*PACKAGES, *self.packages)))
 
 
 def parse_repository(
@@ -94,12 +101,18 @@ class PackageManager(Protocol):
     directories: tuple[str, ...]
     # Written only when a login, a CA or a proxy needs them, and removed when they do not.
     optional: tuple[str, ...]
+    # A pattern for the downloaded files that the package manager never removes, or "".
+    kept_downloads: str
 
     def files(self, repository: Repository) -> list[FileSpec]: ...
 
     def refresh(self) -> list[str]: ...
 
     def install(self, repository: Repository, *, download_only: bool) -> list[str]: ...
+
+    def staged_file(self, name: str, version: str) -> str: ...
+
+    def install_staged(self, repository: Repository) -> list[str]: ...
 
 
 class Apt:
@@ -111,6 +124,7 @@ class Apt:
     auth, settings = APT_AUTH, APT_SETTINGS
     optional: tuple[str, ...] = (auth, settings, CA_PATH)
     source = APT_SOURCE
+    kept_downloads = ""
     only = (
         "-o", f"Dir::Etc::sourcelist={source}",
         "-o", "Dir::Etc::sourceparts=-",
@@ -118,13 +132,16 @@ class Apt:
     )  # fmt: skip
 
     def files(self, repository: Repository) -> list[FileSpec]:
-        """The repository with its key, the held version and, if given, logins, CA and proxy."""
+        """The repository with its key, the holds and, if given, logins, CA and proxy."""
         lines = [f"# {KEPT}", "Types: deb", f"URIs: {repository.url}", "Suites: /", f"Signed-By: {self.key_path}"]
-        held = [f"Package: {' '.join(repository.packages)}", f"Pin: version {repository.version}-*"]
+        packages = f"Package: {' '.join(repository.held)}"
+        # The archive "now" is whatever is installed. The second pin decides only for a package that is not.
+        installed = [packages, "Pin: release a=now", f"Pin-Priority: {INSTALLED_PRIORITY}"]
+        release = [packages, f"Pin: version {repository.version}-*", f"Pin-Priority: {RELEASE_PRIORITY}"]
         entries = [
             _text(self.key_path, [repository.key.strip()]),
             _text(self.source, lines),
-            _text(f"/etc/apt/preferences.d/{NAME}", [f"# {KEPT}", *held, f"Pin-Priority: {APT_PREFERENCE}"]),
+            _text(f"/etc/apt/preferences.d/{NAME}", [f"# {KEPT}", *installed, "", *release]),
         ]
         logins, settings = [], []
         if repository.login:
@@ -155,6 +172,14 @@ class Apt:
         allowed = ["--allow-downgrades", "--allow-change-held-packages"]
         return ["apt-get", "install", "--yes", "--no-install-recommends", *allowed, *flags, *specs]
 
+    def staged_file(self, name: str, version: str) -> str:
+        """A pattern for the path of a downloaded package."""
+        return f"/var/cache/apt/archives/{name}_{version}-*.deb"
+
+    def install_staged(self, repository: Repository) -> list[str]:
+        """apt does not contact the repository for packages that it has already."""
+        return self.install(repository, download_only=False)
+
 
 class Dnf:
     """RHEL, Rocky and Alma."""
@@ -166,6 +191,11 @@ class Dnf:
     source = DNF_SOURCE
     # The user's dnf commands skip this repository when it fails. The collection's commands must report the failure.
     required = f"--setopt={NAME}.skip_if_unavailable=0"
+    # Otherwise dnf deletes all downloaded packages after its next installation of any package.
+    keep = "--setopt=keepcache=1"
+    # dnf 5 uses libdnf5 instead of dnf. The repository's directory ends with a hash of its URL.
+    cache = f"/var/cache/*dnf*/{NAME}-{'[0-9a-f]' * 16}/packages"
+    kept_downloads = f"{cache}/*.rpm"
 
     def files(self, repository: Repository) -> list[FileSpec]:
         """The repository with its key. Excludes the packages, so that a normal upgrade does not change them."""
@@ -181,7 +211,7 @@ class Dnf:
             "repo_gpgcheck=0",
             "skip_if_unavailable=1",
             f"gpgkey=file://{self.key_path}",
-            f"exclude={' '.join((*repository.packages, *DEPENDENCIES))}",
+            f"exclude={' '.join((*repository.held, *DEPENDENCIES))}",
         ]
         if repository.ca_pem:
             lines.append(f"sslcacert={CA_PATH}")
@@ -211,7 +241,16 @@ class Dnf:
         """Install or download the packages in this version."""
         specs = [f"{name}-{repository.version}" for name in repository.packages]
         flags = ["--downloadonly"] if download_only else []
-        return ["dnf", "--assumeyes", self.required, f"--disableexcludes={NAME}", *flags, "install", *specs]
+        return ["dnf", "--assumeyes", self.required, self.keep, f"--disableexcludes={NAME}", *flags, "install", *specs]
+
+    def staged_file(self, name: str, version: str) -> str:
+        """A pattern for the path of a downloaded package."""
+        return f"{self.cache}/{name}-{version}-*.rpm"
+
+    def install_staged(self, repository: Repository) -> list[str]:
+        """Install without contacting any repository, even if its index has expired."""
+        program, *arguments = self.install(repository, download_only=False)
+        return [program, "--cacheonly", *arguments]
 
 
 MANAGERS: dict[str, PackageManager] = {"apt": Apt(), "dnf": Dnf()}

@@ -5,9 +5,12 @@
 
 from __future__ import annotations
 
+import contextlib
+import glob
+import os
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common.next_steps import THEN_RERUN, NextStep
@@ -110,6 +113,31 @@ class PackageStore:
         answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
         _require(answer, command, repository, "The packages cannot be installed")
 
+    def _find(self, pattern: str) -> list[str]:
+        return glob.glob(glob.escape(self.host.root) + pattern)
+
+    def install_staged(self, repository: Repository, names: tuple[str, ...]) -> bool:
+        """Install what an earlier call has downloaded. Returns False if a download is needed.
+
+        The node may be drained by now, so it must not depend on the repository.
+        """
+        if not all(self._find(self.manager.staged_file(name, repository.version)) for name in names):
+            return False
+        command = self.manager.install_staged(repository)
+        answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
+        if is_locked(answer):
+            _require(answer, command, repository, "The packages cannot be installed")
+        return not answer.code
+
+    def remove_downloads(self, repository: Repository) -> None:
+        """Remove this repository's downloads once the last package is installed. `dnf clean` would remove more."""
+        paths = self._find(self.manager.kept_downloads) if self.manager.kept_downloads else []
+        if paths and not self.missing(replace(repository, packages=repository.held)):
+            for path in paths:
+                # A file that stays only takes up space, so it must not fail an upgrade.
+                with contextlib.suppress(OSError):
+                    os.unlink(path)
+
 
 def _require(answer: Result, command: list[str], repository: Repository, what: str) -> None:
     if answer.code:
@@ -122,15 +150,25 @@ def _require(answer: Result, command: list[str], repository: Repository, what: s
         )
 
 
+def _install(store: PackageStore, repository: Repository, names: tuple[str, ...]) -> None:
+    held = read_held(store.host, repository)
+    try:
+        if not store.install_staged(repository, names):
+            store.download(repository)
+            store.install(repository)
+    finally:
+        # apt releases the user's holds, even if the installation then fails.
+        hold(store.host, held)
+    store.remove_downloads(repository)
+
+
 def install_packages(store: PackageStore, repository: Repository, *, install: bool, effects: bool) -> dict[str, Any]:
     """Configure the repository, download the packages and, with `install`, install them."""
     plan = store.plan(repository)
     if effects:
         store.write(plan)
-        if plan.packages:
+        if plan.packages and install:
+            _install(store, repository, plan.packages)
+        elif plan.packages:
             store.download(repository)
-            if install:
-                held = read_held(store.host, repository)
-                store.install(repository)
-                hold(store.host, held)
     return {"changed": bool(plan.steps()), "steps": plan.steps()}

@@ -40,7 +40,8 @@ def test_apt() -> None:
     assert mode == 0o644
     assert made["/etc/apt/keyrings/quorum-kubernetes.asc"][0].strip() == KEY.strip()
     preference = made["/etc/apt/preferences.d/quorum-kubernetes"][0]
-    assert "Package: kubeadm kubelet\nPin: version 1.36.3-*\nPin-Priority: 1001\n" in preference
+    assert "Package: kubeadm kubelet kubectl\nPin: release a=now\nPin-Priority: 1001\n\n" in preference
+    assert "Package: kubeadm kubelet kubectl\nPin: version 1.36.3-*\nPin-Priority: 990\n" in preference
     assert len(made) == 3
 
 
@@ -98,7 +99,7 @@ def test_dnf() -> None:
         "repo_gpgcheck=0",
         "skip_if_unavailable=1",
         "gpgkey=file:///etc/pki/rpm-gpg/quorum-kubernetes.asc",
-        "exclude=kubeadm kubelet cri-tools kubernetes-cni",
+        "exclude=kubeadm kubelet kubectl cri-tools kubernetes-cni",
     ]
     assert mode == 0o644
     assert set(made) == {"/etc/yum.repos.d/quorum-kubernetes.repo", "/etc/pki/rpm-gpg/quorum-kubernetes.asc"}

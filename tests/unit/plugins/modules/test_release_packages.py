@@ -277,3 +277,11 @@ def test_packages_that_nobody_held_are_not_held(tmp_path: Path) -> None:
     host.write("/var/lib/dpkg/status", "Package: kubelet\nStatus: install ok installed\nVersion: 1.36.1-1.1\n")
     bring(host)
     assert not [line for line in host.commands() if "apt-mark" in line]
+
+
+def test_the_users_holds_are_restored_after_a_failed_installation(tmp_path: Path) -> None:
+    host = debian(tmp_path, kubelet="1.36.1-1.1")
+    host.programs[INSTALL] = lambda argv: ok() if "--download-only" in argv else Result(100, "", "E: dpkg failed")
+    with pytest.raises(CommandError, match="cannot be installed"):
+        bring(host)
+    assert host.commands()[-1] == "apt-mark hold kubelet"
