@@ -51,6 +51,11 @@ rotation:
   description: The state, for the step C(ca_rotation_plan) or the step C(ca_rotation_keys).
   returned: success
   type: dict
+second_manifests:
+  description: The files that define the same static pod as another file, as in M(quorum.kubeadm.node_info).
+  returned: success
+  type: list
+  elements: dict
 """
 
 from typing import Any
@@ -63,6 +68,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, still_busy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.second_manifests import report_second_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 
 SPEC: dict[str, Any] = {
@@ -89,7 +95,8 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     host = RotationHost(Host(), StaticPodHost(), module.params["roles"], module.params["timeout"])
     try:
-        module.exit_json(changed=False, rotation=read(host, module.params["scope"], module.params["watch_minutes"]))
+        rotation = read(host, module.params["scope"], module.params["watch_minutes"])
+        module.exit_json(changed=False, rotation=rotation, **report_second_manifests(host.host))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

@@ -93,7 +93,7 @@
   ansible.builtin.include_tasks: ../diff/manual_changes.yml
   vars:
     manual_operation: etcd_servers
-    manual_nodes: "{{ __cluster.control_planes }}"
+    manual_nodes: "{{ __cluster.control_planes | reject('in', removal_names | quorum.kubeadm.as_list) | list }}"
   when: removal_replacement is falsy and removal_names | quorum.kubeadm.as_list | intersect(__cluster.etcd_machines) is truthy
 
 - name: removal | plan | Group the hosts by the plan

@@ -13,6 +13,7 @@ from ..common.urls import host_port, split_endpoint, with_port
 from ..common.version import Version, known_version
 from ..host.kubernetes import parse_version
 from ..host.manifest_flags import flag
+from ..host.second_manifests import parse_second_manifests
 from ..host.software_origin import TOOLS
 from ..releases.version_skew import ETCD_UPGRADE_FROM
 from ..releases.versions import RELEASES, ComponentVersions
@@ -161,7 +162,7 @@ def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None
         files = kubespray.as_kubeadm(survey, files)
         found = files["found"]
     survey_kubelet(survey, found)
-    survey_other_pods(survey, files["static_pods"])
+    survey_other_pods(survey, files["static_pods"], parse_second_manifests(files))
     if not survey.is_control_plane and split_endpoint(found["server"].removeprefix("https://"))[0] in LOCAL:
         survey.differs(f"the kubelet {LOCAL_PROXY}", "change_endpoint")
     version = known_version(survey.versions.get("kubernetes") or survey.versions["kubelet"])

@@ -26,6 +26,7 @@ from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS, read_kubelet_servic
 from ..host.kubernetes import PROGRAMS, manifest_image, node_name, parse_version, read_versions, yaml_scalar
 from ..host.manifest_flags import flag
 from ..host.network_probes import resolve
+from ..host.second_manifests import report_second_manifests
 from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
@@ -247,6 +248,7 @@ def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Genera
         "versions": _versions(host),
         "server": _server(host),
         "static_pods": [path for path in read_unmanaged(host) if path.startswith(MANIFESTS)],
+        **report_second_manifests(host),
         "node_ip": read_kubelet_service(host)["node_ip"],
         "missing_copies": record.missing_copies(host),
     }

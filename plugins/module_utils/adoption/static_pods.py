@@ -9,7 +9,6 @@ volumes have variables, and everything else becomes a patch.
 
 from __future__ import annotations
 
-import posixpath
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -22,10 +21,11 @@ from ..encryption.kubeadm_edits import FLAG as ENCRYPTION_FLAG
 from ..errors import InputError
 from ..etcd.stacked_flags import TUNING, stacked_flags, tuning_inputs
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
+from ..host.second_manifests import SecondManifest
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm import components, patches
 from ..kubeadm.config import WATCH_GRACE
-from ..kubeadm.mounted_files import BACKUP_COPY, flag_file
+from ..kubeadm.mounted_files import flag_file
 from ..site.foreign import OWN_FLAG
 from ..site.running_settings import API, ETCD, extra_args
 from .pod_patches import WILDCARDS, Placeholders, main_container, pod_patch
@@ -213,12 +213,12 @@ def _survey_files(survey: Survey, manifests: Mapping[str, Any]) -> None:
         survey.differs(found, "install its plugin there before the join")
 
 
-def survey_other_pods(survey: Survey, paths: Sequence[str]) -> None:
+def survey_other_pods(survey: Survey, paths: Sequence[str], copies: Sequence[SecondManifest]) -> None:
     """paths: the files in the kubelet's directory, apart from kubeadm's manifests."""
+    refused = {copy.path: copy for copy in copies if copy.is_component}
     for path in paths:
-        if BACKUP_COPY.fullmatch(posixpath.basename(path)):
-            step = "Check that the original has the settings that you want, and move the copy out of the directory"
-            survey.refuse(f"the kubelet reads {path} too, and may run it instead of the original", step)
+        if path in refused:
+            survey.refuse(refused[path].found, refused[path].next_step())
         elif survey.is_control_plane:
             found = (
                 f"{path} stays. A new control plane gets it and its files with its own name and address, "

@@ -24,6 +24,7 @@ from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file
 from ..host.host import Host
+from ..host.second_manifests import read_second_manifests
 from ..host.stopped_pods import is_fenced
 from ..kube.kubeconfig import load
 from ..kubeadm.host import KubeadmHost
@@ -93,6 +94,7 @@ class RenewalHost:
             backups=tuple(self.backups()),
             has_chain=self._host.exists(CA_CHAIN),
             is_rotating=self._host.exists(ROTATION_RECORD),
+            second_manifests=read_second_manifests(Host()) if pods else (),
             is_fenced=bool(pods and pods.stopped) and is_fenced(Host()),
         )
 

@@ -19,6 +19,8 @@ from ..common.next_steps import OR, NextStep, Playbook, alternatives_of, step_en
 from ..common.times import format_minute
 from ..common.x509 import comparable_name
 from ..errors import InputError
+from ..host.second_manifests import SecondManifest
+from ..host.second_manifests import refusals as manifest_refusals
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD
 from .inventory import CONTROL_PLANE, KUBEADM, ON_ETCD, CertificateLocation
 from .unfinished_rotation import EXTEND
@@ -81,6 +83,7 @@ class RenewalFacts:
     has_chain: bool = False  # the API server sends the CA's chain after its certificate
     is_rotating: bool = False  # rotate_ca has not finished
     is_fenced: bool = False  # another operation has stopped the pods, whatever the marker says
+    second_manifests: tuple[SecondManifest, ...] = ()
 
     @property
     def must_stay_stopped(self) -> bool:
@@ -224,6 +227,7 @@ def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Seque
         restarts.add(API)
     kubelet = _kubelet_action(facts, request, CONTROL_PLANE in roles)
     is_fenced = facts.must_stay_stopped
+    copies = facts.second_manifests if restarts and not is_fenced else ()
     return HostRenewalPlan(
         renew=renew,
         copied=copied,
@@ -233,7 +237,7 @@ def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Seque
         kubelet=kubelet,
         backups=facts.backups,
         expired=tuple(one.location.name for one in facts.certificates if one.expires <= request.now),
-        refusals=tuple(dict.fromkeys(_refusals(facts, request, renew, kubelet))),
+        refusals=tuple(dict.fromkeys([*_refusals(facts, request, renew, kubelet), *manifest_refusals(copies)])),
         is_fenced=is_fenced,
         is_fresh=not facts.certificates or (facts.marker == JOIN and CONTROL_PLANE in roles),
     )

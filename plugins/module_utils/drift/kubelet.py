@@ -106,7 +106,10 @@ def unmanaged_files(host: str, paths: Iterable[str]) -> Iterator[Difference]:
     for path in paths:
         if path.startswith(MANIFESTS):
             found = "the kubelet runs this file as a static pod, even if it is a backup copy"
-            advice, keep = "Move it out of the directory, unless the cluster needs it", "write it in a custom step"
+            advice, keep = (
+                "Move it out of the directory, unless the cluster needs it. That can restart its pod",
+                "write it in a custom step",
+            )
         else:
             found = "this drop-in changes the kubelet's service"
             advice = NextStep(

@@ -22,6 +22,7 @@ from .file_cache import FileCache, json_object
 from .host import Host
 from .kubelet_facts import read_kubelet_facts
 from .operations import read_unfinished
+from .second_manifests import report_second_manifests
 from .stopped_pods import read_stopped_pods
 
 MARKER = paths.MARKER
@@ -197,6 +198,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "admin_conf": host.exists(f"{etc}/admin.conf"),
         "bootstrap_conf": host.exists(f"{etc}/bootstrap-kubelet.conf"),
         "manifests": read_manifests(host),
+        **report_second_manifests(host),
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
         "marker": marker,

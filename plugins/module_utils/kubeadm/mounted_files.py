@@ -14,6 +14,7 @@ from ..common.unchecked import mapping, rows
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.manifest_flags import flag
+from ..host.second_manifests import COMPONENT_PATHS, read_pods, read_second_manifests
 from ..kube.kubeconfig import load_yaml
 
 MAX_BYTES, MAX_FILES = 1 << 20, 200
@@ -45,7 +46,6 @@ ETCD_CERTIFICATE_VOLUME = re.compile(
     r"|^ *- hostPath:\n +path: .*\n(?: +type: .*\n)? +name: etcd-certs-\d+\n",
     re.MULTILINE,
 )
-BACKUP_COPY = re.compile(rf"(?:{'|'.join(COMPONENTS)})(?:\.|[-_ ](?:bak|backup|copy|old|orig|\d)).*")
 
 
 def mounts(manifest: str) -> dict[str, str]:
@@ -128,6 +128,6 @@ def used_sockets(host: Host, manifest: str) -> list[str]:
 
 
 def additional_pods(host: Host) -> list[str]:
-    """The manifests of other static pods than kubeadm's."""
-    names = (name for name in host.names(MANIFESTS) if not name.startswith(".") and not BACKUP_COPY.fullmatch(name))
-    return [f"{MANIFESTS}/{name}" for name in names if os.path.isfile(host.real(f"{MANIFESTS}/{name}"))]
+    """The manifests of other static pods than kubeadm's, without second manifests for the same pod."""
+    excluded = {*COMPONENT_PATHS.values(), *(copy.path for copy in read_second_manifests(host))}
+    return [path for path in read_pods(host) if path not in excluded]

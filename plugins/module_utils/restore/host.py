@@ -35,6 +35,7 @@ from ..host.file_cache import json_object
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.operations import read_unfinished
+from ..host.second_manifests import report_second_manifests
 from ..host.stopped_pods import RESTART, read_stopped_pods
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
@@ -169,6 +170,7 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
         "leak_group": json_object(Host().read_text(LEAK_RECORD) or "").get("group", ""),
         "answering": _answering(params["others"]),
         "pods": pods.facts(),
+        **report_second_manifests(Host()),
         "restart_interrupted": read_stopped_pods(Host(), read_unfinished(Host())).cause == RESTART,
         "encryption": asdict(read_host_keys({**pods.saved_manifests, **pods.manifests}.get(API, ""))),
         "revision": member_revision(io.data),

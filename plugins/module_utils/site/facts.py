@@ -15,6 +15,7 @@ from ..common import unchecked as read
 from ..common.addresses import Network, is_address
 from ..etcd.cluster_status import EtcdStatus, is_stopped, parse_etcd_status
 from ..firewall.rules import Chain, parse_chains
+from ..host.second_manifests import SecondManifest, parse_second_manifests
 from ..host.software_origin import UNKNOWN, SoftwareOrigin, parse_origin
 from ..host.stopped_pods import StoppedPods
 from ..load_balancer.endpoint_change import EndpointChange, latest_change
@@ -110,6 +111,7 @@ class KubernetesFacts:
     bootstrap_conf: bool = False
     # Images of the static pods by component.
     manifests: Mapping[str, str] = field(default_factory=dict)
+    second_manifests: tuple[SecondManifest, ...] = ()
     # Static pods with an HTTP proxy in their environment.
     proxied_pods: tuple[str, ...] = ()
     # The kubeadm action that was started here and has not finished, "" if there is none.
@@ -280,6 +282,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         admin_conf=bool(raw.get("admin_conf")),
         bootstrap_conf=bool(raw.get("bootstrap_conf")),
         manifests={str(name): read.text(image) for name, image in read.mapping(raw.get("manifests")).items()},
+        second_manifests=parse_second_manifests(raw),
         proxied_pods=tuple(map(read.text, read.items(raw.get("proxied_pods")))),
         # An unreadable marker still marks an unfinished operation.
         marker=(read.text(read.mapping(marker).get("action")) or "unknown") if marker else "",

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, ClassVar
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
@@ -16,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_di
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.second_manifests import check_second_manifests
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
@@ -78,6 +80,8 @@ class OperationStep(PlaybookStep):
 
     # Whether to say that the hosts were checked even if nothing was found.
     REPORTS_NO_FINDINGS: ClassVar[bool] = True
+    # The groups whose plays replace, restart or stop static pods. A second manifest on their hosts refuses the run.
+    STATIC_POD_GROUPS: ClassVar[tuple[str, ...]] = ()
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         raise NotImplementedError
@@ -86,6 +90,9 @@ class OperationStep(PlaybookStep):
         return self.present(self.plan_operation(options, task_vars), task_vars)
 
     def present(self, plan: OperationPlan, task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        touched = [name for group in self.STATIC_POD_GROUPS for name in plan.groups.get(group, ())]
+        if copies := check_second_manifests(touched, task_vars.get("hostvars", {})):
+            plan = replace(plan, findings=[*plan.findings, *copies])
         hosts = len(task_vars.get("ansible_play_hosts_all") or ())
         show_plan(self.messages, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)
         members = plan.members(check_mode=self._task.check_mode)

@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     fix_first,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host import second_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.credentials import admin_problems, expiry_problems
@@ -102,6 +103,17 @@ def with_credentials(
         *admin_problems(snapshot.get("admin_group", ""), [result.get("leak_group", "") for result in results.values()]),
     ]
     return replace(plan, refusals=(*refusals, *plan.refusals), confirmed=plan.confirmed and not refusals)
+
+
+def with_manifests(
+    plan: Plan, stopping: Sequence[str], options: Mapping[str, Any], hostvars: Mapping[str, Any]
+) -> Plan:
+    """The plan, refused if a second manifest would keep etcd or its clients running on one of these hosts."""
+    refusals: list[str] = []
+    for name in stopping:
+        copies = second_manifests.parse_second_manifests(data_result(options, hostvars[name]))
+        refusals += [NextStep(f"{name}: ", refusal) for refusal in second_manifests.refusals(copies, name)]
+    return replace(plan, refusals=(*plan.refusals, *refusals), confirmed=plan.confirmed and not refusals)
 
 
 def format_plan(plan: RecoverPlan | RestorePlan, playbook: str, options: Mapping[str, Any], *, effects: bool) -> str:

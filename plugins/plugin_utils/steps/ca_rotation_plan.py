@@ -94,6 +94,11 @@ def plan_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Operatio
 
 class Step(OperationStep):
     SPEC = SPEC
+    STATIC_POD_GROUPS = (
+        "kube_rotate_trust_control_plane",
+        "kube_rotate_sign_control_plane",
+        "kube_rotate_drop_control_plane",
+    )
     # The step runs twice, and the first run usually has nothing to say.
     REPORTS_NO_FINDINGS = False
 

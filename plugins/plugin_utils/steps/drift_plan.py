@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Print the manual changes that a run will discard. Changes nothing.
 
-Reads the results of `node_info` and `drift_info` that the hosts have registered.
+Reads the results of `node_info` and `drift_info` that the hosts have registered. With `etcd_servers`, which has no
+other plan, it also fails if one of the API servers has a second manifest.
 
 Options:
     operation: The operation, which decides which files are rewritten.
@@ -34,10 +35,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import 
     discarded_lines,
     node_drift,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import DRIFT
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drift.results import read_nodes, registered
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.second_manifests import check_second_manifests
 
 SPEC: dict[str, Any] = {
     "operation": {"type": "str", "required": True, "choices": ["upgrade", "restart", "replace", "etcd_servers"]},
@@ -51,6 +55,11 @@ class Step(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         hostvars = task_vars["hostvars"]
+        restarted = options["nodes"] if options["operation"] == "etcd_servers" else ()
+        checked = OperationPlan(check_second_manifests(restarted, hostvars))
+        if checked.is_refused:
+            show_findings(self.messages, checked.findings, len(restarted))
+            return checked.verdict()
         desired = desired_kubelet(read_nodes(hostvars, options["control_planes"]).values())
         lost: list[Difference] = []
         unchecked: list[Unchecked] = []

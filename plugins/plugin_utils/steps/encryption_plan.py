@@ -112,6 +112,13 @@ class Step(OperationStep):
     """Fails when the next stage is not safe. Only the first stage has a plan."""
 
     SPEC = SPEC
+    STATIC_POD_GROUPS = (
+        "kube_encryption_decrypt",
+        "kube_encryption_encrypt",
+        "kube_rotate_add",
+        "kube_rotate_promote",
+        "kube_rotate_drop",
+    )
     # This plan refuses with an error instead of findings.
     REPORTS_NO_FINDINGS = False
 

@@ -90,6 +90,7 @@ def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endp
 
 class Step(OperationStep):
     SPEC = SPEC
+    STATIC_POD_GROUPS = ("kube_endpoint_kubelet",)
     # site's preflight follows, and prints its own summary.
     REPORTS_NO_FINDINGS = False
 

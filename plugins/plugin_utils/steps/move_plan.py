@@ -91,6 +91,7 @@ def groups_of(plan: MovePlan, facts: MoveFacts, openings: Mapping[str, Any]) -> 
 class Step(OperationStep):
     """Prints the findings and the plan. Fails if a finding is fatal."""
 
+    STATIC_POD_GROUPS = ("kube_move",)
     SPEC = {  # noqa: RUF012 - a class variable of the base class
         "node": {"type": "str", "required": True},
         "cluster": {"type": "dict", "required": True},

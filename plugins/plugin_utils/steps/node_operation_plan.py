@@ -58,6 +58,7 @@ def restricting_oom_score(hosts: Iterable[str], hostvars: Mapping[str, Any]) -> 
 
 class Step(OperationStep):
     SPEC = SPEC
+    STATIC_POD_GROUPS = ("kube_upgrade_control_plane",)
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)

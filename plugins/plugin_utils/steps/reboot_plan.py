@@ -30,6 +30,7 @@ SPEC: dict[str, Any] = {
 
 class Step(OperationStep):
     SPEC = SPEC
+    STATIC_POD_GROUPS = ("kube_reboot_queued",)
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         cluster = powered(read_snapshot(task_vars), task_vars)

@@ -59,6 +59,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
     new_token,
     with_credentials,
     with_keys,
+    with_manifests,
 )
 
 
@@ -99,6 +100,8 @@ class Step(InPlacePlanAction):
         if plan.survivor or plan.refusals:
             starting = [plan.survivor, *serving] if plan.survivor else reachable
             plan = with_credentials(plan, snapshot, starting, options, hostvars)
+        if plan.survivor and not plan.finishes:
+            plan = with_manifests(plan, reachable, options, hostvars)
         plan, keys = with_keys(plan, snapshot, serving, options, hostvars)
         result = {
             **plan.as_dict(),

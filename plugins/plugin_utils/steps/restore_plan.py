@@ -60,6 +60,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
     new_token,
     with_credentials,
     with_keys,
+    with_manifests,
 )
 
 
@@ -95,6 +96,7 @@ class Step(InPlacePlanAction):
         plan = plan_restore(hosts, request, now, new_token(options, now))
         snapshot = next((host.snapshot for host in hosts if host.name == plan.source), {})
         plan = with_credentials(plan, snapshot, [*plan.start, *plan.serve], options, hostvars)
+        plan = with_manifests(plan, plan.stop, options, hostvars)
         plan, keys = with_keys(plan, snapshot, plan.serve, options, hostvars)
         result = {
             **plan.as_dict(),

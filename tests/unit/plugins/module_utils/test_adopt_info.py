@@ -157,7 +157,12 @@ REFUSED: dict[str, Callable[[HandBuiltNode], object]] = {
     "contradicts kubeadm-config": lambda node: node.cluster.update(etcd={"external": {}}),
     "ca.key is missing": lambda node: node.plane.update(missing_keys=["/etc/kubernetes/pki/ca.key"]),
     "cannot generate manifests": lambda node: node.plane.update(plain={}),
-    "etcd.yaml.bak": lambda node: node.top.update(static_pods=["/etc/kubernetes/manifests/etcd.yaml.bak"]),
+    "etcd.yaml.bak": lambda node: node.top.update(
+        static_pods=["/etc/kubernetes/manifests/etcd.yaml.bak"],
+        second_manifests=[
+            {"path": "/etc/kubernetes/manifests/etcd.yaml.bak", "pod": "kube-system/etcd", "original": "etcd.yaml"}
+        ],
+    ),
     "/etc/default/kubelet has a custom": lambda node: node.kubelet["files"].update({"/etc/default/kubelet": PROXY}),
     "custom Environment": lambda node: node.kubelet["unit_files"].update({KUBELET_UNIT: f"Environment={PROXY}"}),
     "sets ExecStart": lambda node: node.kubelet["unit_files"].update({DROP_IN: "ExecStart=\n"}),

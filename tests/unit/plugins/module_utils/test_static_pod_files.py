@@ -32,7 +32,8 @@ def manifest(name: str, mounts: dict[str, str], *flags: str, **more: Any) -> str
     used = [{"name": f"v{number}", "mountPath": path} for number, path in enumerate(mounts)]
     volumes = [{"name": f"v{number}", "hostPath": {"path": path}} for number, path in enumerate(mounts.values())]
     container = {"name": name, "command": [name, *flags], "volumeMounts": used, **more}
-    return as_yaml({"spec": {"containers": [container], "volumes": volumes}})
+    metadata = {"name": name, "namespace": "kube-system"}
+    return as_yaml({"kind": "Pod", "metadata": metadata, "spec": {"containers": [container], "volumes": volumes}})
 
 
 def machine(root: Path, files: dict[str, str]) -> Host:
@@ -59,6 +60,8 @@ def test_a_joining_control_plane_gets_what_the_static_pods_use(tmp_path: Path) -
     own = {
         f"{MANIFESTS}/{API}.yaml": manifest(API, mounts, *flags),
         f"{MANIFESTS}/{API}.yaml.bak": "",
+        f"{MANIFESTS}/{API}-new.yaml": manifest(API, {}),
+        f"{MANIFESTS}/haproxy.yaml.orig": manifest("haproxy", {}),
         f"{MANIFESTS}/kube-vip.yaml": manifest("kube-vip", {"/c": "/etc/kubernetes/super-admin.conf"}),
         "/etc/keepalived/conf": KEEPALIVED,
         **dict.fromkeys(("/etc/kubernetes/super-admin.conf", "/etc/kubernetes/pki/apiserver.key"), "key"),
