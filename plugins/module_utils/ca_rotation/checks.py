@@ -257,7 +257,7 @@ def check_start(facts: RotationFacts, mode: str, subjects: Collection[str]) -> I
     down = sorted(name for name, ready in facts.cluster.nodes.items() if not ready and name not in absent)
     if down and not facts.expired and mode != LEAK:
         repair = NextStep(Manual("Repair them", down[0]), ", ", THEN_RERUN)
-        step = NextStep(repair, OR, ". Or remove them: ", Playbook("remove_node", nodes=down))
+        step = NextStep(repair, OR, ". If they are lost, remove them: ", Playbook("remove_node", nodes=down))
         yield _refusal(f"these nodes are not Ready: {', '.join(down)}", step)
 
 

@@ -102,7 +102,9 @@ def _stray_step(identity: str) -> str:
         ". If it is identical, run ",
         FREE_SPACE,
         OR,
-        ". Otherwise restore a snapshot: ",
+        ". If a majority agrees, replace the other members: see docs/troubleshooting.md#alarm-corrupt",
+        OR,
+        ". Only if no majority agrees, restore a snapshot: ",
         restore,
     )
 

@@ -70,7 +70,7 @@ def list_members(endpoints: Sequence[str], connect: Connect) -> MemberList:
         "No etcd endpoint answers",
         where=", ".join(endpoints),
         found="; ".join(f"{where}: {exc.found}" for where, exc in errors.items()),
-        next_step="Check the logs of the etcd members. If most members are permanently lost, restore a snapshot",
+        next_step="Check the logs of the etcd members, and that this host can reach them",
     )
 
 

@@ -27,7 +27,7 @@ from .quorum import Cluster, Member, check_agreement, tolerance
 POLL_SECONDS = 0.25
 # Seconds between the two samples of a learner's lag before it is promoted.
 LAG_SPACING = 0.5
-NO_MAJORITY = "the member list cannot be confirmed without quorum: restart the failed members or restore a snapshot"
+NO_MAJORITY = "the member list cannot be confirmed without quorum: start the failed members first"
 Result = TypeVar("Result")
 
 

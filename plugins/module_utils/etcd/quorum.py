@@ -184,7 +184,7 @@ def check_removal(cluster: Cluster, member_id: str) -> SafetyCheck:
     after = voters - 1 if votes else voters
     return SafetyCheck(
         _reasons(
-            (not cluster.has_quorum, f"quorum is lost, so a restore is required: {voter_counts(now, voters)}"),
+            (not cluster.has_quorum, f"quorum is lost, so start the failed members first: {voter_counts(now, voters)}"),
             (votes and voters <= 1, f"{member} is the only voter"),
             (votes and left < quorum(after), f"after the removal of {member} {voter_counts(left, after)}"),
             (member.leader, f"{member} is the leader: transfer leadership first"),

@@ -217,11 +217,11 @@ class StaticPodRunner:
                 where=error.where,
                 found=f"{error.found}\n--- rolling back\n{exc.found}",
                 next_step=NextStep(
-                    "The other control planes are unchanged and still serving. Fix the problem in the logs, for "
+                    "Any other control planes are unchanged and still serving. Fix the problem in the logs, for "
                     "example a missing image or a full disk, ",
                     THEN_RERUN,
                     OR,
-                    ". Or replace this host: ",
+                    ". If that fails and other control planes work, replace this host: ",
                     Playbook("replace_node", nodes=OWN_NAME),
                 ),
             ) from error

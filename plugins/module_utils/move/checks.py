@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
-from ..common.next_steps import OR, Manual, NextStep, Playbook, Rerun, SetVariable
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..etcd.quorum import check_restart
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
@@ -120,7 +120,9 @@ def check_cluster(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> I
         step = "Repair it first. If control planes have lost their addresses, give them their old ones again"
         yield fatal("", CHECK, "the API does not respond", step)
     elif facts.nodes is not None and name not in facts.nodes:
-        yield fatal(name, CHECK, "the cluster has no Node with this name", _replace(request))
+        register = Manual("Restart its kubelet, so that it registers again", name)
+        step = NextStep(register, ", ", THEN_RERUN, OR, ". Or: ", _replace(request))
+        yield fatal(name, CHECK, "the cluster has no Node with this name", step)
     for other in dict.fromkeys([*layout.control_planes, *layout.load_balancers]):
         if other not in facts.hosts:
             yield fatal(

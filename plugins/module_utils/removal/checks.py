@@ -94,6 +94,18 @@ def _api_via(request: RemovalRequest) -> Iterator[Finding]:
         )
 
 
+def _last_api_step(request: RemovalRequest) -> NextStep:
+    """Only an operator who removes every control plane may want to remove the cluster."""
+    add = NextStep("Add a control plane first: ", ADD)
+    if silent := request.staying(CONTROL_PLANE):
+        repair = Manual(f"Repair the API server on {', '.join(silent)}, or make it reachable", silent[0])
+        return NextStep(repair, ", ", AGAIN, OR, ". ", add)
+    if request.replacement:
+        return add
+    reset = Playbook("reset", nodes="all", confirm="KUBE_CLUSTER_NAME")
+    return NextStep(add, OR, ". To remove the whole cluster: ", reset)
+
+
 def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
     leaving = request.leaving(CONTROL_PLANE)
     left = [name for name in request.staying(CONTROL_PLANE) if name in request.cluster.live_apis]
@@ -103,14 +115,7 @@ def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
     names = ", ".join(machine.name for machine in leaving)
     if not left:
         found = f"no API server responds except on {names}, and a cluster needs at least one"
-        step = NextStep(
-            "Add a control plane first: ",
-            ADD,
-            OR,
-            ". To remove the whole cluster: ",
-            Playbook("reset", nodes="all", confirm="KUBE_CLUSTER_NAME"),
-        )
-        yield fatal("", "control-planes", found, step)
+        yield fatal("", "control-planes", found, _last_api_step(request))
     elif len(left) == 1 and not request.replacement:
         found = f"without {names}, {left[0]} is the only control plane: if it fails, the API is down"
         yield warning("", "control-planes", found, NextStep("Add control planes until there are three: ", ADD))
@@ -145,13 +150,18 @@ def _etcd(request: RemovalRequest) -> Iterator[Finding]:
         return
     status, current = request.cluster.etcd_status, request.cluster.etcd
     if status is None or not etcd_reader(request):
-        step = NextStep("Start etcd, ", AGAIN, OR, ". If its quorum is lost: ", RECOVER)
+        step = NextStep("Make a remaining etcd host reachable and start its member, ", AGAIN)
+        if not (status and status.linearizable):
+            step = NextStep(step, OR, ". If a majority is permanently lost: ", RECOVER)
         yield fatal("", "etcd", "etcd does not respond on any remaining machine", step)
         return
     if not status.linearizable:
         found = f"etcd has lost its quorum ({quorum_summary(current)}), so no member can be removed"
         yield fatal(
-            "", "quorum", found, NextStep("Start the other members again", OR, ", or recover from the loss: ", RECOVER)
+            "",
+            "quorum",
+            found,
+            NextStep("Start the other members again", OR, ". If they are permanently lost: ", RECOVER),
         )
         return
     plan = plan_etcd_removal(request)

@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, fields
 from typing import Any
 
-from ..common.next_steps import OR, NextStep, Playbook, Shell
+from ..common.next_steps import OR, NextStep, Shell
 from ..common.urls import is_base_url
 from ..errors import InputError, RefusedError
 from .wal import WalSummary
@@ -152,9 +152,6 @@ def require_stopped(status: DataDirStatus, where: str) -> None:
                 OR,
                 ", or run ",
                 Shell("systemctl stop etcd"),
-                OR,
-                ". This playbook does it for you: ",
-                Playbook("recover_quorum"),
             ),
         )
 

@@ -145,13 +145,31 @@ def unfenced_problems(
     if unconfirmed:
         problems.append(
             NextStep(
-                f"{', '.join(unconfirmed)} cannot be reached and may still be running. Power these machines off "
-                "or disconnect them, so that they never come back with their data, then confirm it with ",
+                f"{', '.join(unconfirmed)} cannot be reached and may still be running. Only if these machines cannot "
+                "be brought back, power them off or disconnect them, so that they never return with their data, then "
+                "confirm it with ",
                 Rerun(**{option: unreachable}),
             )
         )
     answering = sorted({url for host in hosts for url in host.answering})
     return problems + [f"a member that Ansible cannot reach still answers at {url}" for url in answering]
+
+
+def unread_hosts(hosts: Sequence[EtcdHost], lost: Sequence[str]) -> list[str]:
+    """The hosts that may still have their data: they could not be read, and the user has not given them up."""
+    return [host.name for host in hosts if not host.reachable and host.name not in lost]
+
+
+def _no_survivor(hosts: Sequence[EtcdHost], request: RecoverRequest) -> str:
+    if unread := unread_hosts(hosts, request.lost):
+        return f"no usable etcd data was found, but {', '.join(unread)} could not be read and may still have it"
+    return NextStep(
+        "no host has etcd data that can be used. Recover from a snapshot: ",
+        Rerun(snapshot="PATH"),
+        OR,
+        ". If all control planes are lost: ",
+        Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
+    )
 
 
 def choose_survivor(
@@ -165,13 +183,7 @@ def choose_survivor(
         return _with_snapshot(hosts, request)
     usable = [host for host in hosts if host.usable and host.name in voters]
     if not usable:
-        return None, NextStep(
-            "no host has etcd data that can be used. Recover from a snapshot: ",
-            Rerun(snapshot="PATH"),
-            OR,
-            ". If all control planes are lost: ",
-            Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
-        )
+        return None, _no_survivor(hosts, request)
     if len({host.etcd.get("cluster_id") for host in usable}) > 1 and not activated:
         found = ", ".join(f"{host.name} {host.etcd.get('cluster_id')}" for host in usable)
         return (

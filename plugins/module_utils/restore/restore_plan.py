@@ -16,7 +16,7 @@ from typing import Any
 from ..common.next_steps import NextStep, Playbook, Rerun
 from .data_dir_plan import initial_cluster
 from .recover_facts import RECONCILE_STEP
-from .recover_plan import unfenced_problems
+from .recover_plan import unfenced_problems, unread_hosts
 from .restore_facts import (
     RestoreHost,
     RestoreProgress,
@@ -99,7 +99,7 @@ def host_problems(hosts: Sequence[RestoreHost], members: Sequence[RestoreHost], 
     """Reasons to refuse that do not depend on the snapshot."""
     voters = sorted({name for host in hosts for name in host.voters} | {host.name for host in hosts})
     problems = unfenced_problems(hosts, voters, request.lost, "lost_nodes") + outsider_problems(hosts)
-    if not members:
+    if not members and not unread_hosts(hosts, request.lost):
         problems.append(
             NextStep(
                 "no host has an etcd that can be started. If all control planes are lost, restore the whole cluster: ",

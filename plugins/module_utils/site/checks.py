@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks for the `site` plan: hosts without facts, and restores of a cluster that is not completely lost. Pure."""
+"""Checks for the `site` plan: hosts without facts, a cluster that is down, and restores of a cluster. Pure."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from ..common.findings import Finding, fatal, warning
 from ..common.host_keys import host_key_step
-from ..common.next_steps import OR, NextStep, Playbook, Rerun
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, Shell
 from . import evidence as ev
 from .evidence import Evidence
 from .facts import KubernetesFacts, NodeInfo
@@ -42,6 +42,37 @@ def _is_used(facts: KubernetesFacts) -> bool:
     return facts.has_kubelet_conf or facts.admin_conf or bool(facts.manifests) or facts.bootstrap_conf
 
 
+def dead_cluster_step(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> NextStep:
+    """Offer only what fits the evidence. A host that could not be read may still run the cluster."""
+    start = Shell("systemctl start containerd kubelet")
+    step = NextStep("Start it (", start, " on its control planes), ", THEN_RERUN)
+    planes = [nodes[name].kubernetes for name in inputs.names(CONTROL_PLANE) if name in nodes]
+    has_control_plane = any(map(_is_used, planes))
+    has_quorum = any(node.etcd and node.etcd.linearizable for node in nodes.values())
+    has_data = any(node.kubernetes.etcd_data == "present" for node in nodes.values())
+    if has_quorum:
+        step = NextStep(step, OR, ". etcd has its quorum. Find the cause with ", Playbook("verify"))
+    elif has_control_plane or has_data:
+        step = NextStep(step, OR, ". If etcd has lost its quorum: ", Playbook("recover_quorum"))
+    if evidence.unknown or evidence.not_ready:
+        return step
+    if not has_control_plane:
+        restore = Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH")
+        step = NextStep(step, OR, ". If all control planes are lost: ", restore)
+    reset = Playbook("reset", nodes="NAME,NAME", confirm="KUBE_CLUSTER_NAME")
+    return NextStep(step, OR, ". If it is not needed: ", reset)
+
+
+def _used_machine_step(name: str, facts: KubernetesFacts) -> str:
+    """Data on the machine can be newer than any snapshot."""
+    if not (facts.runs_api or "etcd" in facts.manifests or facts.etcd_data == "present"):
+        return reset_step(name)
+    step = NextStep("To go back to a snapshot on the existing machines: ", RESTORE, OR, ". ", reset_step(name))
+    if facts.etcd_data != "present":
+        return step
+    return NextStep("It still has etcd data. See what can be recovered: ", Playbook("recover_quorum"), OR, ". ", step)
+
+
 def _check_api(evidence: Evidence) -> list[Finding]:
     """The API server of an interrupted init may already respond."""
     responding = sorted(ev.other_responses(evidence))
@@ -55,7 +86,8 @@ def _check_api(evidence: Evidence) -> list[Finding]:
 
 def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> list[Finding]:
     """A lost cluster is restored only to fresh control planes, and only with its own CA."""
-    first, findings = inputs.rules.restores, _check_api(evidence)
+    first, responds = inputs.rules.restores, _check_api(evidence)
+    findings = list(responds)
     if first not in inputs.names(CONTROL_PLANE) or first not in nodes:
         found = "the restore has to start on this host, but it is not a reachable control plane"
         return [
@@ -71,7 +103,8 @@ def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
         facts = nodes[name].kubernetes if name in nodes else None
         if facts and facts.marker != ev.INIT and (_is_used(facts) or (name != first and ev.traces(facts))):
             found = f"it is not a fresh machine: {', '.join(ev.traces(facts))}"
-            step = NextStep("If etcd's data is still there: ", RESTORE, OR, ". ", reset_step(name))
+            # Do not offer to reset a control plane of a cluster that responds.
+            step = responds[0].next_step if responds else _used_machine_step(name, facts)
             findings.append(fatal(name, "restore", found, step))
     ca_pem = inputs.rules.restore_ca or nodes[first].kubernetes.ca_pem
     if not ca_pem:

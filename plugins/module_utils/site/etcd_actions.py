@@ -79,7 +79,8 @@ def _member(host: HostInputs, node: NodeInfo, member: Member) -> tuple[str, list
     if not member.client_urls:
         return BOOTSTRAP, []
     found = f"it is an etcd member, but its data is gone: {DATA} is empty"
-    step = NextStep("Replace it: ", Playbook("replace_node", nodes=host.name))
+    replace = Playbook("replace_node", nodes=host.name)
+    step = NextStep("Mount its disk", OR, ". If the data is lost, replace it: ", replace)
     return KEEP, [fatal(host.name, "etcd-data", found, step)]
 
 

@@ -32,7 +32,9 @@ def check_ca(host: HostInputs, facts: KubernetesFacts, ca_pem: str) -> list[Find
     if not wrong:
         return []
     text = f"the CA in {' and '.join(wrong)} is not this cluster's"
-    return [fatal(host.name, "foreign-ca", text, reset_step(host.name))]
+    # It may be a working node of another cluster.
+    step = NextStep(Manual("Check its address in the inventory"), OR, ". ", reset_step(host.name))
+    return [fatal(host.name, "foreign-ca", text, step)]
 
 
 def _unfinished(host: HostInputs, facts: KubernetesFacts) -> list[Finding]:
@@ -58,9 +60,17 @@ def control_plane_action(host: HostInputs, node: NodeInfo, live: frozenset[str])
         return KEEP, [] if host.name in live else down
     if facts.has_kubelet_conf:
         found = "it is already a node, but it has no static pod for the API server"
-        step = NextStep("Replace it: ", Playbook("replace_node", nodes=host.name))
-        return KEEP, [fatal(host.name, "half-joined", found, step)]
+        return KEEP, [fatal(host.name, "half-joined", found, _missing_api_step(host.name, facts))]
     return JOIN_CONTROL_PLANE, _check_blank(host, facts)
+
+
+def _missing_api_step(name: str, facts: KubernetesFacts) -> NextStep:
+    replace = Playbook("replace_node", nodes=name)
+    if facts.admin_conf or facts.etcd_data == "present":
+        restore = Manual("Put /etc/kubernetes/manifests/kube-apiserver.yaml back", name)
+        return NextStep(restore, OR, ". If that file is lost, replace the machine: ", replace)
+    move = Manual("If it is a worker, move it back to kube_node")
+    return NextStep(move, OR, ". Otherwise replace it: ", replace)
 
 
 def _check_blank(host: HostInputs, facts: KubernetesFacts) -> list[Finding]:

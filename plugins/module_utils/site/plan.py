@@ -12,14 +12,14 @@ from typing import Any
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.host_keys import host_key_step
-from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
+from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable
 from ..common.urls import host_port
 from ..common.x509 import same_ca
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..load_balancer.endpoint_change import second_endpoint
 from ..load_balancer.vip import vrid
 from . import evidence as ev
-from .checks import check_facts, check_restore
+from .checks import check_facts, check_restore, dead_cluster_step
 from .etcd_actions import GONE, LEAVE
 from .etcd_plan import EXTERNAL, SiteEtcdPlan, plan_external_etcd, plan_stacked_etcd, topology_of
 from .evidence import Evidence
@@ -256,21 +256,7 @@ def _dead_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
     ]
     if stopped:
         return _refused(inputs, nodes, stopped)
-    step = NextStep(
-        "Start it (",
-        Shell("systemctl start containerd kubelet"),
-        " on its control planes), ",
-        THEN_RERUN,
-        OR,
-        ". If etcd has lost its quorum: ",
-        Playbook("recover_quorum"),
-        OR,
-        ". If all control planes are lost: ",
-        Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
-        OR,
-        ". If it is not needed: ",
-        Playbook("reset", nodes="NAME,NAME", confirm="KUBE_CLUSTER_NAME"),
-    )
+    step = dead_cluster_step(inputs, nodes, evidence)
     return _refused(inputs, nodes, [fatal("", "evidence", found, step), *_check_unknown_hosts(inputs, evidence)])
 
 

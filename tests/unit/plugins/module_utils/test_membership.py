@@ -127,12 +127,12 @@ def test_steps(have: Cluster, want: subject.MembershipRequest, steps: list[type]
         (cluster(5, 1), LeaveRequest("2"),
          "removal 3 of 4 voters are healthy, 3 are needed, leaving no failure tolerance"),
         (cluster(5, 2), LeaveRequest("2", confirmed=True), 'removal of "e2" 2 of 4 voters are healthy, 3 are needed'),
-        (cluster(2, 1), LeaveRequest("2"), "a restore is required"),
+        (cluster(2, 1), LeaveRequest("2"), "start the failed members first"),
         (cluster(1), LeaveRequest("1", confirmed=True), '"e1" is the only voter'),
         (cluster(3, 0, 1, UNSTARTED), LeaveRequest("9", joining=True), "its join is in progress"),
         (cluster(3, 0, 1, LEARNER), LeaveRequest("9", joining=True), "its join is in progress"),
         (cluster(3, 0, 1, LEARNER), CleanupRequest(("9",)), "it has since started"),
-        (cluster(3, 2, 1, UNSTARTED), CleanupRequest(("9",)), "a restore is required"),
+        (cluster(3, 2, 1, UNSTARTED), CleanupRequest(("9",)), "start the failed members first"),
     ],
 )  # fmt: skip
 def test_a_refusal_has_no_steps_and_names_its_reason(

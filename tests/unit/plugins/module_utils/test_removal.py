@@ -63,7 +63,7 @@ TABLE = [
     (3, ("cp2",), ("cp3",), 1, "after the removal of \"cp3\" 1 of 2 voters is healthy"),
     (3, ("cp3",), ("cp2", "cp3"), 1, "no failure tolerance"),
     (3, (), ("cp2", "cp3"), 1, "no failure tolerance"),
-    (2, ("cp2",), ("cp2",), 1, "quorum is lost, so a restore is required"),
+    (2, ("cp2",), ("cp2",), 1, "quorum is lost, so start the failed members first"),
     (1, (), ("cp1",), 2, "no API server responds except on cp1"),
 ]  # fmt: skip
 

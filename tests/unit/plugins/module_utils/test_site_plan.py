@@ -84,7 +84,7 @@ def test_fault_14_blank_control_plane_beside_workers_of_a_dead_cluster() -> None
     world.answers()
     text = refusal(world)
     assert "w1: kubelet.conf for https://10.0.0.100:6443" in text
-    assert "recover_quorum" in text
+    assert "restore_cluster" in text
 
 
 def test_cluster_that_is_switched_off_is_never_begun_again() -> None:
