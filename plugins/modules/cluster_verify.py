@@ -286,6 +286,7 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     checks = cluster.ClusterChecks(
         connect=clients.client,
         check_readyz=clients.check_readyz,
+        read_version=clients.read_version,
         expected=expected,
         vip_url=params["vip_url"],
         api_port=params["api_port"],

@@ -24,6 +24,7 @@ from .host import Host
 from .kernel import read_sysctl
 from .kubelet_dropins import read_effective_config
 from .old_logs import old_log_bytes
+from .outdated_pods import read_outdated_pods
 from .pod_addresses import leaked_reservations
 
 DISKS = ("/etc", "/var/lib/containerd", "/var/lib/etcd", "/var/lib/kubelet", "/var/log")
@@ -67,6 +68,7 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
         "kubelet_config": {name: config[name] for name in KUBELET_FIELDS if name in config},
         "suspended": {process["name"]: process["pid"] for process in processes if process["state"] == "T"},
         "errors": errors,
+        "outdated_pods": read_outdated_pods(host, static_pods, time.time()),
         "leaked_addresses": 0 if "containerd" in errors else len(leaked_reservations(host)),
         "old_log_bytes": old_log_bytes(host),
         "logs": _read_logs(host, units, errors, [name for name in static_pods if name in errors]),

@@ -49,7 +49,7 @@ ADDONS = ("add-ons", "aggregated apis", "add-on proofs")
 TRAFFIC = ("pod network", "large packets", "service", "dns", "upstream dns")
 PODS = ("system pods", "nodes", "node conditions", "probe pods", *TRAFFIC)
 CONTROL_PLANE = ("etcd process", "etcd", "kube-apiserver", "api", "kube-controller-manager", "kube-scheduler")
-NODE = ("containerd", "kubelet", "kubelet api", "kube-proxy", *CONTROL_PLANE, *PODS)
+NODE = ("containerd", "kubelet", "kubelet api", "kube-proxy", "running pods", *CONTROL_PLANE, *PODS)
 MACHINE = ("balancer services", "runtime service", "services", *NODE)
 LEADERS = ("controllers", "scheduling")
 NEW_PODS = ("workload", "probe pods", *ADDONS)
@@ -78,6 +78,9 @@ LAYERS = (
     Layer("services", NODE),
     Layer("kubelet", NODE),
     Layer("static pods", (*CONTROL_PLANE, "nodes"), ("etcd cluster", "api endpoint")),
+    Layer("manifests", ("running pods", "api version")),
+    Layer("running pods"),
+    Layer("api version"),
     Layer("etcd data", CONTROL_PLANE),
     Layer("etcd alarm", (), API, "etcd", "alarm"),
     Layer("etcd process", CONTROL_PLANE, ("etcd cluster",)),

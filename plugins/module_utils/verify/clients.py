@@ -12,6 +12,7 @@ from contextlib import contextmanager
 
 from ..errors import KubeadmError
 from ..kube.client import KubeApi, api_for
+from ..kube.cluster_reader import version_of
 from ..kube.https import HttpsTransport, tls_context
 from ..kube.kubeconfig import load
 from .checks import ReadyzResponse
@@ -71,6 +72,10 @@ class ApiClients:
             return ReadyzResponse(subject, url, 200, f"ready in {duration}")
         found = f"responded with {response.status}: {_failed_checks(response.body)}"
         return ReadyzResponse(subject, url, response.status, found)
+
+    def read_version(self, url: str) -> str:
+        """The version of the API server at exactly this address, or "" if it does not respond."""
+        return str(version_of(self._open([url], 0))["version"])
 
     def now(self) -> float:
         """The API server's time, which decides whether a token has expired."""

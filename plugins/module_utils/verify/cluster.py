@@ -36,6 +36,7 @@ from .last_drill import CONFIG_MAP, check_last_drill, parse_history
 from .leftovers import check_leases, fail_removed
 from .nodes import check_nodes, check_zones, lacks_network
 from .probe_pods import ProbeApi, ProbePods, choose_nodes
+from .static_pods import check_api_versions
 from .webhooks import check_webhooks
 
 NOT_FOUND = 404
@@ -66,6 +67,8 @@ class ClusterChecks:
     report_addons: bool = True
     # More checks for each round, which get the Node objects.
     diagnose: Callable[[Sequence[Mapping[str, Any]]], list[Row]] = lambda _nodes: []
+    # The version of the API server at a base URL.
+    read_version: Callable[[str], str] = lambda _url: ""
     turn: int = 0  # shifts the sample of nodes
     nodes: tuple[Node, ...] = ()
     has_addons: bool = False
@@ -107,7 +110,10 @@ class ClusterChecks:
         urls.append(("VIP", self.vip_url))
         with ThreadPoolExecutor(max_workers=len(urls)) as pool:
             responses = list(pool.map(lambda item: self.check_readyz(*item), urls))
-        return check_api_servers(responses[:-1], responses[-1])
+            ready = {response.subject: response.url for response in responses[:-1] if response.status == 200}
+            versions = dict(zip(ready, pool.map(self.read_version, ready.values())))
+        rows = check_api_servers(responses[:-1], responses[-1])
+        return [*rows, *check_api_versions(versions, self.nodes, self.expected.version)]
 
     def _ask(self, path: str) -> str:
         """Request an API path and return the error, or "" if it succeeds."""

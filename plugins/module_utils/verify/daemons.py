@@ -87,6 +87,9 @@ def _static_pod_row(host: HostHealth, component: str, etcd_members: Sequence[str
         return suspect(check, host.name, host.errors[component], step, log)
     if component in (*kubernetes.manifests, *kubernetes.stopped_pods.components):
         return None
+    # The check of the manifests reports a file that only has the wrong name.
+    if any(copy.pod == f"kube-system/{component}" for copy in kubernetes.second_manifests):
+        return None
     found = f"/etc/kubernetes/manifests/{component}.yaml is missing"
     return Row(check, host.name, "fail", found, rewrite_manifest(component, host.name))
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -36,6 +36,8 @@ class HostHealth:
     suspended: Mapping[str, int] = field(default_factory=dict)
     # The result of each probe that failed, by daemon. "api" is the kubelet's API endpoint.
     errors: Mapping[str, str] = field(default_factory=dict)
+    # How each static pod differs from its manifest, by component.
+    outdated_pods: Mapping[str, Sequence[str]] = field(default_factory=dict)
     leaked_addresses: int = 0
     # The space that deleting old logs would free.
     old_log_bytes: int = 0
@@ -70,6 +72,7 @@ def parse_health(name: str, node: Mapping[str, Any]) -> HostHealth:
         kubelet_config=health["kubelet_config"],
         suspended=health["suspended"],
         errors=health["errors"],
+        outdated_pods=health.get("outdated_pods", {}),
         leaked_addresses=health.get("leaked_addresses", 0),
         old_log_bytes=health.get("old_log_bytes", 0),
         logs={daemon: read_log(node, daemon) for daemon in health["logs"]},

@@ -13,6 +13,7 @@ from .checks import HostResults
 from .daemons import check_daemons, check_etcd_speed, check_static_pods
 from .host_health import parse_health, read_log
 from .machines import check_clocks, check_disks, check_kernel, check_memory, check_mtus, check_pod_addresses
+from .static_pods import check_manifests
 
 # The kubelet knows more about these failures than the API does.
 KUBELET_CHECKS = ("nodes", "probe pods")
@@ -26,6 +27,7 @@ def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_mem
     daemons = [row for host in hosts for row in check_daemons(host)]
     daemons += [row for host in hosts for row in check_static_pods(host, control_planes, etcd_members)]
     rows = [*machines, *daemons, *check_mtus(hosts), *(row for host in hosts for row in check_etcd_speed(host))]
+    rows += [row for host in hosts for row in check_manifests(host)]
     summaries = (
         ("machines", machines, "disks, memory, clocks and kernel settings"),
         ("daemons", daemons, "all respond"),

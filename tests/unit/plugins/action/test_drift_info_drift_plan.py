@@ -56,6 +56,13 @@ def origins(node: Node, **inputs: Any) -> dict[str, str]:
     return {one.id: one.origin for one in drift.differences}
 
 
+def test_a_second_manifest_is_not_taken_for_an_additional_pod(node: Node) -> None:
+    for name in ("kube-apiserver", "kube-vip"):
+        pod = {"kind": "Pod", "metadata": {"name": name, "namespace": "kube-system"}}
+        node.write(f"/etc/kubernetes/manifests/{name}-new.yaml", json.dumps(pod))
+    assert list(origins(node)) == ["unmanaged:/etc/kubernetes/manifests/kube-apiserver-new.yaml"]
+
+
 def plan(node: Node, operation: str, variables: Any = None, result: Any = None, **inputs: Any) -> str:
     """What drift_plan prints."""
     action = drift_plan.Step(*(MagicMock() for _argument in range(5)))

@@ -40,6 +40,7 @@ HEALTHY: dict[str, Any] = {
         "kubelet_config": {},
         "suspended": {},
         "errors": {},
+        "outdated_pods": {},
         "leaked_addresses": 0,
         "old_log_bytes": 0,
         "logs": {},
