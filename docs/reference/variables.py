@@ -97,6 +97,9 @@ GUIDES = {
     "control-plane.md#additional-static-pods": "kube_control_plane_host_files",
     "control-plane.md#authorization": "kube_control_plane_authorization",
     "control-plane.md#files": "kube_control_plane_files",
+    "control-plane.md#outages-of-the-api-endpoint": (
+        "kube_control_plane_eviction_guard kube_control_plane_eviction_guard_seconds"
+    ),
     "control-plane.md#patches": "kube_control_plane_patches",
     "control-plane.md#pod-failover-time": "kube_control_plane_toleration_seconds",
     "control-plane.md#pod-security": "kube_control_plane_pod_security",

@@ -98,6 +98,7 @@ def groups(site: Site) -> dict[int, Steps]:
         1: [("`site` installs the cluster", partial(install, site))],
         2: operations_outage.steps(site),
         4: operations_stopped.steps(site),
+        7: operations_outage.guard_steps(site),
         10: operations_drift.steps(site),
         20: operations_teams.steps(site),
         30: operations_apiserver.steps(site),

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from typing import Any
@@ -21,13 +21,16 @@ from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import ADMIN_CONF, Site
 from tests.faults.cases import containers
-from tests.faults.steps import Failed, Passed, StepAction
+from tests.faults.steps import Failed, Passed, StepAction, problem_of
 
-BALANCERS, WORKERS = ("lb1", "lb2"), ("w1", "w2")
+BALANCERS, PLANES, WORKERS = ("lb1", "lb2"), ("cp1", "cp2", "cp3"), ("w1", "w2")
 NAMESPACE, REPLICAS = "outage", 2
 OUTAGE_SECONDS = 180
 # Long enough for the kubelets to reconnect, and to kill the pods that were deleted in their absence.
 RECOVERY_SECONDS = 60
+# Without the guard, a silent node is NotReady after the grace period of 50 s and one pass of the node controller.
+NOT_READY_SECONDS = 70
+LIMIT_SECONDS, GUARD = 90, "quorum-kubeadm-eviction-guard"
 Object = dict[str, Any]
 
 
@@ -91,16 +94,36 @@ def watch_nodes(site: Site, seconds: float) -> set[str]:
     return unready
 
 
+@contextmanager
+def stopped(site: Site, unit: str, hosts: Sequence[str]) -> Iterator[None]:
+    try:
+        for name in hosts:
+            site.on(name, "systemctl", "stop", unit)
+        yield
+    finally:
+        for name in hosts:
+            site.on(name, "systemctl", "start", unit)
+
+
+def seconds_until_workers_are_lost(site: Site, most: float) -> float:
+    began = time.monotonic()
+    wait_for("NotReady workers", lambda: set(WORKERS) <= unready_nodes(site), most, 2.0)
+    return time.monotonic() - began
+
+
+def wait_until_ready(site: Site) -> None:
+    wait_for("Ready nodes", lambda: not unready_nodes(site), READY_SECONDS, 2.0)
+
+
+def run_site(site: Site, *arguments: str) -> str:
+    return problem_of(site.play("playbooks/site.yml", *arguments))
+
+
 def lose_the_endpoint(site: Site) -> str:
     with workload(site):
         before = containers(site)
-        try:
-            for name in BALANCERS:
-                site.on(name, "systemctl", "stop", "haproxy")
+        with stopped(site, "haproxy", BALANCERS):
             unready = watch_nodes(site, OUTAGE_SECONDS)
-        finally:
-            for name in BALANCERS:
-                site.on(name, "systemctl", "start", "haproxy")
         unready |= watch_nodes(site, RECOVERY_SECONDS)
         after = containers(site)
     disturbed = sorted(pod for pod in before if after.get(pod) != before[pod])
@@ -128,8 +151,53 @@ def lose_a_worker(site: Site) -> str:
     return Passed(note) if seconds <= FAILOVER.most else Failed(f"it took more than {FAILOVER.most} s", note)
 
 
+def lose_the_route_and_the_workers(site: Site) -> str:
+    route = ("unreachable", site.settings.vip)
+    site.on("cp1", "ip", "route", "add", *route)
+    try:
+        with stopped(site, "kubelet", WORKERS):
+            seconds = seconds_until_workers_are_lost(site, NOT_READY_SECONDS)
+    finally:
+        site.on("cp1", "ip", "route", "del", *route)
+        wait_until_ready(site)
+    return Passed(f"NotReady after {seconds:.0f} s")
+
+
+def outlast_the_limit(site: Site) -> str:
+    if problem := run_site(site, "-e", f"kube_control_plane_eviction_guard_seconds={LIMIT_SECONDS}"):
+        return problem
+    with stopped(site, "haproxy", BALANCERS):
+        early = watch_nodes(site, LIMIT_SECONDS)
+        for name in PLANES:
+            site.on(name, "systemctl", "restart", GUARD)
+        # A limit that started again with the restart would take more than 130 s.
+        seconds = LIMIT_SECONDS + seconds_until_workers_are_lost(site, 30 + NOT_READY_SECONDS)
+    wait_until_ready(site)
+    return f"not Ready within the limit: {', '.join(sorted(early))}" if early else Passed(f"after {seconds:.0f} s")
+
+
+def switch_off_and_on(site: Site) -> str:
+    def guarded() -> list[str]:
+        show = ("systemctl", "show", "--value", "--property=LoadState,ActiveState", GUARD)
+        return [name for name in PLANES if set(site.on(name, *show).split()) != {"not-found", "inactive"}]
+
+    problem = run_site(site, "-e", "kube_control_plane_eviction_guard=false")
+    left = guarded()
+    problems = [problem, f"still installed on {', '.join(left)}" if left else "", run_site(site)]
+    problems += [] if guarded() == list(PLANES) else ["not installed again"]
+    return "; ".join(filter(None, problems))
+
+
 def steps(site: Site) -> list[tuple[str, StepAction]]:
     return [
         ("no pod is evicted while both load balancers are down", partial(lose_the_endpoint, site)),
         ("the pods of a dead worker are replaced", partial(lose_a_worker, site)),
+    ]
+
+
+def guard_steps(site: Site) -> list[tuple[str, StepAction]]:
+    return [
+        ("dead workers are NotReady while cp1 cannot reach the VIP", partial(lose_the_route_and_the_workers, site)),
+        ("the eviction guard's time limit survives its restart", partial(outlast_the_limit, site)),
+        ("`site` removes the eviction guard, and installs it again", partial(switch_off_and_on, site)),
     ]

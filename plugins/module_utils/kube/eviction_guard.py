@@ -3,38 +3,30 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keep the node controller from evicting pods while the API endpoint is down.
 
-Kubelets send their heartbeats through the endpoint, but the controller manager uses its local API server. When the
-endpoint fails, it therefore takes every worker for dead. The guard extends their Leases until it is back.
+Workers send their heartbeats through the endpoint, but the controller manager uses its local API server. When the
+endpoint fails, it therefore takes every worker for dead. The guard extends their Leases, for a limited time.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
-from datetime import datetime, timedelta
+from contextlib import suppress
+from datetime import timedelta
 from typing import Any
 
+from ..common.text_tables import host_list
 from ..common.units import EVICTION_GUARD
-from ..errors import ApiError
+from ..errors import KubeadmError
 from .client import KubeApi, node_path
-from .node_heartbeat import LEASES, renewal_time
+from .endpoint_query import open_query, send_query
+from .lease_extension import HEARTBEAT, Connect, NodeLease, extend_leases, read_leases
+from .node_heartbeat import SILENT_SECONDS
 from .workloads import CONTROL_PLANE
 
+SWITCH = "kube_control_plane_eviction_guard"
 # A kubelet renews its Lease every 10 s, so one that reaches the API does so at least once in this time.
 WINDOW_SECONDS = 12.0
-# The node controller takes any later renewTime for a heartbeat. After the smallest step, the Lease still shows when its
-# kubelet was last seen, and the next real heartbeat is later, whatever this host's clock says.
-EXTENSION = timedelta(microseconds=1)
-# A larger step was made by a kubelet, and not by the guard of another control plane.
-HEARTBEAT = timedelta(seconds=1)
-# The Lease was renewed, extended or deleted in the meantime.
-OVERTAKEN = (404, 409)
-
-
-@dataclass(frozen=True)
-class NodeLease:
-    renewed: datetime
-    resource_version: str
+REACHED_BY_PEER = "Another control plane reaches it, so no Lease is extended."
 
 
 def is_missing(facts: Mapping[str, Any]) -> bool:
@@ -43,56 +35,77 @@ def is_missing(facts: Mapping[str, Any]) -> bool:
     return unit is not None and unit.get("active") != "active"
 
 
-def read_leases(api: KubeApi) -> dict[str, NodeLease]:
-    """The valid Leases, by node name."""
-    leases = {}
-    for lease in api.list(LEASES):
-        if renewed := renewal_time(lease):
-            leases[lease["metadata"]["name"]] = NodeLease(renewed, lease["metadata"]["resourceVersion"])
-    return leases
+def is_running(facts: Mapping[str, Any]) -> bool:
+    """Not the opposite of is_missing: both are false if the units were not read."""
+    return EVICTION_GUARD in (facts.get("units") or {}) and not is_missing(facts)
 
 
-def cut_off_nodes(
-    before: Mapping[str, NodeLease], after: Mapping[str, NodeLease], control_planes: set[str]
-) -> list[str]:
-    """The nodes without a heartbeat between two readings, or none if any worker has sent one.
+def read_worker_leases(api: KubeApi) -> dict[str, NodeLease]:
+    """A control plane's kubelet uses its local API server. Its silence is real, and its heartbeat proves nothing."""
+    control_planes = {node["metadata"]["name"] for node in api.list(node_path(), {"labelSelector": CONTROL_PLANE})}
+    return {node: lease for node, lease in read_leases(api).items() if node not in control_planes}
 
-    A worker's heartbeat proves that only this host has lost the endpoint, so the silent nodes are really down. That of
-    a control plane proves nothing, because its kubelet may use the local API server.
+
+def cut_off_workers(before: Mapping[str, NodeLease], after: Mapping[str, NodeLease]) -> list[NodeLease]:
+    """The workers without a heartbeat between two readings, or none if at least half of the workers have sent one.
+
+    A few heartbeats do not prove that the endpoint works, because an established connection can outlive it. Workers
+    that were already down do not count for the majority.
     """
-    known = before.keys() & after.keys()
-    alive = {name for name in known if after[name].renewed - before[name].renewed >= HEARTBEAT}
-    return [] if alive - control_planes else sorted(known - alive)
-
-
-def extend_lease(api: KubeApi, node: str, lease: NodeLease) -> None:
-    patch = {
-        "metadata": {"resourceVersion": lease.resource_version},
-        "spec": {"renewTime": f"{lease.renewed + EXTENSION:%Y-%m-%dT%H:%M:%S.%fZ}"},
-    }
-    try:
-        api.patch(f"{LEASES}/{node}", patch)
-    except ApiError as exc:
-        if exc.status not in OVERTAKEN:
-            raise
+    known = sorted(before.keys() & after.keys())
+    silent = [after[node] for node in known if after[node].renewed - before[node].renewed < HEARTBEAT]
+    connected = len(known) - len(silent)
+    recent = [lease for lease in silent if (lease.extended_since - lease.heartbeat).total_seconds() <= SILENT_SECONDS]
+    return silent if not connected or len(recent) > connected else []
 
 
 class EndpointOutage:
-    """One outage of the endpoint, as one control plane sees it."""
+    """One outage of the endpoint, as one control plane sees it. The time limit is counted in the Leases, not here."""
 
-    def __init__(self) -> None:
-        # The nodes whose Leases were extended last.
-        self.protected: list[str] = []
+    def __init__(self, connect: Connect, limit: timedelta) -> None:
+        self._connect = connect
+        self._limit = limit
+        # What the guard did last, in sentences for the journal.
+        self.actions: list[str] = []
         self._leases: dict[str, NodeLease] = {}
+        self._query = ""
         self._next_reading = float("-inf")
 
-    def protect(self, api: KubeApi, now: float) -> None:
-        """Extend the Leases of the nodes that are cut off, at most once per window. now: a monotonic time."""
+    def protect(self, now: float) -> None:
+        """Extend the Leases of the workers that are cut off, at most once per window. now: a monotonic time."""
         if now < self._next_reading:
             return
-        leases = read_leases(api)
-        control_planes = {node["metadata"]["name"] for node in api.list(node_path(), {"labelSelector": CONTROL_PLANE})}
-        self.protected = cut_off_nodes(self._leases, leases, control_planes)
-        for node in self.protected:
-            extend_lease(api, node, leases[node])
-        self._leases, self._next_reading = leases, now + WINDOW_SECONDS
+        with self._connect() as api:
+            before, leases = self._leases, read_worker_leases(api)
+            is_answered = self._is_answered(api)
+            self._leases, self._next_reading = leases, now + WINDOW_SECONDS
+            try:
+                if is_answered:
+                    self.actions = [REACHED_BY_PEER]
+                else:
+                    self._extend(api, cut_off_workers(before, leases))
+            finally:
+                self._ask_peers(api)
+
+    def _is_answered(self, api: KubeApi) -> bool:
+        """Whether a peer has answered since the last reading. An answer counts only once."""
+        if self._query and open_query(api) != self._query:
+            self._query = ""
+            return True
+        return False
+
+    def _ask_peers(self, api: KubeApi) -> None:
+        # If the query is refused, for example by a webhook that depends on the endpoint, the workers stay protected.
+        with suppress(KubeadmError):
+            if self._leases and not self._query:
+                self._query = send_query(api)
+
+    def _extend(self, api: KubeApi, cut_off: list[NodeLease]) -> None:
+        oldest = api.now() - self._limit
+        protected = [lease for lease in cut_off if lease.extended_since > oldest]
+        expired = [lease for lease in cut_off if lease.extended_since <= oldest]
+        outcomes = {"Preventing evictions on": protected, "The time limit has expired for": expired}
+        self.actions = [
+            f"{outcome} {host_list(lease.node for lease in leases)}." for outcome, leases in outcomes.items() if leases
+        ]
+        extend_leases(self._connect, protected)

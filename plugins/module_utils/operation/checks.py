@@ -219,7 +219,9 @@ def check_evictions(
     if staying and all(eviction_guard.is_missing(machine.report) for machine in staying):
         level = warning if balancers[0] in unfinished else fatal
         found = f"no control plane runs the eviction guard, so the workers' pods would be evicted during the {noun}"
-        step = NextStep("Install it first: ", Playbook("site"))
+        step: str = NextStep("Install it first: ", Playbook("site"))
+        if not snapshot.wants_eviction_guard:
+            level, step = warning, "Nothing: the inventory turns the guard off"
         yield level(balancers[0], "evictions", found, step)
 
 

@@ -146,6 +146,8 @@ class ClusterSnapshot(Generic[MachineT_co]):
     workloads: WorkloadStatus = field(default_factory=WorkloadStatus)
     vip: str = ""
     control_plane_addresses: Mapping[str, str] = field(default_factory=dict)
+    # Whether the inventory enables the eviction guard.
+    wants_eviction_guard: bool = True
 
     def extended(self, extend: Callable[[Machine], ExtendedT]) -> ClusterSnapshot[ExtendedT]:
         """The same cluster, with an operation's own facts added to each machine."""

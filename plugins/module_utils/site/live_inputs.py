@@ -136,6 +136,11 @@ INPUTS = (
     ),
     LiveInput(("kube_node_labels", "kube_node_taints"), differences.no_difference, (SITE,)),
     LiveInput(("kube_control_plane_schedulable",), differences.no_difference, (SITE,)),
+    LiveInput(
+        ("kube_control_plane_eviction_guard", "kube_control_plane_eviction_guard_seconds"),
+        differences.no_difference,
+        (SITE,),
+    ),
     LiveInput(("kube_addons",), differences.no_difference, (SITE,)),
 )
 

@@ -106,6 +106,7 @@ class HostResults:
     errors: Mapping[str, str] = field(default_factory=dict)
     etcd: tuple[str, ...] = ()
     clocks: Mapping[str, Offset] = field(default_factory=dict)
+    wants_eviction_guard: bool = True
 
     def required_services(self, name: str) -> tuple[str, ...]:
         every = ((self.nodes, NODE_UNITS), (self.balancers, LB_UNITS), (self.etcd, ("etcd",)))
@@ -248,6 +249,10 @@ def check_eviction_guard(hosts: HostResults) -> list[Row]:
     """Every control plane should run the guard, because any of them may be the one that is left."""
     facts = {name: node for name, node in hosts.results.items() if node}
     planes = [name for name in facts if "kube-apiserver" in (facts[name].get("kubernetes") or {}).get("manifests", ())]
+    if not hosts.wants_eviction_guard:
+        running = [name for name in planes if eviction_guard.is_running(facts[name])]
+        found = f"{EVICTION_GUARD} is running, although {eviction_guard.SWITCH} is false"
+        return [Row("eviction guard", names(running), "warn", found, NextStep(SITE))] if running else []
     unguarded = [name for name in planes if eviction_guard.is_missing(facts[name])]
     found = f"{EVICTION_GUARD} is not running, so an outage of the API endpoint can evict pods"
     return [Row("eviction guard", names(unguarded), "warn", found, NextStep(SITE))] if unguarded else []

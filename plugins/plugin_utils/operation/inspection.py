@@ -30,6 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import e
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.guard_switch import wants_eviction_guard
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 Result = Mapping[str, Any]
@@ -54,6 +55,7 @@ class Inspection:
     blocked_pods: Sequence[Mapping[str, str]] = ()
     addons: Result = field(default_factory=dict)
     vip: str = ""
+    wants_eviction_guard: bool = True
 
     def snapshot(self) -> ClusterSnapshot[Machine]:
         cluster = self.api.get("cluster") or {}
@@ -76,6 +78,7 @@ class Inspection:
             ),
             vip=first(self.vip) if self.vip else "",
             control_plane_addresses={name: endpoint_of(url)[0] for name, url in self.api_urls.items()},
+            wants_eviction_guard=self.wants_eviction_guard,
         )
 
     def _machine(self, name: str, node: ApiNode | None) -> Machine:
@@ -147,6 +150,7 @@ def read_inspection(task_vars: Mapping[str, Any]) -> Inspection:
         blocked_pods=_registered(task_vars, registers.INSPECTED_DRAINS).get("blocked") or (),
         addons=_registered(task_vars, registers.ADDON_GATES),
         vip=endpoint_of(layout["vip_url"])[0],
+        wants_eviction_guard=wants_eviction_guard(layout["control_plane_urls"], task_vars["hostvars"]),
     )
 
 

@@ -51,6 +51,13 @@ def _retention(value: Any) -> str:
     return f"{str(value)[:40]!r} is not a Prometheus duration. Use a number with y, w, d, h, m or s, like 30d or 1y26w"
 
 
+def _guard_limit(value: Any) -> str:
+    """0 could be taken for "no limit", but would leave a guard that protects nothing."""
+    if float(value) >= 60:
+        return ""
+    return "it must be at least 60. To turn the guard off, set kube_control_plane_eviction_guard to false"
+
+
 def _unknown_keys(known: Sequence[str]) -> Callable[[Any], str]:
     def check(value: Any) -> str:
         unknown = sorted(map(str, set(as_dict(value)) - set(known)))
@@ -83,6 +90,7 @@ CHECKS: dict[str, Callable[[Any], str]] = {
     "containerd_registry_mirrors": _parsed_by(parse_registries),
     "etcd_extra_env": _environment,
     "kube_control_plane_etcd_external": _unknown_keys(EXTERNAL_ETCD_KEYS),
+    "kube_control_plane_eviction_guard_seconds": _guard_limit,
     "kube_monitor_receivers": _parsed_by(check_receivers),
     "kube_monitor_retention": _retention,
     "kube_source_logins": _parsed_by(parse_logins),

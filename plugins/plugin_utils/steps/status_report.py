@@ -44,6 +44,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.table import first_end
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import collection_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.progress.text import CONTROL_CHARACTERS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.guard_switch import wants_eviction_guard
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import certificates_of, write_document
@@ -129,9 +130,9 @@ class Step(PlanAction):
         nodes, errors = verify_report.collect_nodes(names, hostvars, [STATUS_FACTS])
         clocks = verify_report.collect_clocks(names, hostvars, [STATUS_FACTS])
         balancers, machines = tuple(layout["load_balancers"]), tuple(layout["etcd_machines"])
-        rows, notes = diagnose(
-            options, HostResults(nodes, tuple(layout["nodes"]), balancers, errors, machines, clocks), task_vars
-        )
+        guarded = wants_eviction_guard(layout["control_planes"], hostvars)
+        results = HostResults(nodes, tuple(layout["nodes"]), balancers, errors, machines, clocks, guarded)
+        rows, notes = diagnose(options, results, task_vars)
         etcd, current = best_etcd_view(nodes).get("etcd") or {}, problems(rows)
         api_nodes = {node["name"]: node for node in options["cluster"].get("nodes") or ()}
         hosts = [

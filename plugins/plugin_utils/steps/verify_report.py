@@ -80,6 +80,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import with_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.guard_switch import wants_eviction_guard
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
     ClosingRun,
@@ -241,7 +242,8 @@ class Step(PlanAction):
         backup_hosts = dict.fromkeys((*options["etcd_members"], *options["control_planes"]))
         options["backups"] = registered(backup_hosts, task_vars["hostvars"], options["backup_register"])
         clocks = collect_clocks(task_vars["ansible_play_hosts_all"], task_vars["hostvars"], options["node_register"])
-        hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks)
+        guarded = wants_eviction_guard(options["control_planes"], task_vars["hostvars"])
+        hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks, guarded)
         rows, notes = check_cluster(options, hosts)
         rows += check_addresses(nodes, results, task_vars)
         if options["diagnosis"] != causes.FULL:

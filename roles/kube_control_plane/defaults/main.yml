@@ -21,6 +21,8 @@ kube_control_plane_authorization: {}
 kube_control_plane_admission: {}
 kube_control_plane_pod_security: {}
 kube_control_plane_toleration_seconds: 0
+kube_control_plane_eviction_guard: true
+kube_control_plane_eviction_guard_seconds: 3600
 kube_control_plane_restores: false
 kube_control_plane_kubelet_config: {}
 kube_control_plane_kube_proxy_config: {}

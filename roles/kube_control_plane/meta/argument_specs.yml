@@ -246,10 +246,21 @@ argument_specs:
         on one host at a time.
     options: *options
   eviction_guard:
-    short_description: (Internal) Install the service that prevents evictions while the API endpoint is down
+    short_description: (Internal) Install or remove the service that prevents evictions while the API endpoint is down
     description:
       - Also installs the service that starts, at boot, the static pods that an interrupted restart has stopped.
       - Restarts no Kubernetes component.
+    options:
+      kube_control_plane_eviction_guard:
+        description:
+          - Run the service that keeps workers Ready while the API endpoint is down. With V(false), C(site) stops and removes it.
+        type: bool
+        default: true
+      kube_control_plane_eviction_guard_seconds:
+        description:
+          - Seconds for which the eviction guard keeps a silent worker Ready. At least 60.
+        type: int
+        default: 3600
   gate:
     short_description: (Internal) Check whether it is safe to stop this control plane
     description:

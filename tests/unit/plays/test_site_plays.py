@@ -320,8 +320,8 @@ def assert_installs_the_eviction_guard_and_restarts_nothing(plays: Rehearsal) ->
     assert (unit["name"], unit["enabled"], unit["state"]) == ("quorum-kubeadm-eviction-guard.service", True, "started")
     assert at_boot == {"name": "quorum-kubeadm-static-pods.service", "enabled": True}
     files = calls[0].arguments["files"]
-    for program, service in (files[:2], files[2:]):
-        assert f"ExecStart=/usr/bin/python3 -I {program['path']}\n" in service["content"]
+    for (program, service), arguments in ((files[:2], " 3600"), (files[2:], "")):
+        assert f"ExecStart=/usr/bin/python3 -I {program['path']}{arguments}\n" in service["content"]
     assert not plays.of("static_pods") + plays.of("kubeadm")
 
 
@@ -329,6 +329,17 @@ def test_a_second_run_finds_no_difference_to_the_running_cluster(again: Rehearsa
     assert again.play("site") == 0, again.output[-3000:]
     assert "Preflight of 7 hosts: 0 fatal, 0 warnings" in again.output
     assert_installs_the_eviction_guard_and_restarts_nothing(again)
+
+
+def test_the_switch_removes_the_eviction_guard_and_keeps_the_boot_service(again: Rehearsal) -> None:
+    assert again.play("site", "-e", "kube_control_plane_eviction_guard=false") == 0, again.output[-3000:]
+    calls = [call for call in again.of("host_config") if call.arguments["receipt"]["name"] == "eviction_guard"]
+    assert sorted(call.host for call in calls) == sorted(PLANES)
+    config = calls[0].arguments
+    guard, at_boot = config["units"]
+    assert (guard["enabled"], guard["state"], guard["reads"], at_boot["enabled"]) == (False, "stopped", [], True)
+    assert ["eviction-guard" in path for path in config["absent"]] == [True, True]
+    assert ["static-pods" in file["path"] for file in config["files"]] == [True, True]
 
 
 def test_another_pod_network_is_refused_before_anything_is_written(again: Rehearsal) -> None:

@@ -80,6 +80,26 @@ def test_a_vip_on_two_load_balancers_fails_the_play_and_names_both(monkeypatch: 
     assert not run(monkeypatch, given, registered(lb10=healed))[0].get("failed")
 
 
+@pytest.mark.parametrize(
+    ("switch", "state", "warning"),
+    [
+        (True, "inactive", "is not running"),
+        ("no", "inactive", ""),
+        (False, "active", "is running, although"),
+        ("yes", "active", ""),
+    ],
+)
+def test_the_eviction_guard_must_match_its_switch(
+    monkeypatch: pytest.MonkeyPatch, switch: Any, state: str, warning: str
+) -> None:
+    units = {**NODE["units"], "quorum-kubeadm-eviction-guard": {"active": state}}
+    hostvars = registered(cp1={"node": {**NODE, "units": units, "kubernetes": {"manifests": {"kube-apiserver": {}}}}})
+    hostvars["cp1"]["kube_control_plane_eviction_guard"] = switch
+    _result, shown = run(monkeypatch, args(diagnosis="none"), hostvars)
+    assert ("eviction guard" in shown) == bool(warning)
+    assert warning in " ".join(shown.split())
+
+
 def test_all_checks_pass(monkeypatch: pytest.MonkeyPatch) -> None:
     result, printed = run(monkeypatch, args(), registered())
     assert not result.get("failed")

@@ -203,6 +203,9 @@ def test_the_only_load_balancer_reboots_only_if_a_control_plane_prevents_evictio
     resumed = plan_reboot(cluster_of("cp1 cp2 w1 lb1", **unguarded, lb1={"stage": "started"}), request)
     assert rebooted(resumed) == "lb1"
     assert ("lb1", "evictions") in found(resumed, "warning")
+    switched_off = plan_reboot(replace(cluster_of("cp1 cp2 w1 lb1", **unguarded), wants_eviction_guard=False), request)
+    assert rebooted(switched_off) == "lb1"
+    assert ("lb1", "evictions") in found(switched_off, "warning")
     # The controller manager goes down with this load balancer, so it evicts nothing.
     alone = cluster_of("all1 w1", all1=guard("unknown"))
     assert rebooted(plan_reboot(alone, RebootRequest(("all1",), allow_downtime=True))) == "all1"

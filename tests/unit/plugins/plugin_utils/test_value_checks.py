@@ -54,6 +54,7 @@ def test_numbers_and_unsafe_templates_reach_alertmanager(tmp_path: Path) -> None
         ("kube_monitor_receivers: {Page: {webhook_configs: [{url: s3cret}]}}", "Use the keys page, ticket, none"),
         ("kube_monitor_receivers: {page: {url: s3cret}}", "page is not an Alertmanager receiver"),
         ("kube_monitor_receivers: {page: {slack_configs: [{title: 's3cret {{ .Status }}'}]}}", "!unsafe"),
+        ("kube_control_plane_eviction_guard_seconds: 0", "at least 60"),
         ("kube_monitor_retention: 30", "not a Prometheus duration"),
         ("kube_monitor_retention: 30 days", "not a Prometheus duration"),
         ("kube_source_logins: {a.example.com: {user: u, password: s3cret}}", "exactly the keys"),
