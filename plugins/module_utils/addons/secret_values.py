@@ -10,16 +10,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
+from ..common.secret_names import Secrecy, is_ambiguous, is_secret, is_secret_section
 from ..errors import KubeadmError
 from .redaction import spellings
 
 HIDDEN = "(hidden)"
-# Chart values and patches declare no secrets, so those are recognized by their keys.
-SECRET_KEY = re.compile(
-    r"(?:password|passwd|passphrase|token|secret|credentials?|secretcontents|stringdata"
-    r"|(?:access|secret|private|api|license|encryption|tls)[-_.]?key(?:[-_]?id)?)\Z",
-    re.IGNORECASE,
-)
 # These hold the name of a Secret.
 REFERENCE_KEY = re.compile(r"existing|name\Z|ref\Z", re.IGNORECASE)
 # Hiding shorter guesses would garble unrelated text.
@@ -35,12 +30,19 @@ def strings_in(value: Any) -> Iterator[str]:
         yield str(value)
 
 
+def _is_secret_entry(label: str, entry: Any) -> bool:
+    """Chart values and patches declare no secrets, so those are recognized by their keys."""
+    if isinstance(entry, str):
+        return is_secret(label, entry, Secrecy.LIKELY) and not is_ambiguous(label)
+    return is_secret_section(label)
+
+
 def likely_secrets(value: Any, *, inside: bool = False) -> Iterator[str]:
     """The strings under keys such as password, including environment variables with such a name."""
     if isinstance(value, Mapping):
         for key, entry in value.items():
             label = str(value.get("name") if key == "value" else key)
-            secret = (inside or bool(SECRET_KEY.search(label))) and not REFERENCE_KEY.search(label)
+            secret = (inside or _is_secret_entry(label, entry)) and not REFERENCE_KEY.search(label)
             yield from likely_secrets(entry, inside=secret)
     elif isinstance(value, (list, tuple)):
         for entry in value:

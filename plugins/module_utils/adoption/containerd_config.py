@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.secret_flags import mentions_secret
+from ..common.secret_names import SECRET_TABLES
 from ..host.containerd_runtimes import HIGHEST_VERSION, IMPORTED, MARK, MOVED
 from ..host.containerd_toml import IMAGES_PLUGIN, RUNTIME_PLUGIN, Key, toml_lines, version_3_key
 from ..reset.owned import CERTS_D
@@ -100,7 +101,7 @@ def changed_settings(before: Mapping[str, Any], after: Mapping[str, Any], *, has
 
 
 def is_secret(key: Key, value: Any) -> bool:
-    return not {"auth", "auths", "headers"}.isdisjoint(key) or mentions_secret(f"{key[-1]} {json.dumps(value)}")
+    return not set(SECRET_TABLES).isdisjoint(key) or mentions_secret(f"{key[-1]} {json.dumps(value)}")
 
 
 def main_file() -> str:

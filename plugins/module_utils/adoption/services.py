@@ -16,10 +16,11 @@ from ..common.kubelet_checks import CLUSTER_OWNED
 from ..common.kubelet_settings import with_drop_ins
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.secret_flags import shown_flag
+from ..common.secret_names import SECRET_FIELDS
 from ..common.version import known_version, parse_version
 from ..host.containerd_runtimes import CONFIG, FOLDER, HIGHEST_VERSION
 from ..host.delivered import RESOLVED_CONF
-from ..host.kubeadm_files import KUBELET_CONFIG, SECRET_FIELDS
+from ..host.kubeadm_files import KUBELET_CONFIG
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..releases.versions import REGISTRY, ComponentVersions
 from ..upgrade.containerd import needs_upgrade

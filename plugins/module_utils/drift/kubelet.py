@@ -11,9 +11,10 @@ from typing import Any
 
 from ..common.next_steps import NextStep, Shell
 from ..common.secret_flags import HIDDEN, shown_flag, shown_value
+from ..common.secret_names import SECRET_FIELDS
 from ..common.unchecked import mapping
 from ..host.delivered import RESOLVED_CONF
-from ..host.kubeadm_files import KUBELET_CONFIG, MANIFESTS, SECRET_FIELDS
+from ..host.kubeadm_files import KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import CRI_SOCKET

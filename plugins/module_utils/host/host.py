@@ -10,6 +10,7 @@ import subprocess
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
 
+from ..common.secret_text import hide_shapes
 from ..common.timeouts import scaled
 
 SBIN = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin"
@@ -121,6 +122,6 @@ class Host:
         return self.finish(self.start(argv), timeout)
 
     def journal(self, unit: str, lines: int) -> str:
-        """The last lines of a service's log."""
+        """The last lines of a service's log, without secrets."""
         answer = self.run(["journalctl", "--no-pager", "-o", "cat", "-n", str(lines), "-u", unit])
-        return "(no journal)" if answer.code in (124, 127) else answer.out
+        return "(no journal)" if answer.code in (124, 127) else hide_shapes(answer.out, keep_ids=True)

@@ -9,11 +9,11 @@ No secret leaves the host: command lines are returned without the values of flag
 from __future__ import annotations
 
 import json
-import re
 from typing import Any
 
 from ..common import paths
 from ..common import yaml_subset as block_yaml
+from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
 from .host import Host
 from .kubernetes import manifest_image
 
@@ -22,10 +22,6 @@ COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-schedul
 KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
 # Exists from the first step of enable_encryption until no Secret in etcd is plaintext.
 ENCRYPTION_MARKER = paths.ENCRYPTION_MARKER
-# HTTP headers for the static pod URL, which may contain credentials.
-SECRET_FIELDS = ("staticPodURLHeader",)
-# Matches secret-looking flags. The kubelet has some through its embedded cAdvisor.
-SECRET_FLAG = re.compile(r"--?[a-z-]*(?:password|secret|token)")
 
 
 def parse_document(text: str | None) -> dict[str, Any] | None:
@@ -58,12 +54,13 @@ def command_line(container: dict[str, Any]) -> list[str] | None:
 def without_secrets(flags: list[str]) -> list[str]:
     """The command line without the values of flags whose names look secret."""
     kept: list[str] = []
-    hidden = False
+    name = ""
     for word in flags:
-        is_flag = word.startswith("-")
-        if is_flag or not hidden:
-            hidden = bool(SECRET_FLAG.fullmatch(word.partition("=")[0]))
-            kept.append(word.partition("=")[0] if hidden else word)
+        if word.startswith("-"):
+            name, _equals, value = word.partition("=")
+            kept.append(name if is_secret(name, value, Secrecy.LIKELY) else word)
+        elif not is_secret(name, word, Secrecy.LIKELY):
+            kept.append(word)
     return kept
 
 

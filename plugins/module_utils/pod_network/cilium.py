@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..common.addresses import split
+from ..common.secret_flags import HIDDEN
+from ..common.secret_names import is_secret
+from ..common.secret_text import hide_shapes
 from ..errors import InputError
 from .settings import NATIVE, PodNetwork
 
@@ -42,7 +44,6 @@ SECOND: Mapping[str, Any] = {
 # The other components also read their settings only at startup. The operator creates a feature's CRDs only then.
 _ROLL = {"rollOutPods": True}
 RESTARTS = {"operator": _ROLL, "envoy": _ROLL, "hubble": {"relay": _ROLL, "ui": _ROLL}, "standaloneDnsProxy": _ROLL}
-SECRET = re.compile(r"key|token|passw|secret|cert", re.IGNORECASE)
 
 
 def own_values(network: PodNetwork) -> Values:
@@ -131,7 +132,8 @@ def missing_families(network: PodNetwork) -> list[str]:
 
 
 def _shown(path: str, value: Any) -> str:
-    return "(hidden)" if SECRET.search(path) else str(value).lower() if isinstance(value, bool) else str(value)
+    text = str(value).lower() if isinstance(value, bool) else str(value)
+    return HIDDEN if any(is_secret(key, text) for key in path.split(".")) else hide_shapes(text, keep_ids=True)
 
 
 def added_values(network: PodNetwork) -> list[str]:

@@ -14,11 +14,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.flag_values import REPEATED
+from ..common.secret_names import SECRET_FIELDS
 from ..common.unchecked import items, mapping, rows
 from ..common.version import image_version
 from ..common.x509 import comparable_name
 from ..host.delivered import RESOLVED_CONF
-from ..host.kubeadm_files import SECRET_FIELDS, command_line, first_container, parse_document
+from ..host.kubeadm_files import command_line, first_container, parse_document
 from ..kubeadm.components import FILES_VOLUME, OWNED_VOLUMES
 from ..site.running_settings import API, ETCD, SECTIONS, extra_args, flags_of
 from ..site.stored_settings import differing_flags, flags_to_store, is_etcd_outdated

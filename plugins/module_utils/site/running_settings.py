@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.flag_values import by_name
+from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
 from ..common.unchecked import items, mapping, number, rows
-from ..host.kubeadm_files import SECRET_FIELDS, SECRET_FLAG
 
 API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
 ETCD = "etcd"
@@ -108,7 +108,8 @@ def without_secrets(document: Document) -> dict[str, Any]:
 
 
 def _without_secret(flag: Any) -> Any:
-    return {**flag, "value": ""} if SECRET_FLAG.fullmatch(f"--{mapping(flag).get('name')}") else flag
+    name, value = (str(mapping(flag).get(key, "")) for key in ("name", "value"))
+    return {**flag, "value": ""} if is_secret(f"--{name}", value, Secrecy.LIKELY) else flag
 
 
 def extra_args(cluster: Document, component: str) -> dict[str, str]:

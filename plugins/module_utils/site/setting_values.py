@@ -11,6 +11,8 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+from ..common.secret_names import SECRET_FIELDS
+
 Same = Callable[[str, str], bool]
 # A field's path, its desired value and its running value. None means that the field is not set.
 FieldDifference = tuple[str, "str | None", "str | None"]
@@ -31,8 +33,9 @@ LEFT_OUT = frozenset({
     "readOnlyPort", "registryBurst", "rotateCertificates", "runOnce", "serverTLSBootstrap",
 })  # fmt: skip
 # Fields that come from the node or from kubeadm instead of the inventory, and one that may contain a secret.
-NOT_COMPARED = frozenset({"apiVersion", "clusterDNS", "clusterDomain", "containerRuntimeEndpoint", "kind"})
-SECRET = "staticPodURLHeader"  # noqa: S105 - a field's name
+NOT_COMPARED = frozenset(
+    {"apiVersion", "clusterDNS", "clusterDomain", "containerRuntimeEndpoint", "kind", *SECRET_FIELDS}
+)
 
 
 def same_text(one: str, other: str) -> bool:
@@ -103,7 +106,7 @@ def missing_fields(desired: Mapping[str, Any], running: Mapping[str, Any]) -> It
 def kubelet_differences(desired: Mapping[str, Any], running: Mapping[str, Any]) -> Iterator[FieldDifference]:
     """Includes fields that only the cluster has, unless kubeadm has set them."""
     wanted, current = (
-        {key: value for key, value in one.items() if key not in (*NOT_COMPARED, SECRET)} for one in (desired, running)
+        {key: value for key, value in one.items() if key not in NOT_COMPARED} for one in (desired, running)
     )
     yield from missing_fields(wanted, current)
     known = flatten(wanted)

@@ -12,6 +12,8 @@ from itertools import islice
 from typing import Any, Callable
 from urllib.parse import quote
 
+from ..common.secret_names import is_secret
+from ..common.secret_text import hide_directives
 from ..common.text_tables import aligned
 from ..common.times import format_time, try_parse_time
 from ..common.unchecked import base64_text, mapping, rows
@@ -59,6 +61,9 @@ PUBLIC_KEYS = (
 )
 # A longer value is an archive, such as a Helm release. Its encoded form is recognized by its shape.
 LONGEST_SECRET = 16384
+# kubeadm's list of a component's flags, and one entry of it.
+EXTRA_ARGS = re.compile(r"(?m)^( *)extraArgs:\n(?:\1[ -].*\n?)*")
+FLAG = re.compile(r"(?m)^(?P<dash> *- )name: (?P<name>.*)\n *value: (?P<value>.*)")
 
 
 def _table(api: KubeApi, path: str) -> str:
@@ -87,11 +92,18 @@ def _events(api: KubeApi, span: TimeSpan) -> str:
     return "".join(sorted(_event_line(event, span) for event in islice(api.pages("/api/v1/events"), MOST_OBJECTS)))
 
 
+def _readable_flag(flag: re.Match[str]) -> str:
+    """Every `value:` is hidden later, so a harmless flag moves its value next to its name."""
+    is_harmless = not is_secret(flag["name"], flag["value"].strip("\"'"))
+    return f"{flag['dash']}{flag['name']}: {flag['value']}" if is_harmless else flag[0]
+
+
 def _config_map(api: KubeApi, name: str) -> str:
     config_map = api.find(f"/api/v1/namespaces/kube-system/configmaps/{name}") or {}
     text = str(mapping(config_map.get("data")).get(CONFIG_MAPS[name], ""))
-    # kubeadm stores a flag's name and value on separate lines. On one line, the name shows whether it is secret.
-    return re.sub(r"(?m)^( *- )name: (.*)\n *value: ", r"\1\2: ", text)
+    if name == "coredns":
+        return hide_directives(text)
+    return EXTRA_ARGS.sub(lambda flags: FLAG.sub(_readable_flag, flags[0]), text)
 
 
 def _secret_values(api: KubeApi, namespace: str) -> Iterator[str]:

@@ -14,22 +14,23 @@ import zlib
 from collections.abc import Iterable, Iterator, Sequence
 
 from ..common.paths import STATIC_PODS
-from ..common.secret_text import hide_shapes
+from ..common.secret_text import hide_directives, hide_shapes
 from ..common.times import try_parse_time
 from ..host.host import Host
 from .contents import BundlePart, TimeSpan, fit, last_lines
 from .redaction import credentials_in, value_redactor
 
+# These separate a name from its value with spaces.
+DIRECTIVE_FILES = ("/etc/haproxy/haproxy.cfg", "/etc/keepalived/keepalived.conf")
 CONFIGURATION = (
+    *DIRECTIVE_FILES,
     "/etc/cni/net.d/*.conf",
     "/etc/cni/net.d/*.conflist",
     "/etc/containerd/conf.d/*.toml",
     "/etc/containerd/config.toml",
     "/etc/default/kubelet",
     "/etc/etcd/etcd.env",
-    "/etc/haproxy/haproxy.cfg",
     "/etc/hosts",
-    "/etc/keepalived/keepalived.conf",
     "/etc/os-release",
     "/etc/resolv.conf",
     "/etc/sysconfig/kubelet",
@@ -132,6 +133,7 @@ def collect_host(host: Host, span: TimeSpan, namespaces: Sequence[str], limit: i
     configuration = {path: host.read_text(path, limit) or "" for path in _paths(host, CONFIGURATION)}
     private = [host.read_text(path) or "" for path in _paths(host, CREDENTIAL_FILES)]
     redactor = value_redactor(secret for text in (*private, *configuration.values()) for secret in credentials_in(text))
+    configuration |= {path: hide_directives(configuration[path]) for path in DIRECTIVE_FILES if path in configuration}
     commands = {f"state/{name}.txt": command.split() for name, command in COMMANDS.items()}
     sources = (
         ((f"files{path}", text) for path, text in configuration.items()),

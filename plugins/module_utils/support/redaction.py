@@ -8,22 +8,23 @@ This is the second line of defense. The first is that only listed files and obje
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from urllib.parse import unquote
 
 from ..addons.redaction import Redactor
 from ..addons.secret_values import SHORTEST_GUESS
-from ..common.secret_text import CREDENTIALS
+from ..common.secret_text import credentials
 from ..common.unchecked import base64_text
+
+_BASIC_LOGIN = re.compile(r"Basic ([\w+/=]{8,})")
 
 
 def credentials_in(text: str) -> Iterator[str]:
     """The credentials in a configuration, also decoded, to recognize them where a log has them without a name."""
-    for match in (match for pattern in CREDENTIALS for match in pattern.finditer(text)):
-        secret = match["secret"]
+    for secret in credentials(text):
         yield from (secret, unquote(secret))
-        if match[0].startswith("Basic "):
-            yield base64_text(secret).partition(":")[2]
+    yield from (base64_text(login).partition(":")[2] for login in _BASIC_LOGIN.findall(text))
 
 
 def value_redactor(secrets: Iterable[str]) -> Redactor:

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import base64
 import gzip
-import json
 import random
 import stat
 import tarfile
@@ -13,8 +11,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.log_lines import shortened
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_text import hide_shapes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
@@ -29,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.archive imp
     write_archive,
 )
 from tests.unit.doubles.api import FakeApi, reply
+from tests.unit.doubles.secret_samples import KEY, KEY_LINES, b64, hook_failure, probe_timeout
 from tests.unit.plugins.modules.support import run_module
 
 NOW = 1_700_000_000.0
@@ -45,83 +42,6 @@ STATUS: dict[str, Any] = {
     "notes": [],
 }
 POD = "var/log/pods/kube-system_etcd-cp1_1/etcd"
-
-
-def b64(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
-
-
-def random_base64(size: int) -> str:
-    return base64.b64encode(random.Random(size).randbytes(size)).decode()
-
-
-KEY_LINES = [random_base64(192)[start : start + 64] for start in range(0, 256, 64)]
-KEY = "\n".join(["-----BEGIN EC PRIVATE KEY-----", *KEY_LINES, "c2hvcnQ=", "-----END EC PRIVATE KEY-----"])
-# Text, and the part of it that is secret.
-SHAPED = [
-    (KEY, "c2hvcnQ"),
-    (json.dumps({"pem": KEY}), "c2hvcnQ"),
-    (f"a key whose first line was rotated away: {KEY_LINES[2]}", KEY_LINES[2]),
-    (f"client-key-data: {b64(KEY)}", b64(KEY)[40:80]),
-    (f"loaded {random_base64(32)}", random_base64(32)),
-    ("kubeadm join abcdef.0123456789ghijkl", "0123456789ghijkl"),
-    (f"kubeadm join --certificate-key {'5a' * 32}", "5a5a"),
-    ("sent eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJ4In0.hunter2-signature", "hunter2"),
-    ('Authorization = ["Basic aHVudGVyMjpodW50ZXIy"]', "aHVudGVy"),
-    ("-H 'Authorization: Bearer hunter2-opaque'", "hunter2"),
-    ("proxyconnect http://alice:p@ss-hunter2@proxy.example.com:3128", "hunter2"),
-    ("https://hunter2@git.example.com/x", "hunter2"),
-    ('Get "https://s3.example.com/blob?X-Amz-Signature=hunter2": EOF', "hunter2"),
-    ("    - --oidc-client-secret=hunter2", "hunter2"),
-    ('  password = "two words hunter2"', "hunter2"),
-    (r'msg="{\"password\":\"hunter2\"}"', "hunter2"),
-    ("AWS_SECRET_ACCESS_KEY=hunter2", "hunter2"),
-    ("Env:[]EnvVar{EnvVar{Name:DSN,Value:a,hunter2,ValueFrom:nil,},}", "hunter2"),
-    ('Response Body: {"kind":"Secret","data":{"x":"hunter2"}}', "hunter2"),
-    ("    env:\n    - name: DSN\n      value: |\n        hunter2\n    image: etcd", "hunter2"),
-    ("staticPodURLHeader:\n  X-Key:\n  - hunter2\nkind: x", "hunter2"),
-    ("    auth_pass hunter2", "hunter2"),
-    ("  stats auth admin:hunter2", "hunter2"),
-    ("token hunter.0123456789ghijkl", "hunter"),
-    ("Bearer hunter2", "hunter2"),
-    ("eyJhunter2.payload", "hunter2"),
-    ("https://hunter2:x@registry.test/v2", "hunter2"),
-    ('https://store.test/blob?signature="hunter2"', "hunter2"),
-    ('err="bad flag --token-value=hunter2"', "hunter2"),
-    ('{"secretString":"two words hunter2"}', "hunter2"),
-    ("password=/var/hunter2", "hunter2"),
-    ("password=(a'hunter2", "hunter2"),
-    ("password='a, hunter2'", "hunter2"),
-    ("token=Basic hunter2hunter2", "hunter2"),
-]
-USEFUL = [
-    "- --authorization-mode=Node,RBAC",
-    "- --enable-bootstrap-token-auth=true",
-    "- --kubelet-client-key=/etc/kubernetes/pki/apiserver-kubelet-client.key",
-    "- --tls-private-key-file=/etc/kubernetes/pki/apiserver.key",
-    "- --token-auth-file=/etc/kubernetes/tokens.csv",
-    "- --requestheader-allowed-names=front-proxy-client",
-    "authorization:\n  mode: Webhook",
-    f"StopContainer for {'0123abcd' * 8} failed",
-    "/apis/admissionregistration/v1/validatingadmissionpolicybindings ValidatingAdmissionPolicyBindingListerV1",
-    'Put "https://192.0.2.1:6443/apis/coordination.k8s.io/v1/leases/w1?timeout=10s": context deadline exceeded',
-]
-
-
-@pytest.mark.parametrize(("text", "secret"), SHAPED)
-def test_a_secret_is_recognized_by_its_shape(text: str, secret: str) -> None:
-    assert secret in text
-    assert secret not in hide_shapes(text, keep_ids=True)
-    assert secret not in shortened(text)
-
-
-def test_a_report_also_hides_what_could_be_a_certificate_key() -> None:
-    assert shortened(f"bad key {'5a' * 32}") == "bad key (secret)"
-
-
-@pytest.mark.parametrize("text", USEFUL)
-def test_useful_text_stays(text: str) -> None:
-    assert hide_shapes(text, keep_ids=True) == text
 
 
 class LoggingHost(Host):
@@ -205,6 +125,106 @@ def test_no_planted_secret_reaches_the_archive(tmp_path: Path) -> None:
     assert "- v: '4'" in files["cluster/configmaps/kubeadm-config.txt"]
     assert "kube-system  etcd-cp1" in files["cluster/pods.txt"]
     assert "state/containers.txt: timed out" in files["index.html"]
+
+
+COREFILE = """\
+.:53 {
+    etcd example.com {
+        endpoint https://192.0.2.5:2379
+credentials root planted-etcd
+    }
+    azure group:example.org {
+        secret planted-azure
+    }
+    route53 example.net.:Z1 { aws_access_key planted-id planted-aws }
+    tsig {
+        secret transfer.example. planted-tsig
+    }
+    forward . /etc/resolv.conf
+}
+"""
+KUBEADM_CONFIG = """\
+apiServer:
+  extraArgs:
+  - name: audit-log-maxage
+    value: "30"
+  - name: my-token-list
+    value: planted-flag
+      planted-folded
+  - name: enable-bootstrap-token-auth
+    value: "true"
+  extraEnvs:
+  - name: VAULT_SECRET_ID
+    value: planted-vault
+  - name: HSM_PIN
+    value: planted-pin
+  - name: HTTPS_PROXY
+    value: bob:planted-proxy@proxy:3128
+  - name: LICENSE
+    value: planted-unremarkable
+etcd:
+  local:
+    extraArgs:
+      - name: snapshot-count
+        value: "5000"
+    extraEnvs:
+      - name: OTHER
+        value: planted-indented
+"""
+
+
+def config_map_in_bundle(name: str, key: str, text: str) -> str:
+    api = FakeApi().read_only()
+    api.add("/api/v1/namespaces/kube-system/configmaps", {"metadata": {"name": name}, "data": {key: text}})
+    cluster, secrets = collect_cluster(api, SPAN, [])
+    return assemble({"cluster": cluster}, STATUS, secrets, "", MIB)[f"cluster/configmaps/{name}.txt"]
+
+
+def test_a_corefile_loses_only_its_secrets() -> None:
+    collected = config_map_in_bundle("coredns", "Corefile", COREFILE)
+    assert "planted" not in collected
+    assert {line for line in COREFILE.splitlines() if "planted" not in line} < set(collected.splitlines())
+    assert "secret (secret)" in collected
+
+
+def test_kubeadm_config_keeps_harmless_flags_and_no_environment_values() -> None:
+    collected = config_map_in_bundle("kubeadm-config", "ClusterConfiguration", KUBEADM_CONFIG)
+    assert "planted" not in collected
+    for kept in ('audit-log-maxage: "30"', 'token-auth: "true"', 'snapshot-count: "5000"', "name: HSM_PIN"):
+        assert kept in collected
+
+
+def test_commands_and_configuration_files_reach_the_bundle_without_secrets(tmp_path: Path) -> None:
+    """The commands are those of a namespace whose Secrets the bundle does not know."""
+    messages = [*probe_timeout("redis-cli", "-a", "planted"), *hook_failure("sh", "-c", "set -e\nstop -pplanted")]
+    configuration = {
+        "etc/default/kubelet": "KUBELET_EXTRA_ARGS=--v=2\nDB_PASS=planted-db\nHTTPS_PROXY=bob:planted-proxy@proxy\n",
+        "etc/etcd/etcd.env": "ETCD_CLIENT_CERT_AUTH=true\nMYSQL_PWD=planted-mysql\n",
+        "etc/containerd/config.toml": '[plugins.cri.registry.headers]\n  X-Tenant = ["planted"]\n[debug]\nlevel = ""\n',
+        "etc/keepalived/keepalived.conf": "authentication { auth_type PASS auth_pass planted-vrrp }\npriority 100\n",
+        "etc/haproxy/haproxy.cfg": "  http-check send hdr X-Api-Key planted\n  server cp1 192.0.2.1:6443 check\n",
+    }
+    host = LoggingHost(tmp_path, configuration, [*messages, "cannot log in with planted-db"])
+    api = FakeApi().read_only()
+    for number, message in enumerate(messages):
+        api.add("/api/v1/events", {"metadata": {"name": f"e{number}"}, "lastTimestamp": STAMP, "message": message})
+    cluster, secrets = collect_cluster(api, SPAN, [])
+
+    files = assemble({"cluster": cluster, "hosts/w1": collect_host(host, SPAN, [], MIB)}, STATUS, secrets, "", MIB)
+
+    assert not [line for text in files.values() for line in text.splitlines() if "planted" in line]
+    for name in ("cluster/events.txt", "hosts/w1/journal/kubelet.log"):
+        assert 'command timed out: "redis-cli (secret)" timed out after 1s' in files[name]
+        assert "exited with 1: refused" in files[name]
+    for path, text in configuration.items():
+        harmless = {line for line in text.splitlines() if "planted" not in line}
+        assert harmless < set(files[f"hosts/w1/files/{path}"].splitlines())
+
+
+def test_a_journal_in_an_error_message_has_no_secrets(tmp_path: Path) -> None:
+    journal = LoggingHost(tmp_path, {}, probe_timeout("redis-cli", "-a", "planted")).journal("kubelet", 20)
+    assert "redis-cli" in journal
+    assert "planted" not in journal
 
 
 def test_a_log_is_limited_to_the_time_span_and_split_lines_are_joined() -> None:
