@@ -16,6 +16,7 @@ from ansible.errors import AnsibleFilterError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import input_types, user_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import parse_user_files
 
 
 def _converted(read: Callable[[Any], Any], value: Any) -> Any:
@@ -42,6 +43,14 @@ def as_pem(value: str) -> str:
         raise AnsibleFilterError(str(exc)) from exc
 
 
+def as_host_files(value: Any) -> list[dict[str, Any]]:
+    try:
+        found: list[dict[str, Any]] = _converted(parse_user_files, value)
+    except KubeadmError as exc:
+        raise AnsibleFilterError(f"kube_host_files is invalid. {exc}") from exc
+    return found
+
+
 class FilterModule:
     def filters(self) -> dict[str, Any]:
-        return {"as_dict": as_dict, "as_list": as_list, "as_pem": as_pem}
+        return {"as_dict": as_dict, "as_host_files": as_host_files, "as_list": as_list, "as_pem": as_pem}

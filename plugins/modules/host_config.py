@@ -33,8 +33,8 @@ options:
         type: str
         required: true
       mode:
-        description: Octal mode. Default V(0755) for directories, V(0644) for files.
-        type: str
+        description: Octal mode in quotes. Default V(0755) for directories, V(0644) for files.
+        type: raw
       owner:
         description: User name or UID.
         type: str
@@ -63,8 +63,8 @@ options:
         description: Base64-encoded secret content, on one line. It is never shown in logs, diffs or results.
         type: str
       mode:
-        description: Octal mode. Defaults to V(0644), or V(0600) for a secret.
-        type: str
+        description: Octal mode in quotes. Defaults to V(0644), or V(0600) for a secret.
+        type: raw
       owner:
         description: User name or UID.
         type: str

@@ -53,7 +53,8 @@ UNIT_FOLDERS = (
 # The module's argument specification.
 DIRECTORY_OPTIONS: dict[str, Any] = {
     "path": {"type": "str", "required": True},
-    "mode": {"type": "str"},
+    # As a str, the number 256 that YAML makes of 0400 would arrive as a valid mode.
+    "mode": {"type": "raw"},
     "owner": {"type": "str", "default": "root"},
     "group": {"type": "str", "default": "root"},
 }
@@ -149,13 +150,17 @@ def file_content(options: dict[str, Any]) -> bytes:
         ) from exc
 
 
+def _with_mode(options: dict[str, Any], default: str) -> dict[str, Any]:
+    return dict(options, mode=default) if options["mode"] in (None, "") else options
+
+
 def parse_specs(params: dict[str, Any]) -> tuple[list[FileSpec], list[FileSpec]]:
     """Parse the options for directories and files. Refuses duplicate paths."""
-    directories = [parse_spec(dict(o, mode=o["mode"] or "0755"), None) for o in params["directories"]]
+    directories = [parse_spec(_with_mode(o, "0755"), None) for o in params["directories"]]
     files = []
     for options in params["files"]:
-        mode = options["mode"] or ("0600" if options["secret_b64"] is not None else "0644")
-        files.append(parse_spec(dict(options, mode=mode), file_content(options)))
+        default = "0600" if options["secret_b64"] is not None else "0644"
+        files.append(parse_spec(_with_mode(options, default), file_content(options)))
     paths = [entry.path for entry in directories + files] + [check_path(path) for path in params["absent"]]
     twice = sorted({path for path in paths if paths.count(path) > 1})
     if twice:

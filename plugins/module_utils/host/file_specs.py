@@ -13,6 +13,7 @@ from typing import Any
 from ..errors import InputError
 
 MODE = re.compile(r"[0-7]{3,4}")
+LARGEST_MODE = 0o7777
 DIFF_LIMIT = 256 * 1024
 
 
@@ -74,10 +75,30 @@ def check_path(path: str) -> str:
     return path
 
 
-def parse_mode(mode: str, path: str) -> int:
-    if not MODE.fullmatch(mode):
+def _is_usual(mode: int) -> bool:
+    """Whether the owner may do everything that the group may, and the group everything that others may."""
+    owner, group, others = mode >> 6 & 7, mode >> 3 & 7, mode & 7
+    return not (group & ~owner or others & ~group)
+
+
+def _corrected_mode(mode: Any) -> str:
+    """YAML reads 0400 as 256, so a number has two readings. Usually only one of them is a sensible mode."""
+    digits = str(mode).removeprefix("0o")
+    readings = [int(digits, 8)] if MODE.fullmatch(digits) else []
+    if isinstance(mode, int) and not isinstance(mode, bool) and 0 <= mode <= LARGEST_MODE:
+        readings.append(mode)
+    likely = [reading for reading in readings if _is_usual(reading)] or readings
+    if not likely:
+        return 'Use a mode such as "0644"'
+    choices = " or ".join(f'mode: "{reading:04o}"' for reading in likely)
+    return f"Write {choices}" + (", whichever has the digits that you wrote" if len(likely) > 1 else "")
+
+
+def parse_mode(mode: Any, path: str) -> int:
+    if not isinstance(mode, str) or not MODE.fullmatch(mode):
+        found = f"the number {mode}" if isinstance(mode, int) and not isinstance(mode, bool) else repr(str(mode)[:40])
         raise InputError(
-            "A file mode must be octal", where=path, found=repr(mode[:40]), next_step='Use a mode such as "0644"'
+            "A file mode must be octal digits in quotes", where=path, found=found, next_step=_corrected_mode(mode)
         )
     return int(mode, 8)
 

@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import check_modes, parse_user_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import check_receivers
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos_settings import duration_seconds
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.registries import parse_logins, parse_registries
@@ -43,6 +44,26 @@ def _python_text(option: Option, value: Any) -> str:
             if entry is None or type(entry) in KINDS:
                 return f"entry {number} is {KINDS.get(type(entry), 'empty')}, not a string. Put it in quotes"
     return ""
+
+
+def _nested_text(option: Option, value: Any) -> str:
+    """The same for the entries of a list of mappings."""
+    for number, entry in enumerate(as_list(value) if option["type"] == "list" and "options" in option else (), 1):
+        for key, given in as_dict(entry).items():
+            if key in option["options"] and (problem := _python_text(option["options"][key], given)):
+                return f"{key} of entry {number}: {problem}"
+    return ""
+
+
+def _files(parse: Callable[[Any], object]) -> Callable[[Any], str]:
+    def check(value: Any) -> str:
+        try:
+            parse(value)
+        except KubeadmError as exc:
+            return f"{exc.what} ({exc.where[-60:] or exc.found}). {exc.next_step}"
+        return ""
+
+    return check
 
 
 def _retention(value: Any) -> str:
@@ -91,6 +112,8 @@ CHECKS: dict[str, Callable[[Any], str]] = {
     "etcd_extra_env": _environment,
     "kube_control_plane_etcd_external": _unknown_keys(EXTERNAL_ETCD_KEYS),
     "kube_control_plane_eviction_guard_seconds": _guard_limit,
+    "kube_control_plane_host_files": _files(check_modes),
+    "kube_host_files": _files(parse_user_files),
     "kube_monitor_receivers": _parsed_by(check_receivers),
     "kube_monitor_retention": _retention,
     "kube_source_logins": _parsed_by(parse_logins),
@@ -102,7 +125,8 @@ def value_problem(name: str, option: Option, value: Any) -> str:
     if name in BOOLEANS and isinstance(value, bool):
         return ""
     try:
-        return _comment(value) or _python_text(option, value) or (CHECKS[name](value) if name in CHECKS else "")
+        problem = _comment(value) or _python_text(option, value) or (CHECKS[name](value) if name in CHECKS else "")
+        return problem or _nested_text(option, value)
     except (TypeError, ValueError):
         return ""
 

@@ -9,7 +9,7 @@ Fails if ansible-core is older than 2.19. Validates the options in `playbooks/NA
 playbooks, for every host in the play. All invalid values are reported in one error. No variable is set or converted. A
 missing required option is left to the playbook, whose error can show what to type for this cluster. Warns about
 deprecated option names, and about `group_vars` or `host_vars` next to a wrapper playbook, which Ansible does not apply
-to imported plays. Use it with `run_once`.
+to imported plays. Refuses unquoted values whose meaning Ansible has changed. Use it with `run_once`.
 
 Options:
     playbook: Name of a public playbook, such as `upgrade`.
@@ -37,6 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import version_line
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.converted_scalars import find_converted_scalars
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import (
     GivenOptions,
@@ -44,6 +45,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_opt
     check_values,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.misread_values import check_misread_values
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import OptionVariables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
@@ -113,6 +115,16 @@ class Step(StepAction):
             self.messages.display(version_line())
         return result | {"changed": False} | outcome
 
+    def _check_unquoted_values(self, playbook: str, variables: Mapping[str, Any]) -> None:
+        scalars = find_converted_scalars(
+            [str(source) for source in variables.get("ansible_inventory_sources", ())],
+            context.CLIARGS.get("args") or (),
+            context.CLIARGS.get("extra_vars") or (),
+            self._loader,
+        )
+        for text in check_misread_values(playbook, scalars, variables):
+            self.messages.warning(text)
+
     def _check(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         check_ansible_version(variables["ansible_version"])
         _validated, arguments = self.validate_argument_spec(SPEC)
@@ -137,6 +149,7 @@ class Step(StepAction):
                 f"Ansible does not apply {folder} to the imported quorum.kubeadm playbooks. "
                 "If it contains cluster settings, move them next to the inventory."
             )
+        self._check_unquoted_values(playbook, variables)
         extra = read_extra_variables(self._loader)
         options = GivenOptions(playbook, OptionVariables(variables, extra), self._templar.template)
         hosts = [str(host) for host in variables["ansible_play_hosts_all"]]

@@ -4,6 +4,8 @@
     names: "{{ __kube_host_os.kube_host_packages }}"
     installed: "{{ kube_host_installed_packages }}"
     manager: "{{ __kube_host_os.kube_host_package_module }}"
+  # The filter fails on an invalid file before the role's first change. Without preflight, nothing else would.
+  when: kube_host_files | quorum.kubeadm.as_host_files is sequence
 
 - name: Host | Set kernel modules, sysctls, swap and hostname
   quorum.kubeadm.host_config:
@@ -16,7 +18,7 @@
     directories:
       - path: /etc/modules-load.d
       - path: /etc/sysctl.d
-    files: "{{ __kube_host_own_files + kube_host_files | quorum.kubeadm.as_list }}"
+    files: "{{ __kube_host_own_files + kube_host_files | quorum.kubeadm.as_host_files }}"
     create_parents: true
     # Earlier releases used this file name.
     absent: [/etc/sysctl.d/99-quorum-kubeadm.conf]

@@ -73,3 +73,18 @@ def test_options_are_checked_for_every_host(plays: Rehearsal) -> None:
     ):
         assert text in said(plays)
     assert "kube_verify_image" not in plays.output
+
+
+def test_a_standalone_role_refuses_a_numeric_mode_before_any_change(plays: Rehearsal) -> None:
+    files = [{"path": "/etc/a.key", "content": "x", "mode": 0o400}]
+    assert run(plays, vars={"kube_host_files": files}, roles=["quorum.kubeadm.kube_host"]) != 0
+    assert 'Write mode: "0400"' in said(plays)
+    assert not plays.calls
+
+
+def test_a_playbook_refuses_a_value_that_yaml_has_changed(plays: Rehearsal) -> None:
+    (plays.folder / "host_vars").mkdir()
+    (plays.folder / "host_vars" / "w2.yml").write_text("kubelet_stable_seconds: 010\n")
+    assert plays.play("site") != 0
+    assert "kubelet_stable_seconds is 010, which is read as 8" in said(plays)
+    assert not plays.calls
