@@ -200,6 +200,7 @@
         service_evicts: "{{ __move.plan.drain == 'drained' }}"
         service_gated: "{{ __move.plan.drain == 'drained' }}"
         service_before_drain: move/record_start
+        service_on_abort: move/record_abort
         service_etcd_urls: "{{ __move.plan.etcd_endpoints }}"
 
     - name: Move | Switch to the new address
@@ -255,6 +256,7 @@
         service_stops: [pods, kubelet, api_server]
         service_version: "{{ __kube_preflight_node.node.kubernetes.kubelet_version }}"
         service_before_uncordon: move/recreate_pods
+        service_incomplete: true # until those pods have been recreated
         # The monitors probe the old address until site has run.
         service_keeps_silence: true
 

@@ -73,6 +73,12 @@
   serial: 1
   any_errors_fatal: true
   tasks:
+    # The others may have failed since the plan was made.
+    - name: Load balancers | Hand the VIP over
+      ansible.builtin.include_tasks: ../tasks/service/leave.yml
+      vars:
+        service_stops: [vip]
+
     - name: Load balancers | Stop keepalived and HAProxy
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_lb

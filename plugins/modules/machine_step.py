@@ -18,15 +18,18 @@ options:
   step:
     description:
       - V(record) stores O(stage) on the machine, so that the next run can resume. V(forget) deletes the record.
+        V(abort) records that a failed run has returned the machine to service.
       - V(check_peers) fails unless one of O(peers) could serve the VIP. V(release_vip) also stops keepalived and waits
-        until O(vip_url) accepts connections again. V(start_keepalived) undoes that.
+        until O(vip_url) accepts connections again. V(start_keepalived) undoes that. With O(vip_url), it does so only
+        if the VIP accepts no connection.
       - V(upgrade_packages) upgrades the OS packages, except those of Kubernetes and the container runtime.
       - V(reboot) and V(power_off) return just before the machine goes down. V(reboot) does nothing if the record shows
         that it has happened.
       - V(repair) carries out O(repairs).
     type: str
     required: true
-    choices: [record, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off, repair]
+    choices:
+      [record, abort, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off, repair]
   stage:
     description: The stage to record.
     type: str
@@ -68,6 +71,14 @@ packages:
   returned: O(step=upgrade_packages)
   type: list
   elements: str
+left_stopped:
+  description: Whether keepalived stays stopped, because another load balancer serves the VIP.
+  returned: O(step=start_keepalived)
+  type: bool
+intact:
+  description: Whether the failure has left the machine as it was, or at least with no half-installed package.
+  returned: some failures of V(upgrade_packages), V(reboot) and V(power_off)
+  type: bool
 """
 
 import socket
@@ -82,7 +93,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record, switch, vip_handover
-from ansible_collections.quorum.kubeadm.plugins.module_utils.power.os_packages import UPGRADE_SECONDS, upgrade_packages
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.errors import IntactError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.os_packages import (
+    UPGRADE_SECONDS,
+    is_consistent,
+    upgrade_packages,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions import carry_out
 
 CONNECT_SECONDS = 0.5
@@ -107,6 +123,14 @@ def store(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
     return {"changed": True}
 
 
+def abort(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    current = record.read_record(host)
+    desired = current.aborted(record.read_boot(host))
+    if effects and desired != current:
+        record.write_record(host, desired)
+    return {"changed": desired != current}
+
+
 def forget(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
     exists = host.exists(record.PATH)
     if effects:
@@ -125,12 +149,19 @@ def release_vip(host: Host, params: dict[str, Any], effects: bool) -> dict[str, 
     return {"changed": vip_handover.release_vip(host, lambda: accepts_connections(url), time.sleep, effects=effects)}
 
 
-def start_keepalived(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    return {"changed": vip_handover.start_keepalived(host, effects=effects)}
+def start_keepalived(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    is_needed = not (params["vip_url"] and accepts_connections(params["vip_url"]))
+    was_stopped = vip_handover.start_keepalived(host, effects=effects and is_needed)
+    return {"changed": was_stopped and is_needed, "left_stopped": was_stopped and not is_needed}
 
 
 def upgrade(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    packages = upgrade_packages(host, effects=effects)
+    try:
+        packages = upgrade_packages(host, effects=effects)
+    except KubeadmError as exc:
+        if is_consistent(host):
+            raise IntactError.of(exc) from exc
+        raise
     return {"changed": bool(packages), "packages": packages}
 
 
@@ -152,6 +183,7 @@ def repair(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
 
 STEPS = {
     "record": store,
+    "abort": abort,
     "forget": forget,
     "check_peers": check_peers,
     "release_vip": release_vip,

@@ -8,6 +8,7 @@
     service_stops: "{{ ['machine'] if __inputs.changes or __inputs.resumed else [] }}"
     service_evicts: "{{ __inputs.evicts }}"
     service_before_drain: reboot/record_start
+    service_on_abort: reboot/record_abort
     service_after_drain: "{{ 'reboot/upgrade_packages' if lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') else '' }}"
     service_rebooted: "{{ __inputs.changes and __reboot_requested.changed | default(false) }}"
     service_version: "{{ __inputs.version }}"

@@ -4,3 +4,4 @@
     step: record
     stage: started
     selection: "{{ __plan.plan.selection }}"
+  register: __service_step

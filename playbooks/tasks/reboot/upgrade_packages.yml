@@ -6,3 +6,4 @@
 - name: reboot | upgrade_packages | Install the updates
   quorum.kubeadm.machine_step:
     step: upgrade_packages
+  register: __service_change

@@ -30,7 +30,7 @@
           event: failed
           path: "{{ __upgrade_record.path }}"
           node: "{{ inventory_hostname }}"
-          step: "{{ (ansible_failed_task | default({})).name | default('a task') }}"
+          step: "{{ ansible_failed_result.failed_task | default(ansible_failed_task.name) | default('a task') }}"
           # If the host became unreachable in an included task, Ansible provides no result here.
           results: >-
             {{ [ansible_failed_result

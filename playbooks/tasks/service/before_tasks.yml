@@ -12,4 +12,5 @@
     files:
       - path: "{{ __roll_options.pending_file }}"
         content: "roll_after_tasks have not completed on this host.\n"
+  register: __service_step
   when: __roll_options.after_tasks is truthy

@@ -1,6 +1,6 @@
 ---
 # Takes this machine out of service, if that is safe. Every operation uses this file, and return.yml afterwards.
-#   service_stops         what the operation stops: a list of pods, kubelet, api_server and etcd, or [machine]
+#   service_stops         what the operation stops: a list of pods, kubelet, api_server, etcd and vip, or [machine]
 #   service_evicts        false to only cordon a node whose kubelet cannot stop its pods
 #   service_gated         false not to wait for the add-ons' gates
 #   service_before_drain  a task file, relative to tasks/, to run once the first safety check has passed
@@ -8,6 +8,9 @@
 #   service_etcd_urls     etcd's endpoints, if they differ from the inventory's
 #   service_etcd_member   the name of the machine's etcd member, if it differs from the inventory's
 #   service_balancers     the load balancers to drain the API server on, if some are known to be down
+#   service_on_abort      as for abort.yml
+# service_after_drain registers a task that changes the machine as __service_change. Other remote tasks register __service_step, so
+# that abort.yml can tell why a host was unreachable.
 - name: service | leave | Plan the maintenance
   ansible.builtin.import_tasks: maintenance.yml
 
@@ -15,83 +18,95 @@
   ansible.builtin.import_tasks: ../addons/gates.yml
   when: __service.drains and service_gated | default(true)
 
-# A removal silences its machines earlier, together with the dead ones.
-- name: service | leave | Silence the machine's alerts
-  ansible.builtin.include_tasks: silence.yml
-  when: __cluster.monitors is truthy and inventory_hostname not in __cluster.leaving
+# Ansible runs no rescue for an unreachable host. With ignore_unreachable, the play's any_errors_fatal turns it into a failure.
+- name: service | leave | Take the machine out of service, or put it back
+  ignore_unreachable: true
+  block:
+    # A removal silences its machines earlier, together with the dead ones.
+    - name: service | leave | Silence the machine's alerts
+      ansible.builtin.include_tasks: silence.yml
+      when: __cluster.monitors is truthy and inventory_hostname not in __cluster.leaving
 
-- name: service | leave | Run roll_before_tasks
-  ansible.builtin.include_tasks: before_tasks.yml
-  when: __roll_options.before_tasks | default([]) + __roll_options.after_tasks | default([]) != []
+    - name: service | leave | Run roll_before_tasks
+      ansible.builtin.include_tasks: before_tasks.yml
+      when: __roll_options.before_tasks | default([]) + __roll_options.after_tasks | default([]) != []
 
-- name: service | leave | Undo an interrupted run's drain in HAProxy
-  ansible.builtin.include_tasks: undo_drain.yml
-  when: __service.drain_on is truthy and inventory_hostname not in __cluster.leaving
+    - name: service | leave | Undo an interrupted run's drain in HAProxy
+      ansible.builtin.include_tasks: undo_drain.yml
+      when: __service.drain_on is truthy and inventory_hostname not in __cluster.leaving
 
-- name: service | leave | Check that it is safe to stop the machine
-  ansible.builtin.include_tasks: safety_checks.yml
-  when: __service.has_checks
+    - name: service | leave | Check that it is safe to stop the machine
+      ansible.builtin.include_tasks: safety_checks.yml
+      when: __service.has_checks
 
-- name: service | leave | Run the operation's tasks before the drain
-  ansible.builtin.include_tasks: "../{{ service_before_drain }}.yml"
-  when: service_before_drain is defined
+    - name: service | leave | Run the operation's tasks before the drain
+      ansible.builtin.include_tasks: "../{{ service_before_drain }}.yml"
+      when: service_before_drain is defined
 
-# This comes before HAProxy, so that the API server stays in service if a PodDisruptionBudget blocks the drain.
-- name: service | leave | Cordon and drain
-  quorum.kubeadm.kube_drain:
-    kubeconfig: "{{ __kube_api_kubeconfig }}"
-    endpoints: "{{ __cluster.api_urls }}"
-    node: "{{ inventory_hostname }}"
-    state: "{{ 'drained' if service_evicts | default(true) else 'cordoned' }}"
-    policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
-    drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
-    drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
-    unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
-    record_daemon_sets: true
-    variable_prefix: drain_
-  register: __service_drain
-  delegate_to: "{{ kube_api_via }}"
-  when: __service.drains
+    # This comes before HAProxy, so that the API server stays in service if a PodDisruptionBudget blocks the drain.
+    - name: service | leave | Cordon and drain
+      quorum.kubeadm.kube_drain:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        node: "{{ inventory_hostname }}"
+        state: "{{ 'drained' if service_evicts | default(true) else 'cordoned' }}"
+        policy: "{{ lookup('quorum.kubeadm.option', 'drain_policy') }}"
+        drain_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_seconds') }}"
+        drain_wait_seconds: "{{ lookup('quorum.kubeadm.option', 'drain_wait_seconds') }}"
+        unmanaged: "{{ lookup('quorum.kubeadm.option', 'drain_unmanaged') }}"
+        record_daemon_sets: true
+        variable_prefix: drain_
+      register: __service_drain
+      delegate_to: "{{ kube_api_via }}"
+      when: __service.drains
 
-- name: service | leave | Run the operation's tasks after the drain
-  ansible.builtin.include_tasks: "../{{ service_after_drain }}.yml"
-  when: service_after_drain | default('') is truthy
+    - name: service | leave | Run the operation's tasks after the drain
+      ansible.builtin.include_tasks: "../{{ service_after_drain }}.yml"
+      when: service_after_drain | default('') is truthy
 
-# A drain can take an hour, during which another machine may have failed.
-- name: service | leave | Check again that it is safe to stop the machine
-  ansible.builtin.include_tasks: safety_checks.yml
-  when: __service.has_checks and (__service.drains or service_after_drain | default('') is truthy)
+    # A drain can take an hour, during which another machine may have failed.
+    - name: service | leave | Check again that it is safe to stop the machine
+      ansible.builtin.include_tasks: safety_checks.yml
+      when: __service.has_checks and (__service.drains or service_after_drain | default('') is truthy)
 
-- name: service | leave | Drain the API server in HAProxy
-  ansible.builtin.include_role:
-    name: quorum.kubeadm.kube_lb
-    tasks_from: drain
-    apply:
-      delegate_to: "{{ __service_balancer }}"
-    rolespec_validate: false
-  vars:
-    kube_lb_server: "{{ inventory_hostname }}"
-    # A removal does not stop the API server before its etcd member, so requests on open connections would hang.
-    kube_lb_close_sessions: "{{ inventory_hostname in __cluster.leaving }}"
-  loop: "{{ __service.drain_on }}"
-  loop_control:
-    loop_var: __service_balancer
+    - name: service | leave | Drain the API server in HAProxy
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_lb
+        tasks_from: drain
+        apply:
+          delegate_to: "{{ __service_balancer }}"
+        rolespec_validate: false
+      vars:
+        kube_lb_server: "{{ inventory_hostname }}"
+        # A removal does not stop the API server before its etcd member, so requests on open connections would hang.
+        kube_lb_close_sessions: "{{ inventory_hostname in __cluster.leaving }}"
+      loop: "{{ __service.drain_on }}"
+      loop_control:
+        loop_var: __service_balancer
 
-- name: service | leave | Transfer etcd leadership to another member
-  quorum.kubeadm.etcd_maintenance:
-    action: move_leader
-    away_from: "{{ service_etcd_member | default(inventory_hostname) }}"
-    endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
-  when: __service.moves_leader
+    - name: service | leave | Transfer etcd leadership to another member
+      quorum.kubeadm.etcd_maintenance:
+        action: move_leader
+        away_from: "{{ service_etcd_member | default(inventory_hostname) }}"
+        endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
+      register: __service_step
+      when: __service.moves_leader
 
-- name: service | leave | Check that etcd is ready to lose the member
-  quorum.kubeadm.etcd_gate:
-    action: restart
-    name: "{{ service_etcd_member | default(inventory_hostname) }}"
-    endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
-    allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
-    wait_seconds: 60
-  when: __service.moves_leader
+    - name: service | leave | Check that etcd is ready to lose the member
+      quorum.kubeadm.etcd_gate:
+        action: restart
+        name: "{{ service_etcd_member | default(inventory_hostname) }}"
+        endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
+        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+        wait_seconds: 60
+      register: __service_step
+      when: __service.moves_leader
 
-- name: service | leave | Move the VIP away
-  ansible.builtin.import_tasks: release_vip.yml
+    - name: service | leave | Move the VIP away
+      ansible.builtin.import_tasks: release_vip.yml
+  rescue:
+    - name: service | leave | Put the machine back, and stop
+      ansible.builtin.include_tasks: abort.yml
+      vars:
+        service_changes: ["{{ __service_change | default({}) }}"]
+        service_rebooted: false

@@ -4,4 +4,5 @@
     step: release_vip
     peers: "{{ __service_peers.results | map(attribute='machine', default={}) }}"
     vip_url: "{{ __cluster.vip_url }}"
+  register: __service_vip
   when: __service.vip_peers is truthy

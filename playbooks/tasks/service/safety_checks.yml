@@ -49,6 +49,7 @@
     allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
     moves_leader: true
     wait_seconds: "{{ kube_control_plane_gate_seconds | default(60) }}"
+  register: __service_step
   when: __service.checks_etcd
 
 - name: service | safety_checks | Check that another load balancer can take the VIP
@@ -69,3 +70,4 @@
       quorum.kubeadm.machine_step:
         step: check_peers
         peers: "{{ __service_peers.results | map(attribute='machine', default={}) }}"
+      register: __service_step

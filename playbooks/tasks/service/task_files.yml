@@ -8,6 +8,11 @@
       loop_control:
         loop_var: __roll_task_file
   rescue:
+    # abort.yml does this after roll_before_tasks.
+    - name: service | task_files | Expire the silence, because the machine is in service
+      ansible.builtin.include_tasks: silence_end.yml
+      when: __roll_stage == 'after_tasks' and __cluster.monitors is truthy
+
     - name: service | task_files | Stop because a task failed
       quorum.kubeadm.step:
         name: message

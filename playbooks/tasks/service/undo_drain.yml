@@ -23,5 +23,6 @@
   loop_control:
     loop_var: __service_backend
     label: "{{ __service_backend.__service_balancer }}"
+  register: __service_enabled
   delegate_to: "{{ __service_backend.__service_balancer }}"
   when: __service_backend.servers[service_undo_server | default(inventory_hostname)].admin | default('') == 'drain'

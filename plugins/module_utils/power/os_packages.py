@@ -121,6 +121,13 @@ def list_updates(host: Host, *, refresh: bool, sleep: Sleep = time.sleep) -> lis
     return names
 
 
+def is_consistent(host: Host) -> bool:
+    """Whether no package is half installed. An interrupted dnf leaves both versions of a package in the database."""
+    command = ["dpkg", "--audit"] if package_manager(host) == "apt" else ["dnf", "--quiet", "check", "--duplicates"]
+    answer = host.run(command, timeout=REFRESH_SECONDS)
+    return not answer.code and not answer.out.strip()
+
+
 def upgrade_packages(host: Host, *, effects: bool, sleep: Sleep = time.sleep) -> list[str]:
     """Install the updates from the current package index, and return their names."""
     names = list_updates(host, refresh=False, sleep=sleep)

@@ -16,6 +16,7 @@ from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cor
 from .reboot_needed import INSTALL_PLUGIN
 from .reboot_order import RebootOrder, RebootRequest, has_updates, is_out_of_service
 from .record import SHUTDOWN
+from .vip_handover import KEEPALIVED
 
 NOUN = "reboot"
 
@@ -45,6 +46,23 @@ def _unreachable(machine: PoweredMachine, order: RebootOrder) -> Finding:
     return fatal(machine.name, "unreachable", found, step)
 
 
+def _keepalived(machine: PoweredMachine) -> str:
+    """The state of its keepalived, or "" if it is not a load balancer."""
+    service = machine.services.get(KEEPALIVED)
+    return service.active if service else ""
+
+
+def _interrupted(machine: PoweredMachine, cluster: PoweredCluster) -> Finding:
+    """A run that is refused continues with nothing, so it must not leave the operator waiting without a VIP."""
+    found = "an earlier run was interrupted here"
+    serving = [other for other in cluster.responding if _keepalived(other) == "active" and other.backends_up]
+    if _keepalived(machine) in ("", "active") or serving:
+        return warning(machine.name, "resume", found, "Nothing: this run continues with it")
+    found += ", its keepalived is stopped, and no other load balancer is known to serve the VIP"
+    step = NextStep("Run ", Shell("systemctl start keepalived", machine.name), " there")
+    return warning(machine.name, "resume", found, step)
+
+
 def _condition(
     machine: PoweredMachine, cluster: PoweredCluster, request: RebootRequest, order: RebootOrder
 ) -> Iterator[Finding]:
@@ -53,7 +71,7 @@ def _condition(
         step = NextStep(Playbook("startup"))
         yield fatal(name, "shutdown", "it has not returned to service since a shutdown", step)
     elif is_out_of_service(machine):
-        yield warning(name, "resume", "an earlier run was interrupted here", "Nothing: this run continues with it")
+        yield _interrupted(machine, cluster)
     elif problem and name in order.rebooting and name in (request.nodes or ()):
         yield warning(name, "health", problem, "Nothing: you named it, so it is rebooted first")
     elif problem and order.rebooting:

@@ -9,7 +9,7 @@ import json
 import os
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ..common import paths
@@ -48,6 +48,12 @@ class PowerRecord:
     def has_rebooted(self, boot: str) -> bool:
         """Whether the requested reboot has happened."""
         return self.stage == REQUESTED and self.boot != boot
+
+    def aborted(self, boot: str) -> PowerRecord:
+        """The record of a machine that a failed run has returned to service. It tells the next run what is left."""
+        if self.stage not in (STARTED, REQUESTED):
+            return self
+        return replace(self, stage=DONE if self.has_rebooted(boot) else QUEUED, boot=boot)
 
 
 def read_boot(host: Host) -> str:

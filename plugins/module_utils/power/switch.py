@@ -15,6 +15,7 @@ from ..errors import CommandError
 from ..host.host import Host
 from ..host.systemd import read_units
 from ..kubeadm.static_pod_host import processes
+from .errors import IntactError
 from .os_packages import package_manager
 from .reboot_needed import reboot_reasons
 from .record import REQUESTED, read_boot, read_record, write_record
@@ -79,16 +80,16 @@ def schedule(host: Host, verb: str) -> None:
     stop_api_server(host)
     try:
         _run_later(host, UNIT, DELAY_SECONDS, ["systemctl", verb])
-    except CommandError:
+    except CommandError as exc:
         resume_api_server(host)
-        raise
+        raise IntactError.of(exc) from exc
 
 
 def check_accepted(host: Host) -> None:
     """Fail if systemd has refused the scheduled command."""
     if read_units(host, [UNIT])[f"{UNIT}.service"].active == "failed":
         resume_api_server(host)
-        raise CommandError(
+        raise IntactError(
             "The machine refused to shut down",
             where=f"{UNIT}.service",
             found=host.journal(UNIT, 8).strip(),

@@ -44,8 +44,10 @@ def start_keepalived(host: Host, *, effects: bool) -> bool:
 
 def release_vip(host: Host, is_served: Callable[[], bool], sleep: Callable[[float], None], *, effects: bool) -> bool:
     """Stop keepalived, which tells its peers to take over at once. If none does, start it again and fail."""
-    running = read_units(host, [KEEPALIVED])[KEEPALIVED].is_running
-    if not effects:
+    unit = read_units(host, [KEEPALIVED])[KEEPALIVED]
+    running = unit.is_running
+    # A load balancer that is being removed may never have been set up completely.
+    if not effects or unit.load == "not-found":
         return running
     apply_units(host, UnitPlan((("stop", (KEEPALIVED,)),)), UNIT_SECONDS)
     for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * RETRIES, sleep):

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from .layout import ClusterLayout
 
 # The parts that an operation can stop. One that the machine does not run is ignored. MACHINE stands for all of them.
-PODS, KUBELET, API_SERVER, ETCD, MACHINE = "pods", "kubelet", "api_server", "etcd", "machine"
-PARTS = (PODS, KUBELET, API_SERVER, ETCD, MACHINE)
+PODS, KUBELET, API_SERVER, ETCD, VIP, MACHINE = "pods", "kubelet", "api_server", "etcd", "vip", "machine"
+PARTS = (PODS, KUBELET, API_SERVER, ETCD, VIP, MACHINE)
 
 
 @dataclass(frozen=True)
@@ -73,7 +73,7 @@ def plan_maintenance(
     is_node = "control_plane" in roles or "worker" in roles
     stops_api_server = API_SERVER in parts and "control_plane" in roles
     stops_etcd = ETCD in parts and "etcd" in roles
-    stops_balancer = MACHINE in parts and "load_balancer" in roles
+    stops_balancer = VIP in parts and "load_balancer" in roles
     other_control_planes = _without(host, layout.control_planes)
     balancers = balancers if stops_api_server else []
     awaits = KUBELET if KUBELET in parts and is_node else ""

@@ -30,6 +30,14 @@ def _write_record(machine: Machine, stage: str, selection: str = "") -> None:
     machine.put({record.PATH: json.dumps(asdict(entry))}, f"record {stage}")
 
 
+def _abort_record(run: Run, machine: Machine) -> None:
+    """reboot/record_abort.yml."""
+    current = record.read_record(machine)
+    desired = current.aborted(_boot(machine))
+    if machine.is_on and desired != current and not run.inputs[machine.name]["resumed"]:
+        _write_record(machine, desired.stage, desired.selection)
+
+
 def _machine_info(run: Run, machine: Machine) -> dict[str, Any]:
     if not machine.is_on:
         return modules.UNREACHABLE
@@ -57,7 +65,11 @@ def _reboot_machine(run: Run, machine: Machine, selection: str) -> None:
     inputs = run.inputs[machine.name]
     if inputs["changes"]:
         service.leave(
-            run, machine.name, ["machine"], before_drain=partial(_write_record, machine, record.STARTED, selection)
+            run,
+            machine.name,
+            ["machine"],
+            before_drain=partial(_write_record, machine, record.STARTED, selection),
+            on_abort=partial(_abort_record, run, machine),
         )
     if inputs["changes"] and not record.read_record(machine).has_rebooted(_boot(machine)):
         _write_record(machine, record.REQUESTED, selection)

@@ -55,6 +55,7 @@ def _remove(run: Run, removal: dict[str, Any], turn: str) -> None:
     if run.play(f"{prefix}_through"):
         _remove_members(run, plan)
     for machine in run.play(f"{prefix}_balancer"):
+        service.leave(run, machine.name, ["vip"])
         machine.balancer = None
         machine.changed("stop HAProxy")
     for machine in run.play(f"{prefix}_rewrite"):

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS_HOLD
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.control_plane_check import ControlPlane
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.safety_checks import CheckRequest, wait_until_allowed
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import HOLD, RESTART
@@ -21,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import Maintenance, plan_maintenance
 from tests.model import modules
 from tests.model.machine import Machine
-from tests.model.run import Run, fail
+from tests.model.run import Run, TaskFailedError, fail
 
 
 def kubeadm(machine: Machine, action: str, documents: list[dict[str, Any]]) -> None:
@@ -104,19 +105,50 @@ def leave(
     *,
     balancers: Sequence[str] | None = None,
     before_drain: Callable[[], None] = lambda: None,
+    on_abort: Callable[[], None] = lambda: None,
 ) -> None:
+    """leave.yml. The model has no keepalived."""
     plan = _maintenance(run, name, stops, balancers)
-    if plan.drain_on and name not in run.layout.leaving:
+    results: dict[str, dict[str, Any]] = {"drain": {}, "backend": {}, "vip": {}}
+    try:
+        if plan.drain_on and name not in run.layout.leaving:
+            undo_drain(run, [name])
+        check(run, name, stops)
+        before_drain()
+        if plan.drains:
+            results["drain"] = _drain(run, name)
+            check(run, name, stops)
+        for balancer in plan.drain_on:
+            results["backend"] = {"changed": True}
+            set_backend(run.machine(balancer), name, is_drained=True)
+        if plan.moves_leader:
+            move_leader(run, name)
+            etcd_gate(run, "restart", name)
+    except (TaskFailedError, KubeadmError):
+        if _abort(run, name, results):
+            on_abort()
+        raise
+
+
+def _drain(run: Run, name: str) -> dict[str, Any]:
+    node = run.world.store.nodes.get(name)
+    steps = [] if node and node.is_cordoned else [f"cordon {name}"]
+    run.world.update_node(name, "cordon", is_cordoned=True)
+    return {"steps": steps}
+
+
+def _abort(run: Run, name: str, results: dict[str, dict[str, Any]]) -> bool:
+    """abort.yml. Returns whether the machine is back in service."""
+    plan = run.step("abort_plan", host=name, **results)["plan"]
+    if plan["enables_api_server"]:
         undo_drain(run, [name])
-    check(run, name, stops)
-    before_drain()
-    if plan.drains:
-        run.world.update_node(name, "cordon", is_cordoned=True)
-    for balancer in plan.drain_on:
-        set_backend(run.machine(balancer), name, is_drained=True)
-    if plan.moves_leader:
-        move_leader(run, name)
-        etcd_gate(run, "restart", name)
+    try:
+        if plan["uncordons"]:
+            wait_until_healthy(run, name)
+            run.world.update_node(name, "uncordon", is_cordoned=False)
+    except (TaskFailedError, KubeadmError):
+        return False
+    return not plan["stays_out"]
 
 
 def wait_until_healthy(run: Run, name: str) -> None:

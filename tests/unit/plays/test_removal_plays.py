@@ -155,7 +155,8 @@ def test_a_load_balancer_gives_the_vip_away_first(make: Make) -> None:
     plays.answers["cluster_verify"]["*"]["rows"] = [not_upgraded.result()]
     assert plays.play("remove_node", "-e", "nodes=lb2") == 0, plays.output
     assert not_upgraded.found in " ".join(plays.output.split()), "an unfinished upgrade is a warning"
-    assert plays.order() == ["host_config lb2", "host_config lb1", "node_reset lb2"]
+    assert plays.order() == ["machine_step lb2", "host_config lb2", "host_config lb1", "node_reset lb2"]
+    assert [call.arguments["step"] for call in plays.of("machine_step")] == ["check_peers", "release_vip"]
     stopped = [unit["name"] for call in plays.of("host_config", "lb2") for unit in call.arguments["units"]]
     assert stopped == ["keepalived.service", "haproxy.service"]
     files = {entry["path"]: entry["content"] for entry in plays.of("host_config", "lb1")[0].arguments["files"]}
