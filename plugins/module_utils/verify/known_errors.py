@@ -85,7 +85,7 @@ def _empty_container_store(source: LogSource) -> NextStep:
     return NextStep(
         "containerd's database is damaged. It holds only this node's images and containers. ",
         NextStep(Manual("Make sure that the other etcd members are healthy"), ". ") if has_peers else "",
-        f"On {host}, move it aside and reboot: ",
+        f"On {host}, move it aside, which also reboots the machine: ",
         Shell(move, host),
         ". Then restore the images with ",
         Playbook("site"),
