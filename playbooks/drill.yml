@@ -165,10 +165,6 @@
     kube_control_plane_gate_seconds: 10
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Drill | Silence the machine's alerts
-      ansible.builtin.include_tasks: tasks/service/silence.yml
-      when: __cluster.monitors is truthy
-
     - name: Drill | Start the prober
       quorum.kubeadm.drill_probe:
         state: started
@@ -183,6 +179,11 @@
         __image: "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__verify.image) }}"
       register: __drill_prober
       delegate_to: "{{ __drill_plan.prober }}"
+
+    # A prober that does not start ends the run, and must leave no silence behind.
+    - name: Drill | Silence the machine's alerts
+      ansible.builtin.include_tasks: tasks/service/silence.yml
+      when: __cluster.monitors is truthy
 
     - name: Drill | Inject the failure and always recover from it
       block:
