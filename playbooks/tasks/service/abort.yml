@@ -82,7 +82,7 @@
   quorum.kubeadm.step:
     name: abort_error
     args:
-      failure: "{{ ansible_failed_result | default(omit) }}"
+      failure: "{{ ansible_failed_result if ansible_failed_result is defined else omit }}"
       task: "{{ ansible_failed_task.name | default(omit) }}"
       results: "{{ service_changes + __results }}"
   vars:
