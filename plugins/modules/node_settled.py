@@ -85,7 +85,8 @@ def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     since = time.time() if reason else kubelet.recent_start()
     if reason:
         kubelet.restart()
-    check = NodeHealthCheck(params["node"], params["version"], since)
+    # A kubelet that has restarted reads all manifests again, and may pick another one for the same pod.
+    check = NodeHealthCheck(params["node"], params["version"], since, compare_manifests=True)
     seconds = wait_until_settled(check, params["stable_seconds"], params["timeout"], kubelet.recent_log)
     return {"changed": bool(reason), "restarted": reason, "seconds": seconds}
 

@@ -24,14 +24,15 @@ from pathlib import Path
 from typing import Any
 
 MANIFESTS = Path("/etc/kubernetes/manifests")
-OWN = ("/etc/kubernetes", "/var/lib/etcd", "/var/lib/quorum-kubeadm", "/run/quorum-kubeadm", "/mnt")
+OWN = ("/etc/kubernetes", "/var/lib/etcd", "/var/lib/quorum-kubeadm", "/run/quorum-kubeadm", "/run/containerd", "/mnt")
+BUNDLES = Path("/run/containerd/io.containerd.runtime.v2.task/k8s.io")
 LOOK_SECONDS = 0.3
 # The timeout for a command, and how long it keeps running after printing the text that triggers its kill.
 SECONDS, GRACE = 240, 0.3
 SYSTEMCTL = """#!/bin/sh
 echo "$*" >> /mnt/systemctl.log
 case "$*" in
-*show*) printf 'Id=kubelet.service\\nLoadState=loaded\\nActiveState=active\\nUnitFileState=enabled\\n' ;;
+*show*) printf 'Id=kubelet.service\\nLoadState=loaded\\nActiveState=active\\nUnitFileState=enabled\\nMainPID=1\\n' ;;
 esac
 """
 
@@ -82,7 +83,21 @@ class Kubelet(threading.Thread):
     def begin(self, name: str, text: str) -> subprocess.Popen[bytes]:
         program, *argv = re.findall(r"^    - (.*)$", text, re.MULTILINE)
         with open(f"/mnt/{name}.log", "ab") as log:
-            return subprocess.Popen([name, *argv], executable=program, stdout=log, stderr=log)
+            process = subprocess.Popen([name, *argv], executable=program, stdout=log, stderr=log)
+        show_as_container(process.pid, name, [program, *argv])
+        return process
+
+
+def show_as_container(pid: int, name: str, argv: list[str]) -> None:
+    """Give the process containerd's bundle, and cover its cgroup file in this mount namespace."""
+    bundle, uid = BUNDLES / f"{pid:064x}", f"{pid:032x}"
+    bundle.mkdir(parents=True)
+    cri = {"container-name": name, "sandbox-name": f"{name}-cp1", "sandbox-namespace": "kube-system"}
+    annotations = {f"io.kubernetes.cri.{key}": value for key, value in cri.items()}
+    (bundle / "config.json").write_text(json.dumps({"process": {"args": argv}, "annotations": annotations}))
+    (bundle / "cgroup").write_text(f"0::/kubepods/pod{uid}/{bundle.name}\n")
+    # This fails if the process has already exited.
+    subprocess.run(["mount", "--bind", bundle / "cgroup", f"/proc/{pid}/cgroup"], check=False, capture_output=True)
 
 
 def obey(command: dict[str, Any]) -> dict[str, Any]:

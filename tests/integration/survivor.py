@@ -52,7 +52,9 @@ needs_namespaces = pytest.mark.skipif(
 
 def manifest(folder: Path, name: str, command: list[object]) -> None:
     lines = "".join(f"    - {word}\n" for word in command)
-    (folder / f"{name}.yaml").write_text(f"spec:\n  containers:\n  - command:\n{lines}    image: none\n")
+    (folder / f"{name}.yaml").write_text(
+        f"spec:\n  containers:\n  - command:\n{lines}    image: none\n    name: {name}\n"
+    )
 
 
 def write_etcd(folder: Path, cluster: EtcdCluster) -> None:

@@ -36,6 +36,7 @@ from tests.integration.certificates import Authority
 from tests.integration.etcd_cluster import eventually
 from tests.integration.servers import program
 from tests.unit import foreign_etcd
+from tests.unit.doubles.processes import STATIC_UID
 from tests.unit.hand_built import VERSION
 
 SERVICE, POD, SECONDS = etcd_files.SERVICE, etcd_files.POD, 120
@@ -69,7 +70,9 @@ class Machine(Host):
     def read_text(self, path: str, limit: int = -1) -> str | None:
         pod = self.processes.get(POD)
         if pod and path == f"/proc/{pod.pid}/mountinfo":
-            return "/uid/containers/etcd/0 /dev/termination-log "
+            return f"/{STATIC_UID}/containers/etcd/0 /dev/termination-log "
+        if pod and path == f"/proc/{pod.pid}/cgroup":
+            return f"0::/kubepods/pod{STATIC_UID}/{pod.pid:064x}\n"
         text = super().read_text(path, limit)
         return text and text.replace(self.root, "")
 

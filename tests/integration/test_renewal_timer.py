@@ -106,8 +106,8 @@ class Timer(Plane):
             path.write_text(path.read_text().replace(old, new))
 
     def run(self, *commands: dict[str, Any]) -> list[Any]:
-        """Run with a dedicated address on the host, and an idle process that stands in for the kubelet."""
-        prepare = f"ip address add {ADDRESS}/32 dev lo && {{ exec -a kubelet sleep infinity &>/dev/null & }}"
+        """Run with a dedicated address on the host."""
+        prepare = f"ip address add {ADDRESS}/32 dev lo"
         return super().run({"argv": ["bash", "-c", prepare]}, *commands)[1:]
 
     def timer(self) -> dict[str, Any]:

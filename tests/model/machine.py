@@ -259,6 +259,10 @@ class Machine(Files):
         healthy = {ETCD: self.world.serving_members, API: self.world.ready_apis}.get(component, [self.name])
         return "" if self.name in healthy or self.world.starts_in_parallel else "it is not healthy"
 
+    def differences(self, component: str, manifest: str) -> list[str]:
+        """The model's kubelet always runs the active manifest."""
+        return []
+
     def recent_log(self, component: str) -> str:
         return ""
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned
+from tests.unit.doubles.processes import stat_line
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
 MARK = "# Kept by quorum.kubeadm.\n"
@@ -157,6 +158,7 @@ class ResetHost(FakeHost):
         self.write(f"/proc/{pid}/comm", f"{name}\n")
         self.write(f"/proc/{pid}/cgroup", f"0::{cgroup}\n")
         self.write(f"/proc/{pid}/cmdline", cmdline)
+        self.write(f"/proc/{pid}/stat", stat_line(pid, name))
 
     def kill(self, pid: int, _how: int) -> None:
         self.die(f"kill {pid}")

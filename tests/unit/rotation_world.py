@@ -150,6 +150,9 @@ class Machine(Host):
     def health_problem(self, component, manifest):
         return "it is not running" if component in self.failing else ""
 
+    def differences(self, component, manifest):
+        return []
+
     def recent_log(self, component):
         return ""
 

@@ -23,9 +23,10 @@ from ..host.host import Host
 from ..host.kernel import read_sysctl
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import EXTRA_FLAGS, KUBEADM_FLAGS, read_kubelet_service
-from ..host.kubernetes import PROGRAMS, manifest_image, node_name, parse_version, read_versions, yaml_scalar
+from ..host.kubernetes import PROGRAMS, manifest_image, parse_version, read_versions, yaml_scalar
 from ..host.manifest_flags import flag
 from ..host.network_probes import resolve
+from ..host.node_name import node_name
 from ..host.second_manifests import report_second_manifests
 from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import glob
 import os
 import shutil
@@ -24,13 +23,14 @@ from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file
 from ..host.host import Host
+from ..host.processes import read_containers, static_pod_containers
 from ..host.second_manifests import read_second_manifests
 from ..host.stopped_pods import is_fenced
 from ..kube.kubeconfig import load
 from ..kubeadm.host import KubeadmHost
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.run import format_documents, read_marker, redact, remove_marker, write_marker
-from ..kubeadm.static_pod_host import SCRATCH_DIR, StaticPodHost, processes
+from ..kubeadm.static_pod_host import SCRATCH_DIR, StaticPodHost
 from ..kubeadm.static_pods import COMPONENTS, StaticPodRunner, marked, plan_static_pods
 from ..kubeadm.static_pods_hold import read_status
 from .chain import append_chain
@@ -280,14 +280,7 @@ def served_serial(address: str, port: int) -> str:
 
 
 def start_times(names: Collection[str]) -> Mapping[str, float]:
-    """The start time of the newest process with each name, in seconds since the epoch by the current clock."""
-    boot = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
-    tick = os.sysconf("SC_CLK_TCK")
-    times: dict[str, float] = {}
-    for name in names:
-        for pid in processes(name):
-            with contextlib.suppress(OSError, IndexError, ValueError):
-                with open(f"/proc/{pid}/stat", encoding="utf-8", errors="replace") as handle:
-                    seconds = int(handle.read().rpartition(")")[2].split()[19]) / tick
-                times[name] = max(times.get(name, 0.0), boot + seconds)
-    return times
+    """The start time of each component's newest container, in seconds since the epoch by the current clock."""
+    host = Host()
+    containers = read_containers(host)
+    return {name: found.main.started_at for name in names for found in static_pod_containers(host, name, containers)}

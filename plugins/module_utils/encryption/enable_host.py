@@ -14,8 +14,10 @@ from typing import Any, Protocol
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..errors import RefusedError
 from ..host.atomic_write import write_file
+from ..host.host import Host
 from ..host.kubeadm_files import ENCRYPTION_MARKER
 from ..host.manifest_flags import flag
+from ..host.processes import static_pod_pids
 from ..kube.cluster_info import KUBEADM_CONFIG
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
@@ -82,11 +84,12 @@ class EnablingHost:
     def _require_loaded_keys(self, config: EncryptionConfig | None, loaded: EncryptionConfig | None) -> None:
         lost = set(loaded.keys if loaded else ()) - set(config.keys if config else ())
         if lost:
+            pid = next(iter(static_pod_pids(Host(), API)), "PID")
             raise RefusedError(
                 "The running API server has a key that is not in its file, and a restart would lose it",
                 where=self.path,
                 found=", ".join(sorted(key.name for key in lost)),
-                next_step=f"Restore the file from /proc/$(pidof {API})/root{self.path}",
+                next_step=f"Restore the file from /proc/{pid}/root{self.path}",
             )
 
     def decrypt(self, source: EncryptionConfig | None) -> bool:

@@ -12,17 +12,16 @@ from __future__ import annotations
 import base64
 import binascii
 import os
-import time
 
 from ..common.next_steps import OR, NextStep, Playbook
 from ..common.times import format_stamp
 from ..errors import InputError, RefusedError
 from ..host.atomic_write import leftovers, write_file
 from ..host.host import Host
+from ..host.processes import static_pod_containers
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.mounted_files import flag_file
-from ..kubeadm.static_pod_host import processes
 from ..kubeadm.static_pods import API
 from .config import TAKE_OVER, EncryptionConfig, parse
 
@@ -91,27 +90,20 @@ def decode_config(source_b64: str, *, enabling: bool = False) -> EncryptionConfi
     return parse(document, "source_b64", enabling=enabling)
 
 
-def read_loaded_config(path: str, proc: str = "/proc", *, enabling: bool = False) -> EncryptionConfig | None:
+def read_loaded_config(path: str, host: Host | None = None, *, enabling: bool = False) -> EncryptionConfig | None:
     """The running API server's configuration. None if it is not running; without keys if it cannot be determined."""
-    running = processes(API)
+    host = host or Host()
+    running = static_pod_containers(host, API)
     if not running:
         return None
-    mounted = f"{proc}/{running[0]}/root{path}"
+    mounted = host.real(f"/proc/{running[0].main.pid}/root{path}")
     unknown = EncryptionConfig({"resources": []}, {})
     try:
         # The file may have been edited in place after the process read it.
-        edited = os.stat(mounted).st_mtime > process_start_time(running[0], proc) + SLACK
+        edited = os.stat(mounted).st_mtime > running[0].main.started_at + SLACK
         return unknown if edited else read_config(mounted, enabling=enabling)
     except (OSError, InputError):
         return unknown
-
-
-def process_start_time(process: int, proc: str = "/proc") -> float:
-    """The process start time in seconds since the epoch."""
-    with open(f"{proc}/{process}/stat", encoding="utf-8", errors="replace") as stream:
-        # The process name, in parentheses, can contain any character.
-        ticks = int(stream.read().rpartition(")")[2].split()[19])
-    return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
 
 
 def archive_config(path: str, now: float) -> str:

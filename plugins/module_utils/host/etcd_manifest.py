@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 
-from .manifest_flags import flag, with_lines_after, without_flags, written_flags
+from .manifest_flags import flag, with_lines_after, without_flags
 
 # The possible behaviors of a member that starts without its data.
 REFUSES, BOOTSTRAPS, REJOINS = "refuses", "bootstraps", "rejoins"
@@ -88,9 +88,3 @@ def without_guard(manifest: str) -> str:
     for pattern in (JOINED_LINE, UID_LINE, UID_NOTE_LINES):
         manifest = pattern.sub("", manifest)
     return without_flags(manifest, INITIAL_FLAGS)
-
-
-def pending_flags(manifest: str, arguments: tuple[str, ...]) -> list[str]:
-    """The flags that differ between the manifest and the running process, ignoring the guard flags."""
-    differing = set(written_flags(manifest)) ^ {argument for argument in arguments if argument.startswith("--")}
-    return sorted({str(one).partition("=")[0] for one in differing} - {"--initial-cluster", "--initial-cluster-state"})

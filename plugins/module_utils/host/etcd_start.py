@@ -5,21 +5,20 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from typing import Any
 
 from ..common.paths import ETCD_MEMBER
-from .etcd_manifest import BOOTSTRAPS, PEER_FLAG, REFUSES, has_uid, pending_flags, start_without_data
+from .etcd_manifest import BOOTSTRAPS, PEER_FLAG, REFUSES, has_uid, start_without_data
 from .host import Host
 from .manifest_flags import flag
+from .processes import static_pod_containers
+from .running_manifest import differing_flags
 
 MANIFEST, ENVIRONMENT = "/etc/kubernetes/manifests/etcd.yaml", "/etc/etcd/etcd.env"
 DATA_DIR = "/var/lib/etcd"
 # During these operations the member may not have started yet, and needs the flags that kubeadm wrote.
 FIRST_START_ACTIONS = ("init", "join", "unknown")
-# The kubelet mounts this file into every container, from a directory that is named after the pod's UID.
-POD_UID = re.compile(r"/([\w-]+)/containers/etcd/\S+ /dev/termination-log ")
 
 
 @dataclass(frozen=True)
@@ -31,12 +30,14 @@ class EtcdProcess:
 
 def find_process(host: Host, manifest: str) -> EtcdProcess | None:
     """Find the process of this manifest's member. Workloads and backup checks may also run etcd on this host."""
+    for container in static_pod_containers(host, "etcd"):
+        return EtcdProcess(container.main.pid, container.argv[1:], container.pod_uid)
+    # A member that runs outside the static pod has the same peer URL, and must not be taken for a stopped one.
     own = f"--{PEER_FLAG}={flag(manifest, PEER_FLAG)}"
     for pid in filter(str.isdigit, host.names("/proc")):
         program, *arguments = (host.read_text(f"/proc/{pid}/cmdline") or "").split("\0")
         if program.rpartition("/")[2] == "etcd" and own in arguments:
-            found = POD_UID.search(host.read_text(f"/proc/{pid}/mountinfo") or "")
-            return EtcdProcess(int(pid), tuple(arguments), found.group(1) if found else "")
+            return EtcdProcess(int(pid), tuple(filter(None, arguments)), "")
     return None
 
 
@@ -51,7 +52,7 @@ def read_etcd_start(host: Host, unfinished_action: str, initial_state: str) -> d
     if manifest is None or unfinished_action in FIRST_START_ACTIONS:
         return None
     process = find_process(host, manifest) if has_uid(manifest) else None
-    pending = pending_flags(manifest, process.arguments) if process else []
+    pending = differing_flags("etcd", manifest, process.arguments) if process else []
     return _facts(host, start_without_data(manifest), flag(manifest, "data-dir") or DATA_DIR, pending)
 
 

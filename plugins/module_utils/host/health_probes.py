@@ -19,6 +19,7 @@ from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
 from ..common.paths import STATIC_PODS
 from .component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
+from .daemons import read_daemons
 from .facts import actual_path, read_disk
 from .host import Host
 from .kernel import read_sysctl
@@ -29,11 +30,6 @@ from .pod_addresses import leaked_reservations
 
 DISKS = ("/etc", "/var/lib/containerd", "/var/lib/etcd", "/var/lib/kubelet", "/var/log")
 KUBELET_FIELDS = ("evictionHard", "mergeDefaultEvictionSettings", "failSwapOn")
-# Named as in /proc/PID/stat, which has at most 15 characters.
-DAEMONS = frozenset({
-    "calico-node", "cilium-agent", "containerd", "coredns", "etcd", "flanneld", "haproxy", "keepalived",
-    "kube-apiserver", "kube-controller", "kube-proxy", "kube-scheduler", "kubelet",
-})  # fmt: skip
 KUBELET_URL, PROXY_URL = "http://127.0.0.1:10248/healthz", "http://127.0.0.1:10256/livez"
 # A daemon on a busy machine can take seconds, so only a long silence counts.
 PROBE_SECONDS = 10.0
@@ -52,13 +48,13 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
     units = {name: unit["active"] for name, unit in node["units"].items() if unit["enabled"] != "not-found"}
     manifests = {name: host.read_text(f"{STATIC_PODS}/{name}.yaml") for name in (*HEALTH_ENDPOINTS, "etcd")}
     static_pods = {name: text for name, text in manifests.items() if text is not None}
-    processes = read_daemons(host)
-    running = {process["name"] for process in processes}
+    daemons = read_daemons(host, {name: unit["main_pid"] for name, unit in node["units"].items()})
+    running = set(daemons)
     probes = _probes(host, node, static_pods, running)
     with ThreadPoolExecutor(max_workers=len(probes) + 1) as pool:
         metrics = pool.submit(read_etcd_metrics, static_pods.get("etcd", "")) if "etcd" in running else None
         errors = dict(zip(probes, pool.map(lambda run: run(), probes.values())))
-    errors |= {name: "is not running" for name in static_pods if name[:15] not in running}
+    errors |= {name: "is not running" for name in static_pods if name not in running}
     errors = {name: error for name, error in errors.items() if error}
     config = read_effective_config(host) or {}
     return {
@@ -66,7 +62,9 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
         "memory_available_mib": _available_memory(host),
         "conntrack": [int(read_sysctl(host, f"net.netfilter.nf_conntrack_{name}") or 0) for name in ("count", "max")],
         "kubelet_config": {name: config[name] for name in KUBELET_FIELDS if name in config},
-        "suspended": {process["name"]: process["pid"] for process in processes if process["state"] == "T"},
+        "suspended": {
+            name: process.pid for name, found in daemons.items() for process in found if process.state == "T"
+        },
         "errors": errors,
         "outdated_pods": read_outdated_pods(host, static_pods, time.time()),
         "leaked_addresses": 0 if "containerd" in errors else len(leaked_reservations(host)),
@@ -74,16 +72,6 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
         "logs": _read_logs(host, units, errors, [name for name in static_pods if name in errors]),
         "etcd_metrics": metrics.result() if metrics else {},
     }
-
-
-def read_daemons(host: Host) -> list[dict[str, Any]]:
-    """The processes of the cluster's own software."""
-    daemons = []
-    for pid in filter(str.isdigit, host.names("/proc")):
-        fields = re.match(r"\d+ \((.*)\) (\S)", host.read_text(f"/proc/{pid}/stat") or "")
-        if fields and fields[1] in DAEMONS and fields[2] != "Z":
-            daemons.append({"name": fields[1], "pid": int(pid), "state": fields[2]})
-    return daemons
 
 
 def _probes(

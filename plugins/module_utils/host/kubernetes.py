@@ -13,23 +13,19 @@ from typing import Any
 from ..common import paths
 from ..common.paths import CA_ROTATION
 from ..common.pem import only_certificates
-from ..common.x509 import certificates, common_name
-from ..errors import InputError
 from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
 from . import kubeconfig_text
 from .etcd_start import read_etcd_start
 from .file_cache import FileCache, json_object
 from .host import Host
 from .kubelet_facts import read_kubelet_facts
+from .node_name import node_name
 from .operations import read_unfinished
 from .second_manifests import report_second_manifests
 from .stopped_pods import read_stopped_pods
 
 MARKER = paths.MARKER
 BUNDLE_STATE = "/var/lib/quorum-kubeadm/bundle.json"
-# The kubelet rotates this certificate, so it takes precedence over one embedded in kubelet.conf.
-KUBELET_CERTIFICATE = "/var/lib/kubelet/pki/kubelet-client-current.pem"
-NODE_USER = "system:node:"
 # In /run, so reading a host's state leaves nothing on its disk.
 VERSION_CACHE = "/run/quorum-kubeadm/versions.json"
 # Written before an external etcd member's first start, and removed when the member is healthy.
@@ -77,16 +73,6 @@ def parse_kubeconfig(text: str, read_file: Any) -> dict[str, str | None] | None:
     if not authority and path and path.startswith("/"):
         authority = read_file(path)
     return {"server": server, "ca_pem": only_certificates(authority) or None}
-
-
-def node_name(host: Host, kubelet_conf: str) -> str | None:
-    """This machine's node name, read from the kubelet's client certificate."""
-    try:
-        found = certificates(host.read_text(KUBELET_CERTIFICATE) or kubeconfig_text.first_field(kubelet_conf, "cert"))
-        user = common_name(found[0]) if found else ""
-    except (ValueError, InputError):
-        return None
-    return user[len(NODE_USER) :] if user.startswith(NODE_USER) else None
 
 
 def manifest_image(text: str) -> str | None:

@@ -123,6 +123,17 @@ def static_pod_processes(host: Host, component: str) -> list[Process]:
     return [process for container in static_pod_containers(host, component) for process in container.processes]
 
 
+def static_pod_pids(host: Host, component: str) -> list[int]:
+    """The main process of each of the component's containers."""
+    return [container.main.pid for container in static_pod_containers(host, component)]
+
+
+def names_container(host: Host, cgroups: str) -> bool:
+    """Whether these cgroup paths are inside a container of any runtime on this host."""
+    outer = host.read_text("/proc/1/cgroup") or ""
+    return any(found not in outer for found in _CONTAINER_ID.findall(cgroups))
+
+
 def send_signal(processes: Iterable[Process], number: signal.Signals) -> None:
     for process in processes:
         with suppress(ProcessLookupError):

@@ -17,6 +17,7 @@ from ..common.proxies import without_proxies
 from ..host.atomic_write import write_file
 from ..host.host import Host
 from ..host.network_probes import probe_api
+from ..host.processes import static_pod_containers
 
 # kubeadm's system verification prints color codes even into a pipe.
 COLOR = re.compile(rb"\x1b\[[0-9;]*m")
@@ -106,15 +107,8 @@ class KubeadmHost(Host):
 
     def api_arguments(self) -> str:
         """The command line of the running API server; empty when none is running."""
-        for name in filter(str.isdigit, os.listdir("/proc")):
-            try:
-                with open(f"/proc/{name}/cmdline", encoding="utf-8", errors="replace") as handle:
-                    command_line = handle.read()
-            except OSError:
-                continue
-            if os.path.basename(command_line.split("\0", maxsplit=1)[0]) == "kube-apiserver":
-                return command_line
-        return ""
+        containers = static_pod_containers(self, "kube-apiserver")
+        return "\0".join(containers[0].argv) if containers else ""
 
     def api_ready(self, url: str) -> bool:
         # 401 and 403 mean that the server is up but anonymous access is disabled.

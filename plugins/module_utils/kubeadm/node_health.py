@@ -7,18 +7,35 @@ from __future__ import annotations
 
 from ..common.paths import KUBELET_CONF
 from ..errors import KubeadmError
+from ..host.etcd_manifest import has_uid
+from ..host.host import Host
 from ..host.kubernetes import manifest_image
+from ..host.processes import static_pod_pids
+from ..host.systemd import read_units
 from ..kube.client import KubeApi, node_path, open_api
 from .node_settled import NodeHealth, node_problems, pod_problems, unready_pods
-from .static_pod_host import StaticPodHost, processes
+from .static_pod_host import StaticPodHost
 
 API_TIMEOUT = 5
+KUBELET_UNIT = "kubelet.service"
+
+
+def main_pids(name: str) -> list[int]:
+    """The main process of the kubelet's unit, or of a static pod. Empty if it is not running."""
+    if name != "kubelet":
+        return static_pod_pids(Host(), name)
+    pid = read_units(Host(), [KUBELET_UNIT])[KUBELET_UNIT].main_pid
+    return [pid] if pid else []
 
 
 class NodeHealthCheck:
-    """Each call is one check. `since`: when the kubelet was restarted, 0.0 if it was not."""
+    """Each call is one check. `since`: when the kubelet was restarted, 0.0 if it was not.
 
-    def __init__(self, node: str, version: str, since: float) -> None:
+    compare_manifests: the static pods must also run with the images and flags of their manifests.
+    """
+
+    def __init__(self, node: str, version: str, since: float, *, compare_manifests: bool = False) -> None:
+        self.compare_manifests = compare_manifests
         self.node = node
         self.version = version
         self.since = since
@@ -27,17 +44,24 @@ class NodeHealthCheck:
 
     def __call__(self) -> NodeHealth:
         manifests = self.pods.manifests()
-        problems = [] if processes("kubelet") else ["the kubelet is not running"]
+        kubelet = tuple(main_pids("kubelet"))
+        problems = [] if kubelet else ["the kubelet is not running"]
         problems += [
             f"{name}: {why}" for name, text in manifests.items() if (why := self.pods.health_problem(name, text))
         ]
+        problems += self._differences(manifests) if self.compare_manifests else []
         pending: list[str] = []
         if not problems:
             problems, pending = self.api_problems(
                 {name: manifest_image(text) or "" for name, text in manifests.items()}
             )
-        running = {name: tuple(processes(name)) for name in ("kubelet", *manifests)}
+        running = {"kubelet": kubelet, **{name: tuple(main_pids(name)) for name in manifests}}
         return NodeHealth(tuple(problems), running, tuple(pending))
+
+    def _differences(self, manifests: dict[str, str]) -> list[str]:
+        # With a fixed UID, a manual edit waits for the next restart. verify reports that, and it harms nothing here.
+        applied = {name: text for name, text in manifests.items() if not has_uid(text)}
+        return [f"{name}: {found}" for name, text in applied.items() for found in self.pods.differences(name, text)]
 
     def api_problems(self, images: dict[str, str]) -> tuple[list[str], list[str]]:
         """Return the problems and the pending conditions.

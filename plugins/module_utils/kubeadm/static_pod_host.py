@@ -19,6 +19,8 @@ from ..host.atomic_write import copy_file, new_file
 from ..host.component_health import LOG_PATTERN, health_url
 from ..host.host import Host
 from ..host.network_probes import API_TIMEOUT
+from ..host.processes import send_signal, static_pod_containers, static_pod_processes
+from ..host.running_manifest import running_differences
 from .host import KubeadmHost
 from .patches import Patches, files_in
 from .run import find_document, format_documents, redact
@@ -73,12 +75,17 @@ class StaticPodHost:
             shutil.rmtree(folder, ignore_errors=True)
 
     def is_running(self, component: str) -> bool:
-        return bool(processes(component))
+        return bool(static_pod_containers(Host(), component))
 
     def stop_processes(self, component: str, *, by_force: bool) -> None:
-        for pid in processes(component):
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGKILL if by_force else signal.SIGTERM)
+        send_signal(static_pod_processes(Host(), component), signal.SIGKILL if by_force else signal.SIGTERM)
+
+    def differences(self, component: str, manifest: str) -> list[str]:
+        return [
+            difference
+            for container in static_pod_containers(Host(), component)
+            for difference in running_differences(component, manifest, container.image, container.argv)
+        ]
 
     def health_problem(self, component: str, manifest: str) -> str:
         if not self.is_running(component):
@@ -128,20 +135,6 @@ class StaticPodHost:
             return _read(folder)
         finally:
             shutil.rmtree(folder, ignore_errors=True)
-
-
-def processes(component: str) -> list[int]:
-    """A component's process IDs, found by the name of its binary."""
-    found = []
-    for name in filter(str.isdigit, os.listdir("/proc")):
-        try:
-            with open(f"/proc/{name}/cmdline", encoding="utf-8", errors="replace") as handle:
-                program = handle.read().split("\0", maxsplit=1)[0]
-        except OSError:
-            continue
-        if os.path.basename(program) == component:
-            found.append(int(name))
-    return found
 
 
 def _path(folder: str, component: str) -> str:

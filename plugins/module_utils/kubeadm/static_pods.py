@@ -63,6 +63,9 @@ class StaticPodIo(Protocol):
     def health_problem(self, component: str, manifest: str) -> str:
         """Probe the health endpoint from the manifest. Returns the problem, or "" if the component is healthy."""
 
+    def differences(self, component: str, manifest: str) -> list[str]:
+        """How the running container's image and flags differ from this manifest. Empty if none is running."""
+
     def recent_log(self, component: str) -> str:
         """The last lines of the component's and of the kubelet's log."""
 
@@ -125,7 +128,7 @@ class StaticPodRunner:
     def run(
         self, plan: StaticPodPlan, between: Callable[[], None] = lambda: None, undo: Callable[[], None] = lambda: None
     ) -> None:
-        """Rolls back when the components do not become healthy.
+        """Rolls back when the components do not become healthy, or do not run with their new manifests.
 
         `between` runs while the components are stopped, and `undo` while they are stopped again for a rollback.
         """
@@ -139,6 +142,9 @@ class StaticPodRunner:
                 between()
             began = self.clock()
             self._start(plan.start, plan.manifests)
+            # An interrupted run may have started some of the saved ones.
+            restarted = {*plan.start, *self.pods.saved_manifests()}
+            self.confirm_running({name: text for name, text in plan.manifests.items() if name in restarted})
         except CommandError as exc:
             self._roll_back(exc, undo)
         self.seconds["start"] = round(self.clock() - began, 1)
@@ -167,6 +173,33 @@ class StaticPodRunner:
             found="\n".join(f"{name}: {found}\n{self.pods.recent_log(name)}" for name, found in unhealthy.items()),
             next_step=NextStep("Fix the problem in the log, ", THEN_RERUN),
         )
+
+    def confirm_running(self, written: Mapping[str, str]) -> None:
+        """Call this once the components are healthy. Raises CommandError unless they run with these manifests.
+
+        An old container also passes the health check, so this waits for the kubelet to replace it.
+        """
+
+        def differences() -> list[str]:
+            return [f"{name}: {found}" for name, text in written.items() for found in self.pods.differences(name, text)]
+
+        if not differences():
+            return
+        polling.wait(differences, self.timeout, POLL_SECONDS, polling.Clock(self.clock, self.sleep))
+        self.wait_until_healthy(written)
+        if remaining := differences():
+            raise CommandError(
+                "The kubelet is not running the manifests that were written",
+                where="/etc/kubernetes/manifests",
+                found="\n".join(remaining),
+                next_step=NextStep(
+                    Manual("Move any other manifest of the same pod out of that directory"),
+                    ". If there is none, check ",
+                    Shell("journalctl -u kubelet"),
+                    ", ",
+                    THEN_RERUN,
+                ),
+            )
 
     def _stop(self, plan: StaticPodPlan, names: Sequence[str]) -> None:
         for name in names:

@@ -86,6 +86,7 @@ def start_pods(runner: StaticPodRunner, names: Sequence[str], *, wait: bool = Tr
             pods.write_manifest(name, with_guard(saved) if name == ETCD else saved)
         if wait:
             runner.wait_until_healthy({name: status.saved_manifests[name]})
+            runner.confirm_running({name: pods.manifests()[name]})
     if wait and not read_status(pods).stopped:
         pods.delete_saved()
 

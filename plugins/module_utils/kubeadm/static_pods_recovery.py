@@ -32,7 +32,7 @@ class StaticPodRecovery:
         """Returns the steps. Pods that stay unhealthy are no error, because the other etcd members may be down."""
         pods = self.runner.pods
         saved, current = pods.saved_manifests(), pods.manifests()
-        if set(saved) <= set(current) and self._become_healthy(current, self.runner.timeout):
+        if set(saved) <= set(current) and self._new_manifests_work(saved, current):
             pods.delete_saved()
             return ["keep the new manifests, which work"]
         names = [name for name in COMPONENTS if name in saved and not self._must_stay(name, saved, current)]
@@ -50,6 +50,11 @@ class StaticPodRecovery:
             self.restart_kubelet()
         self._become_healthy(pods.manifests(), self.runner.timeout)
         return [f"start {name} from its saved manifest" for name in names]
+
+    def _new_manifests_work(self, saved: Mapping[str, str], current: Mapping[str, str]) -> bool:
+        """An old container can be healthy too, which says nothing about the new manifest."""
+        is_healthy = self._become_healthy(current, self.runner.timeout)
+        return is_healthy and not any(self.runner.pods.differences(name, current[name]) for name in saved)
 
     def _must_stay(self, name: str, saved: Mapping[str, str], current: Mapping[str, str]) -> bool:
         """Quorum may depend on a healthy member, and an upgraded one may have converted its data."""

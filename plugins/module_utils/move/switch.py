@@ -170,4 +170,5 @@ class AddressSwitch:
             if name == ETCD:
                 self.runner.wait_until_healthy({name: desired[name]})
         self.runner.wait_until_healthy(desired)
+        self.runner.confirm_running(desired)
         self.runner.pods.delete_saved()

@@ -8,13 +8,14 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 
 from ..common import polling
 from ..common.next_steps import THEN_RERUN, NextStep, Shell
 from ..errors import CommandError
 from ..host.host import Host
+from ..host.processes import static_pod_pids
 from ..host.systemd import read_units
-from ..kubeadm.static_pod_host import processes
 from .errors import IntactError
 from .os_packages import package_manager
 from .reboot_needed import reboot_reasons
@@ -62,7 +63,7 @@ def resume_api_server(host: Host) -> None:
         host.run(["systemctl", "stop", f"{RESUME_UNIT}.timer"])
 
 
-def stop_api_server(host: Host, running: Processes = processes, clock: polling.Clock = polling.SYSTEM_CLOCK) -> None:
+def stop_api_server(host: Host, running: Processes, clock: polling.Clock = polling.SYSTEM_CLOCK) -> None:
     """Stop the API server until the next boot, while its etcd still runs. systemd would stop both at the same time."""
     if not host.exists(API_MANIFEST):
         return
@@ -77,7 +78,7 @@ def stop_api_server(host: Host, running: Processes = processes, clock: polling.C
 
 def schedule(host: Host, verb: str) -> None:
     """Run `systemctl reboot` or `poweroff` shortly. It goes through logind, so the kubelet can stop its pods first."""
-    stop_api_server(host)
+    stop_api_server(host, partial(static_pod_pids, host))
     try:
         _run_later(host, UNIT, DELAY_SECONDS, ["systemctl", verb])
     except CommandError as exc:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import signal
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 
@@ -13,19 +14,21 @@ from ..common import light_repair as repairs
 from ..common.light_repair import LightRepair
 from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook
 from ..errors import CommandError
+from ..host.daemons import UNITS, read_daemons
 from ..host.host import Host
 from ..host.old_logs import JOURNALS, is_on, rotated_logs
 from ..host.pod_addresses import leaked_reservations
+from ..host.processes import send_signal
+from ..host.systemd import read_units
 from .manifest import rewrite_manifest
 
 # systemd waits 90 s before it kills a daemon that ignores SIGTERM.
 COMMAND_SECONDS = 180.0
-NO_SUCH_PROCESS = 1
 
 
-def _run(host: Host, *command: str, harmless: int = 0) -> None:
+def _run(host: Host, *command: str) -> None:
     result = host.run(list(command), timeout=COMMAND_SECONDS)
-    if result.code not in (0, harmless):
+    if result.code:
         raise CommandError(
             "The repair failed",
             where=" ".join(command),
@@ -55,18 +58,20 @@ def _start(host: Host, unit: str) -> None:
     _run(host, "systemctl", "start", unit)
 
 
-def _signal(host: Host, name: str, process: str) -> None:
-    _run(host, "pkill", f"-{name}", "--exact", process, harmless=NO_SUCH_PROCESS)
+def _signal(host: Host, daemon: str, number: signal.Signals) -> None:
+    unit = f"{daemon}.service"
+    main_pids = {daemon: read_units(host, [unit])[unit].main_pid} if daemon in UNITS else {}
+    send_signal(read_daemons(host, main_pids).get(daemon, ()), number)
 
 
 ACTIONS: dict[str, Callable[[Host, str], None]] = {
     repairs.DELETE_LOGS: _delete_logs,
     repairs.ENABLE_SYSCTL: lambda host, name: _run(host, "sysctl", "-w", f"{name}=1"),
-    repairs.RESUME: lambda host, process: _signal(host, "CONT", process),
+    repairs.RESUME: lambda host, daemon: _signal(host, daemon, signal.SIGCONT),
     repairs.START: _start,
     repairs.RESTART: lambda host, unit: _run(host, "systemctl", "restart", unit),
     # The kubelet starts its container again, which needs no API.
-    repairs.RESTART_AGENT: lambda host, process: _signal(host, "KILL", process),
+    repairs.RESTART_AGENT: lambda host, daemon: _signal(host, daemon, signal.SIGKILL),
     repairs.WRITE_MANIFEST: rewrite_manifest,
     repairs.RELEASE_ADDRESSES: lambda host, _target: _delete(map(host.real, leaked_reservations(host))),
 }

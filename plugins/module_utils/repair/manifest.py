@@ -65,4 +65,6 @@ def rewrite_manifest(
     if current.get(component, manifest) != manifest:
         write_file(host.real(REPLACED.format(component=component)), current[component])
     pods.write_manifest(component, manifest)
-    StaticPodRunner(pods, TIMEOUT_SECONDS).wait_until_healthy({component: manifest})
+    runner = StaticPodRunner(pods, TIMEOUT_SECONDS)
+    runner.wait_until_healthy({component: manifest})
+    runner.confirm_running({component: manifest})

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from ..firewall import host as firewall
 from ..host.host import Host
 from ..host.network import read_listening
+from ..host.processes import unit_processes
 from ..host.systemd import read_units
 from . import network as net
 from . import owned
@@ -106,12 +107,9 @@ def _services(host: Host, before: ResetFacts) -> list[str]:
 
 
 def _processes(host: Host) -> list[str]:
-    found = [f"{_name(host, pid)} ({pid})" for pid in (*pod_processes(host), *shim_processes(host))]
-    for pid in filter(str.isdigit, host.names("/proc")):
-        name = _name(host, pid)
-        if name in owned.PROGRAMS:
-            found.append(f"{name} ({pid})")
-    return _row("process", found)
+    kubelet = [process.pid for process in unit_processes(host, owned.KUBELET)]
+    pids = (*pod_processes(host), *shim_processes(host), *kubelet)
+    return _row("process", [f"{_name(host, pid)} ({pid})" for pid in pids])
 
 
 def _name(host: Host, pid: object) -> str:

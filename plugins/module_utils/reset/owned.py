@@ -211,7 +211,6 @@ POD_MOUNTS = (
 )
 NAMESPACE = "k8s.io"
 POD_CGROUP = re.compile(r"(?:^|/)kubepods(?:\.slice|[-/]|$)")
-PROGRAMS = ("kubelet", "kube-apiserver", "kube-controller", "kube-scheduler", "kube-proxy", "flanneld")
 PORTS = (6443, 10250, 2379, 2380)
 
 

@@ -13,6 +13,7 @@ from dataclasses import replace
 from ..firewall import host as firewall
 from ..host.file_cache import json_object
 from ..host.host import Host
+from ..host.processes import names_container
 from ..host.systemd import read_units
 from . import network as net
 from . import owned, sensitive, services
@@ -122,12 +123,22 @@ def pod_processes(host: Host) -> list[int]:
     # If this host is itself a container in a pod, every process here would look like a pod process.
     if owned.is_pod(host.read_text("/proc/self/cgroup") or ""):
         return []
-    return [pid for pid in _pids(host) if owned.is_pod(host.read_text(f"/proc/{pid}/cgroup") or "")]
+    return [pid for pid in _pids(host) if any(_is_own_pod(host, line) for line in _cgroups(host, pid).splitlines())]
+
+
+def _is_own_pod(host: Host, cgroup: str) -> bool:
+    """A cluster in another runtime's container, such as kind or k3d, has pods and shims too."""
+    return owned.is_pod(cgroup) and not names_container(host, cgroup.partition("kubepods")[0])
+
+
+def _cgroups(host: Host, pid: int) -> str:
+    return host.read_text(f"/proc/{pid}/cgroup") or ""
 
 
 def shim_processes(host: Host) -> list[int]:
     """The containerd shims, which keep running after containerd and the pod have stopped."""
-    return [pid for pid in _pids(host) if owned.is_shim(host.read_text(f"/proc/{pid}/cmdline") or "")]
+    shims = [pid for pid in _pids(host) if owned.is_shim(host.read_text(f"/proc/{pid}/cmdline") or "")]
+    return [pid for pid in shims if not names_container(host, _cgroups(host, pid))]
 
 
 def _pids(host: Host) -> list[int]:

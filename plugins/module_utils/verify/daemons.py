@@ -16,6 +16,7 @@ from .host_health import HostHealth
 from .known_errors import LogSource, repair_for
 from .repairs import (
     STATELESS,
+    kill_container,
     repair_node,
     restart_agent,
     restart_static_pod,
@@ -62,7 +63,7 @@ def _proxy_row(name: str, error: str) -> Row:
     # Its health endpoint can be configured to listen elsewhere.
     if "refused" in error:
         return hint("kube-proxy", name, error, NextStep("Restart it: ", restart_agent("kube-proxy", name)))
-    row = suspect("kube-proxy", name, error, repair_node(name, "pkill -KILL -x kube-proxy"))
+    row = suspect("kube-proxy", name, error, repair_node(name, kill_container("kube-proxy")))
     if error.startswith("responds"):
         found = f"runs, but does not apply changes of Services: it {error}"
         row = replace(row, status="fail", suspect=False, found=found)

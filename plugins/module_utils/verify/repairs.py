@@ -57,10 +57,18 @@ def rewrite_manifest(component: str, host: str) -> NextStep:
     return NextStep("Restore its manifest: ", undo, OR, ", or rebuild the machine: ", rebuild(host))
 
 
+def kill_container(container: str, pod: str = "") -> str:
+    """A command that kills a container in kube-system without the API. It spares other processes of the same name."""
+    labels = {"pod.namespace": "kube-system", "pod.name": pod, "container.name": container}
+    selector = ",".join(f'labels."io.kubernetes.{key}"=={value}' for key, value in labels.items() if value)
+    return f"ctr -n k8s.io containers ls -q {shlex.quote(selector)} | xargs -rn1 ctr -n k8s.io tasks kill -s KILL"
+
+
 def restart_static_pod(component: str, host: str) -> NextStep:
     """A new kubelet starts the pod without the back-off, which lasts up to five minutes."""
     log = Shell(f"tail -n 50 {LOG_PATTERN.format(component=component)}", host)
-    restart = Shell(f"pkill -KILL -x {component[:15]}; systemctl restart kubelet", host)
+    pod = f"{component}-{host}"
+    restart = Shell(f"{kill_container(component, pod)}; systemctl restart kubelet", host)
     last_resort = NextStep(
         ". If etcd and the other control planes work, and only this one keeps failing: ", rebuild(host)
     )

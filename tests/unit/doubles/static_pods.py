@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import without_guard
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS
 from tests.unit.doubles.clock import FakeClock
 from tests.unit.doubles.killed import Killed
@@ -34,6 +35,8 @@ class FakeStaticPods:
         # The components that the kubelet neither starts nor stops, and those that ignore SIGTERM.
         self.stuck: set[str] = set()
         self.frozen: set[str] = set()
+        # Second manifests of a pod, which the kubelet prefers once it starts the pod again.
+        self.copies: dict[str, str] = {}
         # The manifests that kubeadm generates, and the arguments of each call.
         self.generated: dict[str, str] = {}
         self.asked_for: list[tuple[object, ...]] = []
@@ -88,6 +91,10 @@ class FakeStaticPods:
             return "it is not running"
         return "503" if self.running[component] in self.ill else self.problems.get(component, "")
 
+    def differences(self, component: str, manifest: str) -> list[str]:
+        running = self.running.get(component, manifest)
+        return [] if without_guard(running) == without_guard(manifest) else [f"it runs {running}"]
+
     def recent_log(self, component: str) -> str:
         return f"the log of {component}"
 
@@ -97,7 +104,7 @@ class FakeStaticPods:
 
     def _run_kubelet(self) -> None:
         for name in COMPONENTS:
-            if self.running.get(name) == self.files.get(name) or name in self.stuck:
+            if self.running.get(name) == self._preferred(name) or name in self.stuck:
                 self.due.pop(name, None)
                 continue
             wait = self.ends_after if name not in self.files else self.starts_after
@@ -107,12 +114,15 @@ class FakeStaticPods:
                 self.due.pop(name)
                 self._change(name)
 
+    def _preferred(self, name: str) -> str | None:
+        return self.copies.get(name, self.files[name]) if name in self.files else None
+
     def _change(self, name: str) -> None:
         if name in self.running:
             del self.running[name]
             self.log.append(f"end {name}")
         else:
-            self.running[name] = self.files[name]
+            self.running[name] = self.copies.get(name, self.files[name])
             self.log.append(f"begin {name}")
 
     def wait_until_healthy(self, seconds: float) -> None:

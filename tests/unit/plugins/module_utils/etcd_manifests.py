@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_start import MANIFEST
+from tests.unit.doubles.processes import run_container, run_namesakes, run_process
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 
 PEER = "https://192.0.2.{}:2380"
@@ -15,7 +16,6 @@ JOINED = (f"--initial-cluster={MEMBERS}", "--initial-cluster-state=existing")
 GUARDED = (*ALONE, "--initial-cluster-state=existing")
 # The UID is all digits, so YAML parses it as a number unless it is quoted.
 UID = "01234567890123456789012345678901"
-MOUNT = "812 790 254:1 /var/lib/kubelet/pods/{}/containers/etcd/5f1c09aa /dev/termination-log rw - ext4 /dev/vda1 rw\n"
 
 
 def command(flags: tuple[str, ...]) -> list[str]:
@@ -36,11 +36,12 @@ def manifest(flags: tuple[str, ...], version: str = "3.6.16") -> str:
     )
 
 
-def run_member(host: FakeHost, flags: tuple[str, ...], mounts: str = MOUNT.format(UID)) -> FakeHost:
-    """Start the member, along with a workload's etcd that has a lower process ID."""
+def run_member(host: FakeHost, flags: tuple[str, ...], *, in_pod: bool = True) -> FakeHost:
+    """Start the member, along with other etcd processes that have lower process IDs."""
     host.write(MANIFEST, manifest(flags))
-    host.write("/proc/100/cmdline", "etcd\0--initial-advertise-peer-urls=http://10.244.0.7:2380\0")
-    host.write("/proc/100/mountinfo", MOUNT.format("7c9e6679-7425-40de-944b-e07fc1f90ae7"))
-    host.write("/proc/200/cmdline", "\0".join(command(flags)) + "\0")
-    host.write("/proc/200/mountinfo", mounts)
+    run_namesakes(host, "etcd", ["etcd", "--initial-advertise-peer-urls=http://10.244.0.7:2380"])
+    if in_pod:
+        run_container(host, 200, "etcd", command(flags), pod="etcd-cp2", uid=UID)
+    else:
+        run_process(host, 200, command(flags), "0::/system.slice/rescue.service\n")
     return host

@@ -155,6 +155,9 @@ class Machine:
     def health_problem(self, _component: str, manifest: str) -> str:
         return "it exits" if self.rejects in manifest else ""
 
+    def differences(self, _component: str, _manifest: str) -> list[str]:
+        return []
+
     def recent_log(self, _component: str) -> str:
         return ""
 

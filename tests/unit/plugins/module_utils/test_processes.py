@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import time
 from pathlib import Path
 
@@ -141,6 +142,14 @@ def test_namesakes_are_not_in_the_unit(host: Host) -> None:
     run_namesakes(host, "haproxy")
     run_unit(host, 20, "haproxy", "T")
     assert [(process.pid, process.state) for process in subject.unit_processes(host, "haproxy.service")] == [(20, "T")]
+
+
+def test_the_collection_never_selects_a_process_by_its_name() -> None:
+    root, by_name = Path(__file__).parents[4], re.compile(r"\b(?:pkill|pgrep|pidof|killall|vrrp_track_process)\b")
+    files = [path for folder in ("plugins", "roles", "playbooks", "docs") for path in (root / folder).rglob("*")]
+    sources = [path for path in files if path.suffix in (".py", ".yml", ".j2", ".md", ".sh", "") and path.is_file()]
+    assert len(sources) > 100
+    assert [path for path in sources if by_name.search(path.read_text(errors="replace"))] == []
 
 
 def test_the_real_kernel_format_is_read() -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import signal
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from pathlib import Path
@@ -29,6 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair import manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions import ACTIONS, carry_out
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.plan import VERIFIED_GROUP, plan_repairs
+from tests.unit.doubles.processes import API_UID, run_container, run_namesakes, run_unit
 from tests.unit.plugins.module_utils.test_verify_hosts import DISK, HEALTHY, crashed, health
 
 ROLES = {"cp1": ("control_plane", "etcd"), "w1": ("worker",), "w2": ("worker",), "lb1": ("load_balancer",)}
@@ -184,11 +186,33 @@ def test_only_rotated_logs_on_the_full_file_system_are_deleted(tmp_path: Path) -
 
 
 def test_a_process_that_has_exited_is_no_error_but_a_unit_that_does_not_start_is(tmp_path: Path) -> None:
-    host = RepairedHost(tmp_path, pkill=Result(1, "", ""), start=Result(1, "", "Unit kubelet.service is masked."))
+    host = RepairedHost(tmp_path, start=Result(1, "", "Unit kubelet.service is masked."))
     carry_out(host, LightRepair(repairs.RESUME, "flanneld"))
     with pytest.raises(CommandError) as error:
         carry_out(host, LightRepair(repairs.START, "kubelet"))
     assert "is masked" in error.value.found
+
+
+@pytest.mark.parametrize(
+    ("action", "daemon", "sent"),
+    [
+        (repairs.RESUME, "haproxy", [(20, signal.SIGCONT), (21, signal.SIGCONT)]),
+        (repairs.RESUME, "etcd", [(30, signal.SIGCONT)]),
+        (repairs.RESTART_AGENT, "kube-proxy", [(40, signal.SIGKILL)]),
+    ],
+)
+def test_a_signal_spares_other_processes_of_the_same_name(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, action: str, daemon: str, sent: list[tuple[int, int]]
+) -> None:
+    host, signals = RepairedHost(tmp_path, show=Result(0, "Id=haproxy.service\nMainPID=20\n", "")), []
+    monkeypatch.setattr(os, "kill", lambda pid, number: signals.append((pid, number)))
+    run_namesakes(host, daemon)
+    for pid in (20, 21):
+        run_unit(host, pid, "haproxy")
+    run_container(host, 30, "etcd")
+    run_container(host, 40, "kube-proxy", pod="kube-proxy-x7k2p", uid=API_UID)
+    carry_out(host, LightRepair(action, daemon))
+    assert signals == sent
 
 
 def with_reservations(root: Path, **results: Result) -> RepairedHost:
@@ -238,6 +262,9 @@ class GeneratingPods(StaticPodHost):
 
     def health_problem(self, component: str, manifest: str) -> str:
         return ""
+
+    def differences(self, component: str, manifest: str) -> list[str]:
+        return []
 
 
 def test_a_manifest_gets_the_stored_settings_and_its_own_hosts_version(tmp_path: Path) -> None:

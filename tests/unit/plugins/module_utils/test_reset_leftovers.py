@@ -46,7 +46,7 @@ CASES: dict[str, Callable[[ResetHost], object]] = {
     "iptables chain: KUBE-SERVICES": rules,
     "nftables table: ip kube-proxy": lambda host: host.tables.append("ip kube-proxy"),
     "service: kubelet.service": lambda host: host.active.add(owned.KUBELET),
-    "process: kube-apiserver (9)": lambda host: host.process(9, "kube-apiserver", "/system.slice/x"),
+    "process: kubelet (9)": lambda host: host.process(9, "kubelet", "/system.slice/kubelet.service"),
     "process: pause (9)": lambda host: host.process(9, "pause", "/kubepods.slice/x"),
     "process: shim (9)": lambda host: host.process(9, "shim", "/", "containerd-shim-runc-v2\0-namespace\0k8s.io\0"),
     "listening port: 6443 (an unknown process)": lambda host: listen(host, 6443),
@@ -66,6 +66,16 @@ def test_what_stays_is_named(words: str, tmp_path: Path) -> None:
     assert leftovers(host, before, [6443]) == []
     CASES[words](host)
     assert leftovers(host, before, [6443]) == [words]
+
+
+def test_a_cluster_in_a_container_and_a_namesake_are_not_ours(tmp_path: Path) -> None:
+    """reset kills the processes that it would report."""
+    host, container = blank(tmp_path), f"/system.slice/docker-{'a' * 64}.scope"
+    host.process(7, "kube-apiserver", "/system.slice/x.service")
+    host.process(8, "kubelet", f"{container}/system.slice/kubelet.service")
+    host.process(9, "etcd", f"{container}/kubepods/pod1/x")
+    host.process(10, "shim", f"{container}/init", "containerd-shim-runc-v2\0-namespace\0k8s.io\0")
+    assert leftovers(host, read_facts(host), []) == []
 
 
 def test_of_many_some_are_named(tmp_path: Path) -> None:

@@ -15,7 +15,6 @@ import ssl
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -25,9 +24,12 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.component_health import health_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest_flags import flag
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import static_pod_host as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
+from tests.unit.doubles.processes import API_UID, run_container, run_namesakes
+from tests.unit.plugins.module_utils import etcd_manifests
 from tests.unit.plugins.module_utils.certificates import self_signed
 
 MANAGER, SCHEDULER = "kube-controller-manager", "kube-scheduler"
@@ -180,43 +182,58 @@ def test_other_protocol_is_unhealthy() -> None:
     assert found.endswith("is not responding (the response is not HTTP)")
 
 
-def test_health_of_a_stopped_component_is_not_checked(
-    pods: subject.StaticPodHost, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.fixture
+def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
+    """A host whose /proc is a directory."""
+    made = Host(str(tmp_path / "host"))
+    monkeypatch.setattr(subject, "Host", lambda: made)
+    return made
+
+
+def test_health_of_a_stopped_component_is_not_checked(pods: subject.StaticPodHost, host: Host) -> None:
     """Another process may be using its port."""
     with server(200) as (url, asked):
         manifest = f"    - --listen-metrics-urls={url}\n"
-        monkeypatch.setattr(subject, "processes", lambda _name: [])
+        run_namesakes(host, ETCD)
         assert pods.health_problem(ETCD, manifest) == "it is not running"
         assert asked == []
-        monkeypatch.setattr(subject, "processes", lambda _name: [7])
+        run_container(host, 7, ETCD)
         assert pods.health_problem(ETCD, manifest) == ""
         assert asked == ["/health?exclude=NOSPACE"], "etcd returned 503 without it as long as it has no space"
 
 
-def test_processes_are_found_by_program_name_and_stopped(tmp_path: Path) -> None:
-    name = "quorum-test-scheduler"
-    program = tmp_path / name
-    shutil.copy(shutil.which("sleep") or "", program)
-    with subprocess.Popen([str(program), "60"]) as process:
+def test_only_the_static_pod_is_stopped(pods: subject.StaticPodHost, host: Host) -> None:
+    with subprocess.Popen(["sleep", "60"]) as process, subprocess.Popen(["sleep", "60"]) as application:
         try:
-            deadline = time.monotonic() + 10
-            # It takes a moment before a new process shows its own command line.
-            while subject.processes(name) != [process.pid]:
-                assert time.monotonic() < deadline, subject.processes(name)
-            assert subject.processes("quorum-test") == []
-            pods = subject.StaticPodHost()
+            run_container(host, process.pid, ETCD)
+            run_container(host, application.pid, ETCD, pod="etcd-0", namespace="shop", uid=API_UID)
             process.send_signal(signal.SIGSTOP)
             # If two signals are pending, the kernel delivers the fatal one first.
             os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WNOWAIT)
-            pods.stop_processes(name, by_force=False)
-            assert pods.is_running(name), "a frozen process does not hear it"
-            pods.stop_processes(name, by_force=True)
+            pods.stop_processes(ETCD, by_force=False)
+            assert process.poll() is None, "a frozen process does not hear it"
+            pods.stop_processes(ETCD, by_force=True)
             assert process.wait(10) == -signal.SIGKILL
+            # The process has exited since it was listed.
+            pods.stop_processes(ETCD, by_force=True)
+            shutil.rmtree(host.real(f"/proc/{process.pid}"))
+            assert not pods.is_running(ETCD)
+            with pytest.raises(subprocess.TimeoutExpired):
+                application.wait(0.1)
         finally:
             process.kill()
-    assert subject.processes(name) == []
-    pods.stop_processes(name, by_force=True)
+            application.kill()
+
+
+def test_the_static_pod_is_compared_with_its_manifest(pods: subject.StaticPodHost, host: Host) -> None:
+    manifest = etcd_manifests.manifest(("--new=1",))
+    run_namesakes(host, ETCD)
+    assert pods.differences(ETCD, manifest) == []
+    run_container(host, 7, ETCD, etcd_manifests.command(()), image="registry.k8s.io/etcd:3.5.1-0")
+    assert pods.differences(ETCD, manifest) == [
+        "it runs the image registry.k8s.io/etcd:3.5.1-0 instead of registry.k8s.io/etcd:3.6.16-0",
+        "its flags differ from the manifest: --new",
+    ]
 
 
 # Manifests

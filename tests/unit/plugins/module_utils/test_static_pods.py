@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     API,
     COMPONENTS,
     ETCD,
+    RolledBackError,
     StaticPodRunner,
     plan_static_pods,
 )
@@ -283,3 +284,37 @@ def test_repeatedly_interrupted_run(changed: set[str], kills: list[int], idle: f
     assert plan_static_pods(kubelet.manifests(), want).steps() == []
     bring(kubelet, want)
     assert kubelet.log[before:] == ["forget"]
+
+
+# What runs
+
+
+def test_a_healthy_container_from_another_manifest_fails_the_restart() -> None:
+    kubelet = FakeStaticPods(OLD)
+    kubelet.copies[API] = OLD[API]
+    with pytest.raises(RolledBackError, match="not running the manifests that were written") as error:
+        bring(kubelet, NEW)
+    assert error.value.found == f"{API}: it runs {OLD[API]}"
+    assert (kubelet.files, kubelet.running, kubelet.aside) == (OLD, OLD, {})
+
+
+def test_a_resumed_run_confirms_what_the_interrupted_one_has_started() -> None:
+    kubelet = FakeStaticPods(OLD)
+    kubelet.files[API], kubelet.aside[API], kubelet.copies[API] = NEW[API], OLD[API], OLD[API]
+    with pytest.raises(RolledBackError, match="not running the manifests"):
+        bring(kubelet, dict(kubelet.files))
+
+
+def test_a_pending_edit_of_another_pod_does_not_fail_a_restart() -> None:
+    kubelet = FakeStaticPods(OLD)
+    kubelet.files[ETCD] = NEW[ETCD]
+    kubelet.stuck.add(ETCD)
+    bring(kubelet, dict(kubelet.files), restart=(SCHEDULER,))
+    assert kubelet.running == OLD
+
+
+def test_a_container_that_the_kubelet_is_still_replacing_is_awaited() -> None:
+    kubelet = FakeStaticPods(OLD)
+    kubelet.files[API] = NEW[API]
+    StaticPodRunner(kubelet, TIMEOUT, kubelet.clock.now, kubelet.clock.sleep).confirm_running({API: NEW[API]})
+    assert kubelet.running[API] == NEW[API]

@@ -121,3 +121,11 @@ def test_process_without_a_manifest_counts_as_running() -> None:
 def test_missing_manifest_cannot_be_started() -> None:
     with pytest.raises(RefusedError, match="no manifest for"):
         require_manifests(read_status(FakeStaticPods({ETCD: "x"})), COMPONENTS, "/etc/kubernetes/manifests")
+
+
+def test_a_start_fails_if_the_kubelet_runs_another_manifest() -> None:
+    kubelet = FakeStaticPods({})
+    kubelet.aside["etcd"], kubelet.copies["etcd"] = "restored", "a copy"
+    with pytest.raises(CommandError, match="etcd: it runs a copy"):
+        start_pods(StaticPodRunner(kubelet, 5.0, kubelet.clock.now, kubelet.clock.sleep), ["etcd"])
+    assert kubelet.aside == {"etcd": "restored"}

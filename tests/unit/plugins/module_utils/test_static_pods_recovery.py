@@ -196,3 +196,11 @@ def test_the_saved_files_and_certificates_come_back_and_the_marker_stays(tmp_pat
     recover(host, runner(interrupted(8, NEW)), effects=True)
     assert (host.read_text(policy), host.read_text(certificate)) == ("old policy", "old certificate")
     assert host.exists(paths.MARKER)
+
+
+def test_a_new_manifest_that_has_never_run_is_not_kept() -> None:
+    kubelet = FakeStaticPods({"kube-apiserver": "old"})
+    kubelet.aside, kubelet.copies, kubelet.files = dict(kubelet.files), dict(kubelet.files), {"kube-apiserver": "new"}
+    runner = StaticPodRunner(kubelet, 5.0, kubelet.clock.now, kubelet.clock.sleep)
+    StaticPodRecovery(runner, lambda: None, lambda: None).run()
+    assert kubelet.files == {"kube-apiserver": "old"}

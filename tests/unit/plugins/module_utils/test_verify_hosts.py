@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import health_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults, check_services
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
+from tests.unit.doubles.processes import API_UID, run_container, run_namesakes, run_process, run_unit
 
 GIB = 1 << 30
 DISK = {"mount": "/var", "total_bytes": 50 * GIB, "free_bytes": 25 * GIB, "inodes_total": 10**6, "inodes_free": 10**5}
@@ -101,14 +102,24 @@ def problems(change: Mapping[str, Any]) -> list[tuple[str, str, str]]:
             "fail",
             "repair_node -i INVENTORY -e nodes=cp1",
         ),
-        (health(errors={"kube-proxy": "does not respond: timed out"}), "kube-proxy", "suspect", "pkill"),
+        (
+            health(errors={"kube-proxy": "does not respond: timed out"}),
+            "kube-proxy",
+            "suspect",
+            'container.name"==kube-proxy',
+        ),
         (health(errors={"api": "does not respond"}), "api access", "suspect", "firewall"),
         (crashed("etcd", "panic: freepages: failed to get all"), "etcd process", "suspect", "restore_etcd"),
         (crashed("etcd", "write: no space left on device"), "etcd process", "suspect", "find what fills it"),
         (crashed("kube-scheduler", "Error: unknown flag: --x"), "kube-scheduler", "suspect", "repair_node"),
         (crashed("kube-apiserver", "Error: unknown flag: --x"), "kube-apiserver", "suspect", "replace_anew=true"),
         (crashed("kube-apiserver", "bind: address already in use"), "kube-apiserver", "suspect", "ss -ltnp"),
-        (crashed("kube-controller-manager", "?"), "kube-controller-manager", "suspect", "-x kube-controller;"),
+        (
+            crashed("kube-controller-manager", "?"),
+            "kube-controller-manager",
+            "suspect",
+            "==kube-controller-manager-cp1,",
+        ),
         (health(etcd_metrics={"fsyncs": {"0.128": 9000}}), "etcd speed", "warn", "10 % of its disk syncs"),
         (health(etcd_metrics={"leader_changes": 40}), "etcd speed", "warn", "40 leader changes in the 2.0 hours"),
     ],
@@ -238,10 +249,6 @@ class QuietHost(Host):
 
 def test_what_is_read_on_a_host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     files = {
-        "proc/7/stat": "7 (containerd) T 1",
-        "proc/8/stat": "8 (kube-controller) S 1",
-        "proc/9/stat": "9 (kube-scheduler) Z 1",
-        "proc/10/stat": "10 (vim) T 1",
         "proc/meminfo": "MemAvailable:  204800 kB\n",
         "etc/kubernetes/manifests/kube-scheduler.yaml": "- --secure-port=oops\n",
         "etc/kubernetes/manifests/kube-controller-manager.yaml": "",
@@ -251,7 +258,16 @@ def test_what_is_read_on_a_host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(text)
     monkeypatch.setattr(health_probes, "probe", lambda url, _seconds: (401 if "192.0.2.10" in url else 500, None))
-    facts = health_probes.read_health(QuietHost(str(tmp_path)), HEALTHY)
+    host = QuietHost(str(tmp_path))
+    run_namesakes(host, "haproxy", state="T")
+    run_unit(host, 7, "containerd", "T")
+    cgroups = run_container(host, 8, "kube-controller-manager")
+    run_container(host, 9, "kube-scheduler", state="Z")
+    run_process(host, 10, ["vim"], cgroups, "T")
+    run_container(host, 11, "kube-scheduler", pod="kube-scheduler-0", namespace="shop", uid=API_UID)
+    units = {"containerd": {"active": "active", "enabled": "enabled", "main_pid": 7}}
+    units["kubelet"] = {"active": "active", "enabled": "enabled", "main_pid": 0}
+    facts = health_probes.read_health(host, {**HEALTHY, "units": units})
     assert facts["errors"] == {
         "containerd": "does not respond: timed out after 10 s",
         "kube-controller-manager": "responds with 500 at https://127.0.0.1:10257/healthz",

@@ -132,7 +132,7 @@ def test_a_first_start_keeps_the_flags_that_it_needs(host: FakeHost, marker: str
 
 
 def test_a_member_is_never_restarted_for_the_guard(host: FakeHost) -> None:
-    run_member(host, ALONE, mounts="")
+    run_member(host, ALONE, in_pod=False)
     result = run_module(etcd_guard, {})
     assert result["failed"]
     assert "the pod UID of process 200 is unknown" in result["msg"]

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import time
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -18,7 +19,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.node_settled import MIRROR_ANNOTATION, NodeHealth
 from ansible_collections.quorum.kubeadm.plugins.modules import node_settled as subject
 from tests.unit.doubles.api import ApiRequest, FakeApi
+from tests.unit.doubles.processes import run_container, run_namesakes
 from tests.unit.doubles.static_pods import FakeStaticPods
+from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 from tests.unit.plugins.modules.support import run_module
 
 PARAMS = {"node": "cp1", "version": "1.36.3", "restart": False, "stable_seconds": 0.0, "timeout": 5.0}
@@ -83,7 +86,7 @@ def replace_node(monkeypatch: pytest.MonkeyPatch) -> FakeNode:
     monkeypatch.setattr(node_look, "StaticPodHost", lambda: fake_node.pods)
     monkeypatch.setattr(subject, "KubeletService", lambda: fake_node)
     monkeypatch.setattr(node_look, "open_api", fake_node.api.open)
-    monkeypatch.setattr(node_look, "processes", lambda name: [len(name)])
+    monkeypatch.setattr(node_look, "main_pids", lambda name: [len(name)])
     return fake_node
 
 
@@ -159,11 +162,29 @@ def test_report_from_before_a_handlers_restart_does_not_count(fake_node: FakeNod
         subject.run({**PARAMS, "timeout": 0.0}, check_mode=False)
 
 
+def test_a_static_pod_must_run_its_manifest_unless_it_has_a_fixed_uid(fake_node: FakeNode) -> None:
+    fake_node.pods.running["etcd"] = "a copy"
+    with pytest.raises(CommandError, match="etcd: it runs a copy"):
+        subject.run({**PARAMS, "timeout": 0.0}, check_mode=False)
+    fake_node.pods.files["etcd"] += '\n  uid: "1"\n'
+    subject.run(PARAMS, check_mode=False)
+
+
+def test_main_processes_are_found_by_unit_and_container(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    host = FakeHost(tmp_path, {"systemctl show": ok("Id=kubelet.service\nMainPID=0\n")})
+    monkeypatch.setattr(node_look, "Host", lambda: host)
+    run_namesakes(host, "kubelet")
+    run_container(host, 8, "etcd")
+    assert (node_look.main_pids("kubelet"), node_look.main_pids("etcd")) == ([], [8])
+    host.programs["systemctl show"] = ok("Id=kubelet.service\nMainPID=7\n")
+    assert node_look.main_pids("kubelet") == [7]
+
+
 def test_crashed_kubelet_is_not_stable_while_its_node_is_still_ready(
     fake_node: FakeNode, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     fake_node.pods.files = {}
-    monkeypatch.setattr(node_look, "processes", lambda name: [])
+    monkeypatch.setattr(node_look, "main_pids", lambda name: [])
     with pytest.raises(CommandError, match="the kubelet is not running"):
         subject.run({**PARAMS, "timeout": 0.0}, check_mode=False)
 
