@@ -103,7 +103,7 @@ def reboot_request(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> 
 
 class Step(OperationStep):
     SPEC = SPEC
-    STATIC_POD_GROUPS = ("kube_reboot_queued", "kube_shutdown_control_plane")
+    STATIC_POD_GROUPS = ("kube_reboot_queued",)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         plan = self.plan_operation(options, task_vars)

@@ -31,7 +31,6 @@ SPEC: dict[str, Any] = {
 
 class Step(OperationStep):
     SPEC = SPEC
-    STATIC_POD_GROUPS = ("kube_shutdown_control_plane",)
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         return plan_shutdown(powered(read_snapshot(task_vars), task_vars), ShutdownRequest(**options))

@@ -159,7 +159,7 @@ def facts_with_copy(*hosts: str) -> dict[str, Any]:
     return {"hostvars": {name: node if name in hosts else {} for name in ("cp1", "cp2")}}
 
 
-@pytest.mark.parametrize("name", ["node_operation", "reboot", "shutdown", "power", "encryption", "endpoint", "move"])
+@pytest.mark.parametrize("name", ["node_operation", "reboot", "power", "encryption", "endpoint", "move"])
 def test_a_plan_is_refused_only_for_the_hosts_that_it_touches(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     monkeypatch.setattr(operation_step, "show_plan", MagicMock())
     step = importlib.import_module(f"{STEPS}.{name}_plan").Step
