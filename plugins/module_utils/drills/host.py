@@ -100,8 +100,10 @@ class DrillHost:
         for service in services:
             if service.whole:
                 self._systemctl("kill", "--signal=SIGKILL", service.unit)
-            else:
-                os.kill(units[service.unit].main_pid, signal.SIGKILL)
+            # systemd reports 0 for a service that has exited, and that would signal our own process group.
+            elif pid := units[service.unit].main_pid:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
 
     def start_services(self, services: Sequence[KilledService]) -> None:
         for service in services:
