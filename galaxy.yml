@@ -24,6 +24,7 @@ build_ignore:
   - "*.tar.gz"
   - Makefile
   - ansible.cfg
+  - extensions
   - maintenance
   - mkdocs.yml
   - molecule

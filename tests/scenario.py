@@ -1,5 +1,6 @@
 """Provides the machines for a Molecule scenario: a dedicated lab, its inventory and an ssh config for testinfra.
 
+From the dependency step: python3 -m tests.scenario build SCENARIO
 From molecule/shared/*.yml: python3 -m tests.scenario up|down
 From the test runner, which removes the lab before and after: python3 -m tests.scenario test SCENARIO
 """
@@ -15,9 +16,9 @@ from pathlib import Path
 
 from lab import settings as lab_settings
 from lab import sshkey
-from tests.lanes import scenario_lab
+from lab.releases import DEFAULT
+from tests.scenarios import CLUSTER, ROOT, scenario_lab
 
-ROOT = Path(__file__).resolve().parent.parent
 SSH_CONFIG = """\
 Host {name}
   HostName {address}
@@ -36,6 +37,19 @@ def lab(name: str, *argv: str) -> None:
     """Run a lab command on the scenario's lab."""
     env = {**os.environ, "LAB_NAME": name}
     subprocess.run([sys.executable, "-m", "lab", *argv], cwd=ROOT, env=env, check=True)
+
+
+def build(scenario: str) -> int:
+    """Install the lab's packages, and build or reuse what the scenario needs. Returns the exit status."""
+    commands = [["deps"], ["artifacts", "--node-image", "--kube-version", DEFAULT]]
+    # Only test_rendered.py uses Cilium's chart, and it belongs to no role.
+    commands += [["chart"]] if scenario == CLUSTER else []
+    try:
+        for command in commands:
+            lab(scenario_lab(scenario), *command)
+    except subprocess.CalledProcessError as exc:
+        return exc.returncode
+    return 0
 
 
 def up(scenario: str, directory: Path, nodes: list[str], options: list[str]) -> None:
@@ -57,9 +71,7 @@ def test(scenario: str) -> int:
     Molecule records that machines exist, and a killed test leaves that state behind, so each run gets its own
     directory.
     """
-    # Pass the base config explicitly. Outside a git checkout, Molecule would not find it and would pass without doing
-    # anything.
-    argv = ["molecule", "--base-config", ".config/molecule/config.yml", "test", "--scenario-name", scenario]
+    argv = ["molecule", "test", "--scenario-name", scenario]
     with tempfile.TemporaryDirectory(prefix="molecule-") as notes:
         env = {**os.environ, "MOLECULE_EPHEMERAL_DIRECTORY": notes}
         return subprocess.run([*argv, "--destroy", "never"], cwd=ROOT, env=env, check=False).returncode
@@ -67,16 +79,19 @@ def test(scenario: str) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tests.scenario")
-    parser.add_argument("verb", choices=["up", "down", "test"])
+    parser.add_argument("verb", choices=["build", "up", "down", "test"])
     parser.add_argument("scenario", nargs="?", default="")
     args = parser.parse_args()
-    verb = args.verb
-    if verb == "test":
+    if args.verb == "test":
         return test(args.scenario)
-    scenario = os.environ["MOLECULE_SCENARIO_NAME"]
-    if verb == "up":
-        nodes, options = os.environ["SCENARIO_NODES"].split(), os.environ.get("SCENARIO_LAB_OPTIONS", "").split()
-        up(scenario, Path(os.environ["SCENARIO_DIRECTORY"]), nodes, options)
+    if args.verb == "build":
+        return build(args.scenario)
+    scenario, nodes = os.environ["MOLECULE_SCENARIO_NAME"], os.environ["SCENARIO_NODES"].split()
+    if not nodes:
+        # The scenario runs on the controller.
+        return 0
+    if args.verb == "up":
+        up(scenario, Path(os.environ["SCENARIO_DIRECTORY"]), nodes, os.environ.get("SCENARIO_LAB_OPTIONS", "").split())
     else:
         lab(scenario_lab(scenario), "down")
     return 0

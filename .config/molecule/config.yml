@@ -1,13 +1,14 @@
 ---
 # Shared by all scenarios: the lab provides the nodes, Ansible uses the project's ansible.cfg, and testinfra verifies.
-# A scenario's molecule.yml usually only names its nodes.
+# A scenario's molecule.yml usually only names its nodes. Outside a Git checkout, Molecule finds this file through the
+# link extensions/molecule/config.yml.
 driver:
   name: default
 prerun: false
 role_name_check: 0
 dependency:
-  name: galaxy
-  enabled: false
+  name: shell
+  command: python3 -m tests.scenario build ${MOLECULE_SCENARIO_NAME}
 provisioner:
   name: ansible
   env:
@@ -33,5 +34,6 @@ verifier:
     config-file: ${MOLECULE_PROJECT_DIRECTORY}/pyproject.toml
     color: "no"
 scenario:
-  # destroy runs first, because a killed run leaves Molecule's state saying that the nodes exist.
-  test_sequence: [destroy, create, prepare, converge, idempotence, verify, destroy]
+  destroy_sequence: [destroy]
+  # destroy runs before create, because a killed run leaves Molecule's state saying that the nodes exist.
+  test_sequence: [dependency, destroy, create, prepare, converge, idempotence, verify, destroy]

@@ -173,6 +173,28 @@ entry points are internal steps of the [playbooks](playbooks.md), and cannot be 
 A role validates its own variables and the shared ones that it uses. To validate all shared variables, import
 `quorum.kubeadm.kube_inputs` first.
 
+`containerd` and `kubelet` only configure their services. `kube_bundle` installs the binaries, so it must run first. This
+play prepares hosts with containerd and the Kubernetes binaries from upstream, and creates no cluster:
+
+```yaml
+- name: Install containerd
+  hosts: all
+  become: true
+  gather_facts: false
+  vars:
+    kube_bundle_arch: amd64
+    kube_bundle_os_family: Debian
+  tasks:
+    - name: Download the release
+      ansible.builtin.import_role: {name: quorum.kubeadm.kube_bundle, tasks_from: download_release}
+    - name: Install the Kubernetes packages
+      ansible.builtin.import_role: {name: quorum.kubeadm.kube_bundle, tasks_from: packages}
+    - name: Install containerd, runc and the CNI plugins
+      ansible.builtin.import_role: {name: quorum.kubeadm.kube_bundle}
+    - name: Configure and start containerd
+      ansible.builtin.import_role: {name: quorum.kubeadm.containerd}
+```
+
 `make docs` generates this page from `roles/*/meta`.
 """
 

@@ -1,5 +1,8 @@
 ---
+# The molecule.yml of each role that needs a whole cluster is a link to this file.
 provisioner:
+  playbooks:
+    converge: ${MOLECULE_PROJECT_DIRECTORY}/molecule/cluster/converge.yml
   env:
     # Two control planes, because the second one joins instead of initializing.
     SCENARIO_NODES: lb1 cp1 cp2 w1
@@ -12,3 +15,8 @@ provisioner:
     host_vars:
       w1:
         kube_node_taints: [{key: dedicated, value: gpu, effect: PreferNoSchedule}]
+verifier:
+  # This scenario finds all test files in its directory. A role's scenario has none there, and runs only the role's file.
+  directory: .
+  additional_files_or_dirs:
+    - ../cluster/tests/test_${MOLECULE_SCENARIO_NAME}.py

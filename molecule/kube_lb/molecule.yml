@@ -3,4 +3,4 @@ provisioner:
   env:
     SCENARIO_NODES: lb1 lb2 w1 w2
 scenario:
-  test_sequence: [create, prepare, converge, idempotence, side_effect, verify, destroy]
+  test_sequence: [dependency, destroy, create, prepare, converge, idempotence, side_effect, verify, destroy]

@@ -11,10 +11,10 @@ from testinfra.host import Host
 from lab import settings as lab_settings
 from tests.consistency.repo import defaults
 from tests.e2e.observer import ADMIN_CONF, Observer, connect
-from tests.lanes import scenario_lab
+from tests.scenarios import scenario_lab
 
 testinfra_hosts = ["ssh://cp1", "ssh://cp2"]
-LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab("cluster")})
+LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab(os.environ["MOLECULE_SCENARIO_NAME"])})
 PKI = "/etc/kubernetes/pki"
 ETCDCTL = (
     f"ETCDCTL_API=3 etcdctl --cacert {PKI}/etcd/ca.crt --cert {PKI}/etcd/healthcheck-client.crt "

@@ -8,10 +8,10 @@ from testinfra.host import Host
 
 from lab import settings as lab_settings
 from tests.e2e.observer import Observer
-from tests.lanes import scenario_lab
+from tests.scenarios import scenario_lab
 
 testinfra_hosts = ["ssh://w1"]
-LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab("cluster")})
+LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab(os.environ["MOLECULE_SCENARIO_NAME"])})
 
 
 def test_the_node_is_ready(host: Host, api: Observer) -> None:

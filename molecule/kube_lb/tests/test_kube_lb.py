@@ -13,7 +13,7 @@ import testinfra
 from testinfra.host import Host
 
 from lab import settings as lab_settings
-from tests.lanes import scenario_lab
+from tests.scenarios import scenario_lab
 
 LAB = lab_settings.load({**os.environ, "LAB_NAME": scenario_lab("kube_lb")})
 VIP = LAB.vip
