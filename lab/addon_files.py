@@ -9,12 +9,12 @@ import os
 from pathlib import Path
 from typing import NamedTuple
 
-from lab import golang
+from lab import conda, golang
 from lab.addon_images import component
 from lab.cache import cached, content_key, file_sha256
-from lab.components import components
+from lab.components import kubernetes
 from lab.errors import LabError
-from lab.releases import DEFAULT, release
+from lab.releases import DEFAULT
 from lab.shell import output, say
 
 VARIABLE = "ADDON_FILES"
@@ -72,10 +72,17 @@ def _from_sources(cache: Path, file: Wanted) -> Path | None:
     return None
 
 
+def _kubectl(cache: Path) -> Path:
+    """Compile Kubernetes for its kubectl only if conda-forge is not an option."""
+    default = kubernetes(DEFAULT)
+    if default.is_built(cache) or not conda.available():
+        return default.build(cache) / "kubectl"
+    return conda.KUBERNETES[conda.NEWEST_KUBERNETES].fetch(cache) / "kubectl"
+
+
 def _kustomized(cache: Path, file: Wanted) -> Path:
     def make(work: Path) -> None:
-        kubectl = components(release(DEFAULT))["kubernetes"].build(cache) / "kubectl"
-        text = output([kubectl, "kustomize", _sources(cache, file) / "manifests" / "overlays" / "release"])
+        text = output([_kubectl(cache), "kustomize", _sources(cache, file) / "manifests" / "overlays" / "release"])
         (work / file.name).write_text(f"{text}\n", encoding="utf-8")
 
     return cached(cache, "addons", f"{file.addon}-{file.version}", content_key(file.sha256), make) / file.name

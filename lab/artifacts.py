@@ -5,21 +5,22 @@
 
 from __future__ import annotations
 
+import math
 import os
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from lab import conda, published
-from lab.components import components
 from lab.errors import LabError
-from lab.prebuilt import bundle_of
+from lab.prebuilt import bundle_of, compiled
 from lab.releases import RELEASES, RELINKED, Release, label, release
 from lab.settings import Settings
 from lab.shell import say
 
-# Approximate CPU minutes to build a component, for the estimate that the user sees.
-BUILD_MINUTES = {"kubernetes": 15}
-OTHER_MINUTES = 0.5
+# CPU minutes to build a component on a fast machine. A 2 GHz Xeon needs about twice as long.
+BUILD_MINUTES = {"kubernetes": 13, "containerd": 2.5, "flannel": 1, "etcd": 0.7}
+OTHER_MINUTES = 0.3
+SLOW_FACTOR = 2.2
 
 
 def build_all(settings: Settings, versions: Sequence[str] = (), *, prefer_published: bool = False) -> list[Path]:
@@ -31,11 +32,16 @@ def build_all(settings: Settings, versions: Sequence[str] = (), *, prefer_publis
     if RELINKED in versions:
         say(f"Kubernetes {label(RELINKED)} is not the real release. It only tests the steps of an upgrade.")
     take = from_upstream if prefer_published else _never
-    return [take(settings.cache, one) or bundle_of(settings.cache, one) for one in wanted]
+    return [take(settings.cache, one) or _from_source(settings.cache, one) for one in wanted]
 
 
 def _never(_cache: Path, _release: Release) -> None:
     return None
+
+
+def missing(cache: Path, wanted: Release) -> list[str]:
+    """Return the components that the release's bundle still has to compile."""
+    return [name for name, part in compiled(wanted).items() if not part.is_built(cache)]
 
 
 def from_upstream(
@@ -45,9 +51,7 @@ def from_upstream(
     bundle: Callable[[Path, str], Path] = published.bundle,
 ) -> Path | None:
     """Return the upstream bundle, or None if everything is already built or upstream is unreachable."""
-    prebuilt = ("kubernetes",) if wanted.kubernetes in conda.KUBERNETES else ()
-    missing = [name for name, part in components(wanted).items() if name not in prebuilt and not part.is_built(cache)]
-    if not missing or wanted.kubernetes == RELINKED:
+    if not missing(cache, wanted) or wanted.kubernetes == RELINKED:
         return None
     version = wanted.kubernetes
     if published.exists(cache, version) or answer():
@@ -57,11 +61,20 @@ def from_upstream(
             say(str(exc))
     else:
         say("The upstream download servers cannot be reached.")
-    say(f"Building Kubernetes {version} from source. This takes about {build_minutes(missing)} minutes, once.")
     return None
 
 
-def build_minutes(missing: Sequence[str], processors: int | None = None) -> int:
-    """Estimate how many minutes these components take to build."""
-    total = sum(BUILD_MINUTES.get(name, OTHER_MINUTES) for name in missing)
-    return max(1, round(total / (processors or len(os.sched_getaffinity(0)))))
+def _from_source(cache: Path, wanted: Release) -> Path:
+    names = missing(cache, wanted)
+    # Relinking takes far less time than the estimate.
+    if names and wanted.kubernetes != RELINKED:
+        say(f"Compiling {', '.join(names)} for Kubernetes {wanted.kubernetes}, once. This takes {estimate(names)}.")
+    return bundle_of(cache, wanted)
+
+
+def estimate(names: Sequence[str], processors: int | None = None) -> str:
+    """Describe how long these components take to build, from a fast machine to a slow one."""
+    total = sum(BUILD_MINUTES.get(name, OTHER_MINUTES) for name in names)
+    minutes = total / (processors or len(os.sched_getaffinity(0)))
+    least = max(1, round(minutes))
+    return f"{least} to {max(least + 1, math.ceil(minutes * SLOW_FACTOR))} minutes on an idle machine"

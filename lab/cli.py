@@ -32,6 +32,7 @@ from lab import (
     s3,
     settings,
     status,
+    version,
 )
 from lab.debian import SUITES
 from lab.delivered import BURDENS, KIND, put, take
@@ -66,13 +67,14 @@ def parser() -> argparse.ArgumentParser:
         "--prefer-published", action="store_true", help="download from upstream instead of compiling, if possible"
     )
     built.add_argument("--node-image", action="store_true", help="build the default node image at the same time")
-    _kube_version(add("align", _align, "pin the Go modules of CoreDNS and flannel to Kubernetes' dependency versions"))
+    _choice(add("prepare", _prepare, "choose the Kubernetes version, and get its bundle and the node image"))
+    _kube_version(add("align", _align, "pin the Go modules of a release to the same dependency versions"))
     _kube_version(add("conformance", _conformance, "build or reuse Kubernetes' conformance suite and its images"))
     _kube_version(add("cilium", _cilium, "build or reuse Cilium and helm, and print the variables for Ansible"))
     chosen = add("addons", _addons, "build or reuse add-ons, and add them to an inventory")
     chosen.add_argument("names", nargs="+", metavar="NAME", help=", ".join((*addons.GROUPS, *addons.KNOWN)))
     chosen.add_argument("--write", type=Path, required=True, metavar="DIR", help="the inventory's directory")
-    chosen.add_argument("--kube-version", action="append", default=[], metavar="V", help=f"default: {DEFAULT}")
+    chosen.add_argument("--kube-version", action="append", default=[], metavar="V", help="default: the inventory's")
     chosen.add_argument(
         "--prefer-published", action="store_true", help="download from upstream instead of compiling, if possible"
     )
@@ -110,6 +112,11 @@ def parser() -> argparse.ArgumentParser:
     faultcli.add_parser(commands)
     probecli.add_parsers(commands)
     return top
+
+
+def _choice(sub: argparse.ArgumentParser) -> None:
+    sub.add_argument("--write", type=Path, required=True, metavar="DIR", help="the inventory's directory")
+    sub.add_argument("--kube-version", default="", metavar="V", help="default: the lab's, or the quickest to get")
 
 
 def _machines(create: argparse.ArgumentParser) -> None:
@@ -177,6 +184,17 @@ def _artifacts(lab: Settings, args: argparse.Namespace) -> int:
     return 0
 
 
+def _prepare(lab: Settings, args: argparse.Namespace) -> int:
+    with ThreadPoolExecutor(max_workers=1) as pool:
+        chosen = version.of_lab(lab, args.write, args.kube_version)
+        image = pool.submit(nodeimage.ensure, lab)
+        chosen = chosen or version.quickest(lab.cache)
+        artifacts.build_all(lab, [chosen], prefer_published=True)
+    image.result()
+    version.record(args.write, chosen)
+    return 0
+
+
 def _align(lab: Settings, args: argparse.Namespace) -> int:
     print(*components.align(lab.cache, release(args.kube_version)), sep="\n")
     return 0
@@ -197,7 +215,10 @@ def _cilium(lab: Settings, args: argparse.Namespace) -> int:
 
 
 def _addons(lab: Settings, args: argparse.Namespace) -> int:
-    names, versions = addons.selected(" ".join(args.names)), args.kube_version or [DEFAULT]
+    names, versions = (
+        addons.selected(" ".join(args.names)),
+        args.kube_version or [version.recorded(args.write) or DEFAULT],
+    )
     if not args.write.is_dir():
         raise LabError(f"{args.write} is not a directory.", f"python3 -m lab inventory --write {args.write}")
     print(addons.prepare(lab, names, versions, args.write, prefer_published=args.prefer_published))

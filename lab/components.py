@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import os
 import tempfile
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from lab import golang
 from lab.cache import cached, content_key
 from lab.errors import LabError
-from lab.releases import RELINKED, RELINKED_FROM, Release, label
+from lab.releases import DEFAULT, RELEASES, RELINKED, RELINKED_FROM, Release, label
 from lab.settings import LAB_DIR
 from lab.shell import parallel, say
 
@@ -31,6 +33,15 @@ COREDNS_PLUGINS = (
 UNUSED_FLANNEL_BACKENDS = ("tencentvpc", "udp")
 # Components that import client-go, whose compilation takes minutes. See `python3 -m lab align`.
 KUBERNETES_CLIENTS = ("flannel", "coredns")
+# If Kubernetes is not compiled, these components take most of the time. They have one module, so that Go compiles
+# client-go once. It has containerd's versions of gRPC and the other libraries, so that those are compiled once, too.
+SHARED_MODULES = {"1.34": "shared-1.34"}
+SHARING = ("etcd", *KUBERNETES_CLIENTS)
+ETCD_PACKAGES = tuple(f"go.etcd.io/etcd/{name}/v3" for name in ("server", "etcdctl", "etcdutl"))
+# CoreDNS does not compile with containerd's client-go.
+NOT_ALIGNED = ("k8s.io/api", "k8s.io/apimachinery", "k8s.io/client-go")
+# CoreDNS and flannel call the API rarely, and client-go compiles much faster without optimizations.
+UNOPTIMIZED_CLIENT = "k8s.io/...=-dwarf=false -N -l"
 
 
 @dataclass(frozen=True)
@@ -89,16 +100,32 @@ class Component:
             cache, "components", f"{self.name}-{self.version}", self.key, lambda work: self._make(cache, work)
         )
 
-    def _make(self, cache: Path, work: Path) -> None:
+    @property
+    def targets(self) -> list[str]:
+        """What Go builds, unless there is a trimmed main file."""
+        return [self.packages]
+
+    def download(self, cache: Path) -> None:
+        """Download the sources, unless the binaries are built already."""
+        if not self.is_built(cache):
+            with self._packages(cache) as packages:
+                golang.download(cache, self.module, packages=packages, flags=self.flags, cgo=self.cgo)
+
+    @contextmanager
+    def _packages(self, cache: Path) -> Iterator[list[str]]:
+        if self.main is None:
+            yield self.targets
+            return
+        upstream = golang.sources(cache, self.module, self.main.module) / self.main.file
         with tempfile.TemporaryDirectory() as scratch:
-            packages = self.packages
-            if self.main:
-                upstream = golang.sources(cache, self.module, self.main.module) / self.main.file
-                # Go names the binary after the file.
-                trimmed = Path(scratch, f"{self.name}.go")
-                trimmed.write_text(self.main.rewrite(upstream.read_text(encoding="utf-8")), encoding="utf-8")
-                packages = str(trimmed)
-            golang.build(cache, self.module, work, packages=[packages], flags=self.flags, cgo=self.cgo)
+            # Go names the binary after the file.
+            trimmed = Path(scratch, f"{self.name}.go")
+            trimmed.write_text(self.main.rewrite(upstream.read_text(encoding="utf-8")), encoding="utf-8")
+            yield [str(trimmed)]
+
+    def _make(self, cache: Path, work: Path) -> None:
+        with self._packages(cache) as packages:
+            golang.build(cache, self.module, work, name=self.name, packages=packages, flags=self.flags, cgo=self.cgo)
         for old, new in self.rename.items():
             (work / old).rename(work / new)
 
@@ -116,7 +143,38 @@ class RelinkedKubernetes(Component):
         # agnhost does not report the Kubernetes version.
         os.link(original / "agnhost", work / "agnhost")
         packages = [package for package in golang.tools(cache, self.module) if not package.endswith("/agnhost")]
-        golang.build(cache, self.module, work, packages=packages, flags=self.flags, cgo=self.cgo)
+        golang.build(cache, self.module, work, name=self.name, packages=packages, flags=self.flags, cgo=self.cgo)
+
+
+@dataclass(frozen=True)
+class Guest(Component):
+    """A component that is built in the module `host`. `sources` are packages or Go files. `gcflags` is Go's option."""
+
+    host: str = ""
+    sources: tuple[str | Path, ...] = ()
+    gcflags: str = ""
+
+    @property
+    def module(self) -> Path:
+        return LAB_DIR / "go" / self.host
+
+    @property
+    def flags(self) -> tuple[str, ...]:
+        return (*super().flags, *(["-gcflags", self.gcflags] if self.gcflags else []))
+
+    @property
+    def key(self) -> str:
+        return content_key(super().key, *self.sources)
+
+    @property
+    def targets(self) -> list[str]:
+        return [str(source) for source in self.sources]
+
+
+def small_agnhost() -> Component:
+    """The default version's agnhost with only some subcommands, for the releases whose Kubernetes is not compiled."""
+    source = LAB_DIR / "go" / "agnhost" / "agnhost.go"
+    return Guest("agnhost", RELEASES[DEFAULT].agnhost, host=kubernetes(DEFAULT).module.name, sources=(source,))
 
 
 def kubernetes(version: str) -> Component:
@@ -175,7 +233,20 @@ def components(release: Release) -> dict[str, Component]:
         ),
         kubernetes(release.kubernetes),
     ]
-    return {part.name: part for part in parts}
+    host = SHARED_MODULES.get(release.kubernetes.rpartition(".")[0])
+    return {part.name: _shared(part, host) if host and part.name in SHARING else part for part in parts}
+
+
+def _shared(part: Component, host: str) -> Component:
+    # It has no build tags, because containerd compiles gRPC without any.
+    guest = Guest(part.name, part.version, stamps=part.stamps, rename=part.rename, main=part.main, host=host)
+    return replace(guest, gcflags=UNOPTIMIZED_CLIENT) if part.main else replace(guest, sources=ETCD_PACKAGES)
+
+
+def build_queues(cache: Path, parts: Mapping[str, Component], queues: Sequence[Sequence[str]]) -> dict[str, Path]:
+    """Build the queues in parallel, and return the components' directories by name."""
+    built = parallel(lambda queue: {name: parts[name].build(cache) for name in queue}, queues)
+    return {name: path for queue in built for name, path in queue.items()}
 
 
 def build_components(cache: Path, release: Release) -> dict[str, Path]:
@@ -186,14 +257,18 @@ def build_components(cache: Path, release: Release) -> dict[str, Path]:
     """
     parts = components(release)
     first = ("kubernetes", *KUBERNETES_CLIENTS)
-    queues = (first, tuple(name for name in parts if name not in first))
-    built = parallel(lambda queue: {name: parts[name].build(cache) for name in queue}, queues)
-    return {name: path for queue in built for name, path in queue.items()}
+    return build_queues(cache, parts, (first, [name for name in parts if name not in first]))
 
 
 def align(cache: Path, release: Release) -> list[Path]:
-    """Pin the client-go users of a release to Kubernetes' dependency versions. Returns their module directories."""
+    """Pin the client-go users of a release to Kubernetes' dependency versions, or a shared module to containerd's.
+
+    Returns the module directories.
+    """
     parts = components(release)
+    if isinstance(parts["coredns"], Guest):
+        golang.align(cache, parts["coredns"].module, parts["containerd"].module, keep=NOT_ALIGNED)
+        return [parts["coredns"].module]
     modules = [parts[name].module for name in KUBERNETES_CLIENTS]
     for module in modules:
         golang.align(cache, module, parts["kubernetes"].module)

@@ -23,9 +23,13 @@ KUBERNETES_BINARIES = (
 )
 
 
+def available() -> bool:
+    return shutil.which("micromamba") is not None
+
+
 def install(packages: Sequence[str], prefix: Path, *options: str) -> None:
     """Install packages into a new directory. options: more arguments for micromamba."""
-    if shutil.which("micromamba") is None:
+    if not available():
         raise LabError(
             f"The lab takes {', '.join(packages)} from {CHANNEL}, which needs micromamba, and it is not in PATH.",
             "Install micromamba, and run the command again",
@@ -100,6 +104,7 @@ KUBERNETES = {
         "1.32.3", "h6d84b8b_0", "f7bff4a60d964926d2bbf1e20bb8c8fb25e01df5af43b511cb93d5a79681b7a5"
     ),
 }
+NEWEST_KUBERNETES = max(KUBERNETES, key=lambda version: [int(part) for part in version.split(".")])
 TRAEFIK = CondaBinary(
     "traefik", "3.7.1", "h1266ff2_0", "traefik", "d7c2a9516e14603c86653449dbca21a8cdad7169c6a434d2178be9d36f81f158"
 )

@@ -99,7 +99,7 @@ def _programs(cache: Path, version: str) -> Path:
     files = {**NAUTILUS, **CERTIFICATE}
 
     def make(work: Path) -> None:
-        golang.build(cache, module, work, packages=["tool"], flags=flags, cgo=False)
+        golang.build(cache, module, work, name="conformance", packages=["tool"], flags=flags, cgo=False)
         golang.build_tests(cache, module, work / PROGRAM, package=PACKAGE, flags=flags)
         source = golang.sources(cache, module, "k8s.io/kubernetes")
         for name, path in files.items():

@@ -8,12 +8,15 @@ from __future__ import annotations
 import json
 import re
 import shutil
-from collections.abc import Sequence
+import tempfile
+import time
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
+from lab.background import repeating
 from lab.cache import cached
 from lab.errors import LabError
-from lab.shell import output, run
+from lab.shell import TAIL_LINES, output, run, say
 
 GO_VERSION = "1.26.8"
 TOOLCHAIN = f"golang.org/toolchain@v0.0.1-go{GO_VERSION}.linux-amd64"
@@ -24,6 +27,7 @@ BUILD_FLAGS = ("-mod=readonly", "-buildvcs=false", "-trimpath")
 # The linker strips debug information, so the compiler need not generate it. The machine code is the same, which is why
 # this flag is not part of any cache key. All builds must use the same compiler flags to share Go's build cache.
 COMPILER_FLAGS = ("-gcflags=all=-dwarf=false",)
+PROGRESS_SECONDS = 30.0
 REQUIREMENT = re.compile(r"^\t(\S+) (v\S+)(?: // indirect)?$", re.MULTILINE)
 
 
@@ -79,11 +83,39 @@ def sources(cache: Path, module: Path, dependency: str) -> Path:
     return Path(found["Dir"])
 
 
+def download(cache: Path, module: Path, *, packages: Sequence[str], flags: tuple[str, ...], cgo: bool) -> None:
+    """Download the modules that `build` needs for these packages, and compile nothing."""
+    _go(cache, module, ["list", "-deps", *BUILD_FLAGS, *flags, *packages], cgo=cgo)
+
+
 def build(
-    cache: Path, module: Path, target: Path, *, packages: Sequence[str], flags: tuple[str, ...], cgo: bool
+    cache: Path, module: Path, target: Path, *, name: str, packages: Sequence[str], flags: tuple[str, ...], cgo: bool
 ) -> None:
-    """Build packages of a module into `target`. Uses only dependencies in its go.sum."""
-    _go(cache, module, ["build", *BUILD_FLAGS, *COMPILER_FLAGS, *flags, "-o", f"{target}/", *packages], cgo=cgo)
+    """Build packages of a module into `target`, and report the progress. Uses only dependencies in its go.sum."""
+    words = ["build", "-v", *BUILD_FLAGS, *COMPILER_FLAGS, *flags, "-o", f"{target}/", *packages]
+    started = time.monotonic()
+    with tempfile.NamedTemporaryFile() as log:
+
+        def lines() -> list[str]:
+            return Path(log.name).read_text(errors="replace").splitlines()
+
+        with repeating(lambda: say(progress(name, lines(), time.monotonic() - started)), PROGRESS_SECONDS):
+            done = run(_argv(cache, words), cwd=module, env=_build_environment(module, cgo), check=False, log=log)
+        if done.returncode:
+            tail = "\n".join([line for line in lines() if not _is_package(line)][-TAIL_LINES:])
+            raise LabError(f"go build in {module} exited with status {done.returncode}:\n{tail}")
+
+
+def progress(name: str, lines: Sequence[str], seconds: float) -> str:
+    """Summarize what `go build -v` has printed so far."""
+    compiled = sum(map(_is_package, lines))
+    state = f"{compiled} packages compiled" if compiled else "downloading or linking"
+    return f"  {name}: {state}, {seconds // 60:.0f}:{int(seconds % 60):02} elapsed"
+
+
+def _is_package(line: str) -> bool:
+    """`go build -v` prints each package that it compiles. All its other lines have a space."""
+    return len(line.split()) == 1
 
 
 def tools(cache: Path, module: Path) -> list[str]:
@@ -101,12 +133,12 @@ def requirements(module: Path) -> dict[str, str]:
     return dict(REQUIREMENT.findall((module / "go.mod").read_text(encoding="utf-8")))
 
 
-def align(cache: Path, module: Path, reference: Path) -> None:
-    """Pin the dependencies that two modules have in common to the versions in `reference`.
+def align(cache: Path, module: Path, reference: Path, keep: Collection[str] = ()) -> None:
+    """Pin the dependencies that two modules have in common, except those in `keep`, to the versions in `reference`.
 
     Go reuses a compiled package only if its version and the versions of all its imports are the same.
     """
-    own = requirements(module)
+    own = requirements(module).keys() - set(keep)
     # Kubernetes requires some of its staging modules as v0.0.0, which only its own replace directives can resolve.
     shared = {name: version for name, version in requirements(reference).items() if name in own and version != "v0.0.0"}
     _go(cache, module, ["mod", "edit", *(f"-require={name}@{version}" for name, version in shared.items())])
@@ -114,7 +146,15 @@ def align(cache: Path, module: Path, reference: Path) -> None:
 
 
 def _go(cache: Path, module: Path, words: Sequence[str | Path], *, cgo: bool = False) -> str:
-    environment = {
+    return run(_argv(cache, words), cwd=module, env=_build_environment(module, cgo)).stdout
+
+
+def _argv(cache: Path, words: Sequence[str | Path]) -> list[str | Path]:
+    return ["nice", "-n", "10", go_command(cache), *words]
+
+
+def _build_environment(module: Path, cgo: bool) -> dict[str, str]:
+    return {
         **_environment(module),
         "GOOS": "linux",
         "GOARCH": "amd64",
@@ -123,4 +163,3 @@ def _go(cache: Path, module: Path, words: Sequence[str | Path], *, cgo: bool = F
         "GOMEMLIMIT": "2GiB",
         "CGO_ENABLED": "1" if cgo else "0",
     }
-    return run(["nice", "-n", "10", go_command(cache), *words], cwd=module, env=environment).stdout

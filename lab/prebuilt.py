@@ -6,22 +6,36 @@
 from __future__ import annotations
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 from pathlib import Path
 
 from lab import conda
 from lab.bundle import FORMAT, MANIFEST, _archives, _binaries, _cni_plugins, images, make_bundle
 from lab.cache import cached, content_key, point
-from lab.components import components, kubernetes
+from lab.components import KUBERNETES_CLIENTS, Component, build_queues, components, small_agnhost
 from lab.images import Image, base_layer
-from lab.releases import DEFAULT, Release
+from lab.releases import Release
 from lab.settings import LAB_DIR
+
+# These are built before the others, which then reuse the standard library and gRPC. Two Go commands that run at the
+# same time would both compile them.
+FIRST = ("pause", "containerd")
 
 
 def bundle_of(cache: Path, release: Release) -> Path:
     """Build or reuse a release's bundle, and point `<cache>/bundles/<version>` to it."""
     prebuilt = release.kubernetes in conda.KUBERNETES
     return make_prebuilt_bundle(cache, release) if prebuilt else make_bundle(cache, release)
+
+
+def compiled(release: Release) -> dict[str, Component]:
+    """Return the components that a release's bundle needs from source."""
+    parts = components(release)
+    if release.kubernetes in conda.KUBERNETES:
+        del parts["kubernetes"]
+        parts["agnhost"] = small_agnhost()
+    return parts
 
 
 def prebuilt_images(release: Release, built: dict[str, Path], agnhost: Path) -> dict[str, list[Image]]:
@@ -36,11 +50,24 @@ def prebuilt_images(release: Release, built: dict[str, Path], agnhost: Path) -> 
     return {name: [adapted(image) for image in group] for name, group in images(release, built).items()}
 
 
+def _gather(cache: Path, release: Release) -> dict[str, Path]:
+    """Build or reuse everything for the bundle. The downloads and the base layer overlap with the first builds."""
+    parts = compiled(release)
+    others = [name for name in parts if name not in (*FIRST, *KUBERNETES_CLIENTS)]
+    with ThreadPoolExecutor() as pool:
+        binaries = pool.submit(conda.KUBERNETES[release.kubernetes].fetch, cache)
+        # A failure in the background is reported when the same step is repeated in the foreground.
+        pool.submit(base_layer, cache)
+        pool.submit(lambda: [parts[name].download(cache) for name in (*FIRST[1:], *KUBERNETES_CLIENTS, *others)])
+        built = build_queues(cache, parts, [FIRST])
+        built["kubernetes"] = binaries.result()
+        return built | build_queues(cache, parts, [KUBERNETES_CLIENTS, others])
+
+
 def make_prebuilt_bundle(cache: Path, release: Release) -> Path:
-    built = {name: part.build(cache) for name, part in components(release).items() if name != "kubernetes"}
-    built["kubernetes"] = conda.KUBERNETES[release.kubernetes].fetch(cache)
-    agnhost = kubernetes(DEFAULT).build(cache) / "agnhost"
-    sources = [path.name for path in (*built.values(), agnhost.parent)]
+    built = _gather(cache, release)
+    agnhost = built["agnhost"] / "agnhost"
+    sources = [path.name for path in built.values()]
     recipe = [LAB_DIR / name for name in ("bundle.py", "images.py", "prebuilt.py")]
     key = content_key(asdict(release), sources, base_layer(cache).digest, *recipe)
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TypeVar
+from typing import IO, TypeVar
 
 from lab.errors import LabError
 
@@ -44,20 +44,31 @@ def run(
     stdin: bytes | None = None,
     check: bool = True,
     timeout: float | None = None,
+    log: IO[bytes] | None = None,
 ) -> subprocess.CompletedProcess[str]:
-    """Run a command and wait for it. If it fails, the error includes the end of its output."""
+    """Run a command and wait for it. If it fails, the error includes the end of its output.
+
+    log: a file that receives stderr while the command runs. The result's stderr is then empty.
+    """
     words = [str(word) for word in argv]
     full_env = {**os.environ, **env} if env else None
     try:
         done = subprocess.run(
-            words, cwd=cwd, env=full_env, input=stdin, capture_output=True, timeout=timeout, check=False
+            words,
+            cwd=cwd,
+            env=full_env,
+            input=stdin,
+            stdout=subprocess.PIPE,
+            stderr=log or subprocess.PIPE,
+            timeout=timeout,
+            check=False,
         )
     except FileNotFoundError as exc:
         raise LabError(f"{words[0]} is not installed.", "python3 -m lab deps") from exc
     except subprocess.TimeoutExpired as exc:
         raise LabError(f"{' '.join(words[:6])} did not finish within {timeout:.0f} s.") from exc
     out = done.stdout.decode(errors="replace")
-    err = done.stderr.decode(errors="replace")
+    err = (done.stderr or b"").decode(errors="replace")
     if check and done.returncode != 0:
         tail = "\n".join((err or out).strip().splitlines()[-TAIL_LINES:])
         raise LabError(f"{' '.join(words[:8])} exited with status {done.returncode}:\n{tail}")

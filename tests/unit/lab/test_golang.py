@@ -37,3 +37,15 @@ def test_the_default_release_compiles_client_go_once(name: str) -> None:
     own, reference = (golang.requirements(parts[one].module) for one in (name, "kubernetes"))
     for module in ("k8s.io/client-go", "k8s.io/api", "golang.org/x/net", "google.golang.org/protobuf"):
         assert own[module] == reference[module], "Run: python3 -m lab align"
+
+
+def test_a_build_reports_its_progress_and_its_error(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "go.mod").touch()
+    script = "echo 'go: downloading x v1'; echo 'a.go:1: undefined: b'; seq 40; sleep 0.5; exit 1"
+    monkeypatch.setattr(golang, "_argv", lambda _cache, _words: ["sh", "-c", f"({script}) >&2"])
+    monkeypatch.setattr(golang, "PROGRESS_SECONDS", 0.05)
+    with pytest.raises(LabError, match="undefined: b"):
+        golang.build(tmp_path, tmp_path, tmp_path, name="etcd", packages=["tool"], flags=(), cgo=False)
+    assert "etcd: 40 packages compiled, 0:" in capsys.readouterr().err

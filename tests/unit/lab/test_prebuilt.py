@@ -5,14 +5,16 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
-from lab import conda
-from lab.components import components
-from lab.prebuilt import prebuilt_images
+from lab import conda, golang
+from lab.components import NOT_ALIGNED, SHARING, components, small_agnhost
+from lab.prebuilt import compiled, prebuilt_images
 from lab.releases import release
+from lab.settings import CHECKOUT
 
 
 @pytest.mark.parametrize("version", conda.KUBERNETES)
@@ -29,3 +31,30 @@ def test_the_kubernetes_images_have_glibc_and_agnhost_comes_from_another_build()
     assert all(image.on_debian for ref, image in images.items() if ref.endswith(":v1.33.4"))
     assert not images["registry.k8s.io/etcd:3.5.32-0"].on_debian
     assert images[wanted.test_image].files == {"agnhost": agnhost}
+
+
+@pytest.mark.parametrize("version", conda.KUBERNETES)
+def test_kubernetes_is_not_compiled(version: str) -> None:
+    parts = compiled(release(version))
+    assert "kubernetes" not in parts
+    assert parts["agnhost"].targets != ["tool"]
+
+
+def test_the_release_of_a_first_lab_compiles_each_library_once() -> None:
+    wanted = release(conda.NEWEST_KUBERNETES)
+    parts = components(wanted)
+    (module,) = {parts[name].module for name in SHARING}
+    own, reference = golang.requirements(module), golang.requirements(parts["containerd"].module)
+    different = {name for name in own.keys() & reference.keys() if own[name] != reference[name]}
+    assert different <= set(NOT_ALIGNED), f"Run: python3 -m lab align --kube-version {wanted.kubernetes}"
+    assert f"=> go.etcd.io/etcd/server/v3 v{wanted.etcd}\n" in (module / "go.mod").read_text()
+
+
+def test_the_small_agnhost_has_the_subcommands_of_the_collection_and_its_examples() -> None:
+    upstream = re.compile(r"""(?:args\W+|\.pod\([^\[\n]+)\["?([a-z-]+)""")
+    files = [*CHECKOUT.glob("docs/examples/*.yml"), *CHECKOUT.glob("plugins/module_utils/verify/proof_*.py")]
+    files.append(CHECKOUT / "plugins/module_utils/kube/agnhost.py")
+    used = {name for path in files for name in upstream.findall(path.read_text())}
+    assert {"netexec", "mounttest", "serve-hostname", "test-webserver"} <= used
+    source = Path(small_agnhost().targets[0]).read_text()
+    assert [name for name in used if f'/agnhost/{name}"' not in source] == []

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import socket
 import time
 from pathlib import Path
@@ -14,7 +15,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources
-from lab import artifacts, published
+from lab import artifacts, published, settings
 from lab.cache import file_sha256
 from lab.errors import LabError
 from lab.releases import release
@@ -63,7 +64,7 @@ def test_whether_upstream_responds(server: FileServer) -> None:
     assert not published.answer([server.url("/"), url], 5), "the port is closed now"
 
 
-def test_without_upstream_the_build_time_is_estimated(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_without_upstream_the_reason_is_given(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     def refuse(_cache: Path, _version: str) -> Path:
         raise LabError("The disk is full.")
 
@@ -71,16 +72,22 @@ def test_without_upstream_the_build_time_is_estimated(tmp_path: Path, capsys: py
     assert artifacts.from_upstream(tmp_path, one, lambda: False, refuse) is None
     assert "cannot be reached" in capsys.readouterr().err
     assert artifacts.from_upstream(tmp_path, one, lambda: True, refuse) is None
-    told = capsys.readouterr().err
-    assert "The disk is full" in told
-    assert "from source. This takes about" in told
+    assert "The disk is full" in capsys.readouterr().err
     assert artifacts.from_upstream(tmp_path, one, lambda: True, lambda cache, _version: cache) == tmp_path
+
+
+def test_a_source_build_starts_with_an_estimate(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(artifacts, "bundle_of", lambda cache, _release: cache)
+    artifacts.build_all(settings.load({"XDG_CACHE_HOME": str(tmp_path)}), [VERSION])
+    assert re.search(r"Compiling .*kubernetes for .* takes \d+ to \d+ minutes", capsys.readouterr().err)
 
 
 def test_minutes_of_a_build() -> None:
     every = ["kubernetes", "etcd", "runc", "containerd", "pause", "cni-plugins", "cni-flannel", "flannel", "coredns"]
-    assert artifacts.build_minutes(every, 2) == 10
-    assert artifacts.build_minutes(["pause"], 8) == 1
+    assert artifacts.estimate(every, 2).startswith("9 to 21 minutes")
+    assert artifacts.estimate(["pause"], 8).startswith("1 to 2 minutes")
 
 
 def test_what_is_built_already_is_used(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
