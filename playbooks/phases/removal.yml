@@ -72,6 +72,7 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
     # The others may have failed since the plan was made.
     - name: Load balancers | Hand the VIP over

@@ -39,6 +39,7 @@ def watch(plays: Rehearsal) -> None:
     (plays.folder / "monitors.yml").write_text("kube_monitor: {hosts: {w1: {}}}\n")
 
 
+@pytest.mark.main
 def test_the_vip_returns_if_the_peer_dies_during_the_package_upgrade(tmp_path: Path) -> None:
     plays = powered(tmp_path)
     watch(plays)
@@ -82,7 +83,7 @@ def test_a_control_plane_returns_if_a_load_balancer_becomes_unreachable(tmp_path
     assert LOST["msg"] in last_error(plays)
 
 
-@pytest.mark.parametrize("is_healthy", [True, pytest.param(False, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("is_healthy", [True, False])
 def test_a_refused_restart_uncordons_only_a_healthy_node(tmp_path: Path, is_healthy: bool) -> None:
     plays = running(tmp_path, NEW)
     plays.answers["kube_drain"] = {"*": cordoning("cp1")}
@@ -97,7 +98,6 @@ def test_a_refused_restart_uncordons_only_a_healthy_node(tmp_path: Path, is_heal
     assert "Check whether it is safe to stop this control plane" in recorded["step"]
 
 
-@pytest.mark.slow
 def test_a_rebooted_node_returns_if_another_one_of_its_batch_does_not(tmp_path: Path) -> None:
     plays = powered(tmp_path)
     plays.answers["kube_drain"] = {"*": {"blocked": [], "steps": ["cordon w1", "cordon w2"]}}
@@ -109,7 +109,6 @@ def test_a_rebooted_node_returns_if_another_one_of_its_batch_does_not(tmp_path: 
     assert plays.of("kube_drain")[-1].arguments["rebooted"]
 
 
-@pytest.mark.slow
 def test_a_load_balancer_that_cannot_reboot_returns(tmp_path: Path) -> None:
     plays = powered(tmp_path)
     failure = {"failed": True, "intact": True, "msg": "Cannot schedule systemctl reboot"}
@@ -119,7 +118,6 @@ def test_a_load_balancer_that_cannot_reboot_returns(tmp_path: Path) -> None:
     assert failure["msg"] in last_error(plays)
 
 
-@pytest.mark.slow
 def test_a_failed_drain_returns_the_rest_of_its_batch(tmp_path: Path) -> None:
     plays = powered(tmp_path)
     blocked = {"failed": True, "msg": "A PDB blocks the drain", "steps": ["cordon w1", "uncordon w1"]}
@@ -129,3 +127,18 @@ def test_a_failed_drain_returns_the_rest_of_its_batch(tmp_path: Path) -> None:
     assert plays.play("reboot", "-e", "nodes=w1,w2 roll_batch=2") == 2, plays.output
     expected = ["drained w1", "drained w2", "healthy w2", "uncordoned w2", "abort w1", "abort w2"]
     assert story(plays, *STEPS)[-6:] == expected, plays.output
+
+
+@pytest.mark.slow
+def test_a_rebooted_control_plane_returns_although_the_first_load_balancer_has_died(tmp_path: Path) -> None:
+    plays = powered(tmp_path)
+    in_service = plays.answers["lb_backend"]["*"]
+    drained = in_service | {"servers": {"cp1": {"up": True, "admin": "drain"}}}
+    plays.answers["lb_backend"] |= {"lb1": [*[in_service] * 4, LOST], "lb2": [*[in_service] * 4, drained]}
+    plays.answers["kube_drain"] = {"*": cordoning("cp1")}
+    plays.answers["machine_step"] = {"*": CHANGED}
+    assert plays.play("reboot", "-e", "nodes=cp1") == 2, plays.output
+    assert [call.host for call in plays.of("lb_backend") if call.arguments["state"] == "ready"] == ["lb1", "lb2"]
+    assert story(plays, *STEPS)[-3:] == ["healthy cp1", "uncordoned cp1", "abort cp1"], plays.output
+    assert "cp1 is back in service" in plays.output
+    assert LOST["msg"] in last_error(plays)
