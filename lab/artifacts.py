@@ -18,7 +18,7 @@ from lab.settings import Settings
 from lab.shell import say
 
 # CPU minutes to build a component on a fast machine. A 2 GHz Xeon needs about twice as long.
-BUILD_MINUTES = {"kubernetes": 13, "containerd": 2.5, "flannel": 1, "etcd": 0.7}
+BUILD_MINUTES = {"kubernetes": 12, "containerd": 3, "flannel": 1.5, "etcd": 0.7}
 OTHER_MINUTES = 0.3
 SLOW_FACTOR = 2.2
 
