@@ -9,6 +9,7 @@ After parsing, 010 cannot be told from 8, or 1.30 from 1.3. Only the files still
 from __future__ import annotations
 
 import ast
+import io
 import os
 import shlex
 import warnings
@@ -74,7 +75,8 @@ def _in_node(node: Any, path: KeyPath, source: str) -> Iterator[ConvertedScalar]
 def in_yaml(text: str, source: str) -> list[ConvertedScalar]:
     """Ansible itself reports a broken file, if it needs that file."""
     with suppress(yaml.YAMLError, ValueError, RecursionError):
-        return list(_in_node(yaml.compose(text, SafeLoader), (), source))
+        # The C parser refuses the subclasses of str that Ansible passes.
+        return list(_in_node(yaml.compose(io.StringIO(text), SafeLoader), (), source))
     return []
 
 

@@ -14,6 +14,7 @@ from ansible.inventory.manager import InventoryManager
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultLib, VaultSecret
+from ansible.template import trust_as_template
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import SPEC, parse_specs
@@ -197,3 +198,11 @@ def test_a_quoted_mode_is_written(written: str, mode: int) -> None:
 def test_a_nested_value_is_not_written_in_pythons_notation(text: str, words: str) -> None:
     assert words in preflight(text)
     assert "s3cret" not in preflight(text)
+
+
+@pytest.mark.parametrize("argument", ["{kube_version: 1.30}", "kube_version=1.30", "@{folder}/extra.yml"])
+def test_extra_variables_are_read_as_ansible_passes_them(tmp_path: Path, argument: str) -> None:
+    (tmp_path / "extra.yml").write_text("kube_version: 1.30\n")
+    given = trust_as_template(argument.replace("{folder}", str(tmp_path)))
+    (scalar,) = find_converted_scalars((), (), [given], DataLoader())
+    assert (scalar.path, scalar.text, scalar.value) == (("kube_version",), "1.30", 1.3)
