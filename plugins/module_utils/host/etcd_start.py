@@ -12,8 +12,6 @@ from ..common.paths import ETCD_MEMBER
 from .etcd_manifest import BOOTSTRAPS, PEER_FLAG, REFUSES, has_uid, start_without_data
 from .host import Host
 from .manifest_flags import flag
-from .processes import static_pod_containers
-from .running_manifest import differing_flags
 
 MANIFEST, ENVIRONMENT = "/etc/kubernetes/manifests/etcd.yaml", "/etc/etcd/etcd.env"
 DATA_DIR = "/var/lib/etcd"
@@ -30,6 +28,8 @@ class EtcdProcess:
 
 def find_process(host: Host, manifest: str) -> EtcdProcess | None:
     """Find the process of this manifest's member. Workloads and backup checks may also run etcd on this host."""
+    from .processes import static_pod_containers  # noqa: PLC0415 - every host imports this file, but few run etcd
+
     for container in static_pod_containers(host, "etcd"):
         return EtcdProcess(container.main.pid, container.argv[1:], container.pod_uid)
     # A member that runs outside the static pod has the same peer URL, and must not be taken for a stopped one.
@@ -51,6 +51,8 @@ def read_etcd_start(host: Host, unfinished_action: str, initial_state: str) -> d
         return _facts(host, BOOTSTRAPS if initial_state == "new" else REFUSES, DATA_DIR, [])
     if manifest is None or unfinished_action in FIRST_START_ACTIONS:
         return None
+    from .running_manifest import differing_flags  # noqa: PLC0415 - as above
+
     process = find_process(host, manifest) if has_uid(manifest) else None
     pending = differing_flags("etcd", manifest, process.arguments) if process else []
     return _facts(host, start_without_data(manifest), flag(manifest, "data-dir") or DATA_DIR, pending)

@@ -10,7 +10,6 @@ import subprocess
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
 
-from ..common.secret_text import hide_shapes
 from ..common.timeouts import scaled
 
 SBIN = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin"
@@ -123,5 +122,7 @@ class Host:
 
     def journal(self, unit: str, lines: int) -> str:
         """The last lines of a service's log, without secrets."""
+        from ..common.secret_text import hide_shapes  # noqa: PLC0415 - most module calls read no journal
+
         answer = self.run(["journalctl", "--no-pager", "-o", "cat", "-n", str(lines), "-u", unit])
         return "(no journal)" if answer.code in (124, 127) else hide_shapes(answer.out, keep_ids=True)

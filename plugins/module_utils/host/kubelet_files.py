@@ -12,7 +12,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.kubelet_fields import IDENTITY
-from ..common.secret_flags import shown_flag, shown_value
 from ..common.unchecked import mapping, rows
 from ..errors import KubeadmError
 from .file_cache import json_object
@@ -71,6 +70,8 @@ def _settings(text: str) -> set[tuple[str, str]]:
 
 def _edit(path: str, written: str, current: str) -> dict[str, Any]:
     """Settings are named without their values, because a proxy URL may contain a password."""
+    from ..common.secret_flags import shown_flag  # noqa: PLC0415 - every host imports this file, but few have edits
+
     before, after = (joined_flags(parse_environment(text)) for text in (written, current))
     return {
         "path": path,
@@ -109,6 +110,8 @@ def _fields(text: str) -> list[str] | None:
     config = parse_document(text.removeprefix(MARK))
     if config is None:
         return None
+    from ..common.secret_flags import shown_value  # noqa: PLC0415 - as above
+
     values = {name: json.dumps(value, sort_keys=True) for name, value in config.items() if name not in IDENTITY}
     return [f"{name}: {shown_value(name, value)}" for name, value in values.items()]
 
