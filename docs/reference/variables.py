@@ -173,8 +173,8 @@ entry points are internal steps of the [playbooks](playbooks.md), and cannot be 
 A role validates its own variables and the shared ones that it uses. To validate all shared variables, import
 `quorum.kubeadm.kube_inputs` first.
 
-`containerd` and `kubelet` only configure their services. `kube_bundle` installs the binaries, so it must run first. This
-play prepares hosts with containerd and the Kubernetes binaries from upstream, and creates no cluster:
+`containerd` and `kubelet` only configure their services. `kube_bundle` installs the binaries, so it must run first.
+This play prepares hosts with containerd and the Kubernetes binaries from upstream, and creates no cluster:
 
 ```yaml
 - name: Install containerd
