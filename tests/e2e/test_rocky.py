@@ -140,3 +140,39 @@ def test_the_second_run_changes_nothing(machine: Site, hosts: Path, arguments: t
     run = machine.play("site.yml", *arguments, inventory=hosts)
     assert run.status == 0, run.end()
     assert run.changed() == {}
+
+
+def test_the_steps_of_an_upgrade_keep_the_holds_and_the_staged_packages(
+    machine: Site, hosts: Path, arguments: tuple[str, str]
+) -> None:
+    """These are the calls that `upgrade` makes. The test comes last, because it replaces the packages."""
+    newer = f"{KUBE_VERSION.rpartition('.')[0]}.99"
+    repository = f"('{newer}' | quorum.kubeadm.release_repository('rpm', ''))"
+    common = {
+        "manager": "dnf",
+        "url": f"{{{{ {repository}.url }}}}",
+        "key_urls": f"{{{{ {repository}.key_urls }}}}",
+        "fingerprint": "{{ kube_source_key_fingerprint }}",
+        "proxy": "{{ (kube_source_proxy | quorum.kubeadm.source_proxy({'urls': [], 'own': []})).option }}",
+        "version": newer,
+    }
+
+    def call(**options: object) -> None:
+        task = {"quorum.kubeadm.release_packages": common | options}
+        path = machine.work / "packages.json"
+        path.write_text(json.dumps([{"hosts": "cp1", "gather_facts": False, "tasks": [task]}]))
+        run = machine.play(str(path), *arguments, inventory=hosts)
+        assert run.status == 0, run.end()
+        assert newer not in machine.on("cp1", "sh", "-c", "dnf --assumeno upgrade 2>&1 || true")
+
+    def staged() -> list[str]:
+        files = machine.on("cp1", "find", "/var/cache/dnf", "-name", f"kube*-{newer}-*.rpm", "-printf", "%f\n")
+        return sorted(name.partition("-")[0] for name in files.split())
+
+    call(state="downloaded")
+    assert staged() == ["kubeadm", "kubectl", "kubelet"]
+    call(packages=["kubeadm"])
+    assert {"kubectl", "kubelet"} <= set(staged())
+    call(packages=["kubelet", "kubectl"])
+    assert machine.on("cp1", "rpm", "-q", "--qf", "%{VERSION} ", "kubeadm", "kubelet", "kubectl").split() == [newer] * 3
+    assert staged() == []
