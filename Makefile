@@ -18,7 +18,6 @@ endif
 NODE ?= cp1
 # On a slow or busy machine: make lab TIMEOUT_FACTOR=5
 PLAYBOOK_ARGS = $(if $(TIMEOUT_FACTOR),-e kube_timeout_factor=$(TIMEOUT_FACTOR))
-KUBE_VERSION ?= 1.37.3
 LINK := .build/collections/ansible_collections/quorum/kubeadm
 
 .PHONY: help
@@ -31,19 +30,19 @@ venv: ## Create the Python environment from the pinned requirements and link the
 	@mkdir -p $(dir $(LINK)) && ln -sfn ../../../.. $(LINK)
 
 .PHONY: lab
-lab: venv ## Download, build or reuse the software, start the node containers, run site, verify (ADDONS=web adds add-ons)
+lab: venv ## Download, build or reuse the software, start the node containers, run site, verify (options: ADDONS=web, KUBE_VERSION)
 	@python3 -m lab needs
 	@python3 -m lab deps
-	@python3 -m lab artifacts --prefer-published --node-image --kube-version $(KUBE_VERSION)
+	@python3 -m lab prepare --write $(INVENTORY) $(if $(KUBE_VERSION),--kube-version $(KUBE_VERSION))
 	@python3 -m lab up
 	@[[ $(INVENTORY) != .build/* ]] || python3 -m lab inventory --write $(INVENTORY)
-	@$(if $(ADDONS),python3 -m lab addons $(ADDONS) --prefer-published --kube-version $(KUBE_VERSION) --write $(INVENTORY))
+	@$(if $(ADDONS),python3 -m lab addons $(ADDONS) --prefer-published --write $(INVENTORY))
 	@ansible-playbook site.yml -i $(INVENTORY) $(PLAYBOOK_ARGS)
 
 .PHONY: lab-down
 lab-down: venv ## Remove the lab's containers and network
 	@python3 -m lab down
-	@rm -f $(INVENTORY)/addons.json
+	@rm -f $(INVENTORY)/addons.json $(INVENTORY)/version.json
 
 .PHONY: lab-status
 lab-status: venv ## Show the state of the lab
@@ -57,14 +56,20 @@ lab-shell: venv ## Open a shell on a node: make lab-shell NODE=cp1
 verify: venv ## Run the verify playbook against the lab
 	@ansible-playbook playbooks/verify.yml -i $(INVENTORY) $(PLAYBOOK_ARGS)
 
-.PHONY: test
-test: venv ## Lint, types, unit and consistency tests, rehearsals, docs build (no root, containers or Go)
+.PHONY: test test-affected test-gate test-all
+test: venv ## ruff, unit tests, static consistency rules, rehearsals of the main playbooks (no root, containers or Go)
 	@python3 -m tests.run fast
+test-affected: venv ## The other tests that your change affects (most changes need root)
+	@python3 -m tests.run affected
+test-gate: venv ## What .ci/run adds to make test: linters, an installation, upgrade and replacement, selected tests
+	@python3 -m tests.run gate $(if $(MINUTES),--minutes $(MINUTES)) $(if $(LIMIT),--limit $(LIMIT))
+test-all: venv ## Everything except the campaigns (needs root, takes hours)
+	@PYTEST_ADDOPTS=--by-hand python3 -m tests.run all
 
 .PHONY: test-cluster test-cluster-quick
 test-cluster: venv ## System, integration, Molecule and end-to-end tests (needs root)
 	@python3 -m tests.run cluster
-test-cluster-quick: venv ## The same without the slow variants and the slow sanity tests, as in CI (LANE=e2e runs one lane)
+test-cluster-quick: venv ## The same without the slowest integration and sanity tests (LANE=e2e runs one lane)
 	@python3 -m tests.run $(or $(LANE),cluster) --quick
 
 .PHONY: test-newest test-newest-plugins venv-newest

@@ -11,6 +11,9 @@ from hypothesis import settings
 # Tests parse the output of Ansible's default callback. Tests of the progress callback select it themselves.
 os.environ["ANSIBLE_STDOUT_CALLBACK"] = "default"
 
+# Importing Molecule would otherwise force colors on every Ansible process that a test starts.
+os.environ["ANSIBLE_FORCE_COLOR"] = "0"
+
 # On a busy machine, a slow example says nothing about the code.
 settings.register_profile("steady", deadline=None)
 settings.load_profile("steady")

@@ -4,34 +4,50 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from lab.releases import RELINKED, label
+from lab.settings import load
+from tests import scenarios
+
 ROOT = Path(__file__).resolve().parent.parent
-# `make test`: needs no root, containers or Go.
-FAST = ("rehearsals", "lint", "unit", "consistency", "docs")
+# These lanes need no root, containers or Go.
+LOCAL = ("rehearsals", "lint", "unit", "consistency", "docs")
 # `make test-cluster`: needs root on Debian.
 CLUSTER = ("system", "integration", "molecule", "e2e")
 # `make test-newest`: needs the environment that `.ci/venv newest` creates.
 NEWEST = "newest"
-LANES = (*FAST, *CLUSTER, NEWEST)
-SUITES = {"fast": FAST, "cluster": CLUSTER}
+LANES = (*LOCAL, *CLUSTER, NEWEST)
 SETUP = "setup"
-# `make test-cluster-quick` omits these parts, so that CI ends within 90 minutes on a new two-core machine.
+SUITES = ("fast", "gate", "affected", "cluster", "all")
+# `make test`.
+FAST = ("unit:pytest", "rehearsals:main", "consistency:pytest", "unit:regressions", "lint:ruff", "lint:ruff-format")
+# After `make test`, `.ci/run` always runs these, and then the candidates that the change affects.
+GATE = (
+    *("lint:ansible-lint", "lint:mypy", "lint:sanity", "lint:docs", "lint:yamllint", "docs:mkdocs"),
+    *("system:pytest", "system:shellcheck", "system:molecule-lint", "e2e:gate"),
+)
+# Other parts include these.
+SUBSETS = ("e2e:gate", "e2e:short", "newest:plugins")
+# `make test-cluster-quick` omits these parts.
 LONG = {
-    "system:rehearsals": "long variants of the rehearsals",
     "system:sanity": "the slow tests of ansible-test sanity",
     "integration:slow": "repeatedly interrupted recoveries",
 }
 # The version under test, and the version that e2e upgrades from. Campaigns build other versions on demand.
 KUBE_VERSION = "1.37.3"
 KUBE_VERSION_BEFORE = "1.36.3"
+# The version that test_upgrade starts from. The gate sets the variable to avoid a second compilation.
+UPGRADE_FROM = os.environ.get("UPGRADE_FROM", KUBE_VERSION_BEFORE)
 # The tests use dedicated labs and never touch a developer's lab.
 TEST_LAB = "qtest"
 SMALL_LAB = "qsmall"
 ROCKY_LAB = "qrocky"
 SLOTS = max(2, len(os.sched_getaffinity(0)))
 REHEARSALS = "tests/unit/plays"
+REGRESSIONS = "tests/model/test_regressions.py"
 ANSIBLE_LINT = ("ansible-lint", "--offline", "--nocolor", "-q")
 SANITY = (sys.executable, "-m", "tests.sanity")
 # These sanity tests are slow and largely overlap with ruff, mypy, yamllint and antsibull-docs.
@@ -62,10 +78,26 @@ class Part:
     # If set, the part runs only when selected with --only. The text says what it tests.
     by_hand: str = ""
     env: dict[str, str] = field(default_factory=dict)
+    # A rough duration on a slow two-core machine. The gate starts a candidate only if this much time is left.
+    expected_minutes: float = 0
+    # Why the gate selected the part.
+    reason: str = ""
+    # What the part proves less well than its name suggests. The summary repeats it.
+    caveat: str = ""
 
     @property
     def id(self) -> str:
         return f"{self.lane}:{self.name}"
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """A part that the gate runs if a change affects what its `files` load. `topics` names what it mainly tests."""
+
+    part: Part
+    files: tuple[Path, ...]
+    topics: tuple[str, ...] = ()
+    runs_modules: bool = True
 
 
 def pytest(*args: str, python: str = sys.executable) -> tuple[str, ...]:
@@ -77,22 +109,24 @@ def workers(count: int) -> tuple[str, ...]:
     return ("-n", str(count), "--dist", "worksteal")
 
 
+def with_marker(folder: str, marker: str) -> list[Path]:
+    """Return the test files that use a marker. Collecting all the others would take longer than the tests."""
+    return sorted(path for path in (ROOT / folder).rglob("test_*.py") if f"pytest.mark.{marker}" in path.read_text())
+
+
 def setup() -> list[Part]:
-    def lab(verb: str, *argv: str, needs: tuple[str, ...] = (), minutes: float) -> Part:
-        return Part(SETUP, verb, (sys.executable, "-m", "lab", verb, *argv), needs=needs, minutes=minutes)
+    def lab(name: str, *argv: str, needs: str = "", minutes: float) -> Part:
+        command = (sys.executable, "-m", "lab", *(argv or [name]))
+        return Part(SETUP, name, command, needs=(f"setup:{needs}",) if needs else (), minutes=minutes)
 
     return [
         lab("deps", minutes=10),
-        lab("artifacts", "--kube-version", KUBE_VERSION, needs=("setup:deps",), minutes=45),
-        Part(
-            SETUP,
-            "artifacts-before",
-            (sys.executable, "-m", "lab", "artifacts", "--kube-version", KUBE_VERSION_BEFORE),
-            needs=("setup:artifacts",),
-            minutes=45,
-        ),
-        lab("chart", needs=("setup:artifacts",), minutes=30),
-        lab("image", needs=("setup:deps",), minutes=15),
+        lab("artifacts", "artifacts", "--kube-version", KUBE_VERSION, needs="deps", minutes=60),
+        lab("artifacts-before", "artifacts", "--kube-version", KUBE_VERSION_BEFORE, needs="artifacts", minutes=60),
+        lab("artifacts-relinked", "artifacts", "--kube-version", RELINKED, needs="artifacts", minutes=45),
+        lab("chart", needs="artifacts", minutes=30),
+        lab("image", needs="deps", minutes=15),
+        Part(SETUP, NEWEST, (".ci/venv", NEWEST)),
     ]
 
 
@@ -112,24 +146,33 @@ def lint() -> list[Part]:
     ]
 
 
-def fast() -> list[Part]:
+def local() -> list[Part]:
     """Long parts start first, so that short ones keep every core busy until the end."""
-    unit = pytest("tests/unit", f"--ignore={REHEARSALS}", "-m", "not system", *NAME_A_HANG)
+
+    def part(lane: str, name: str, *arguments: str, minutes: float = 20) -> Part:
+        return Part(lane, name, pytest(*arguments, *NAME_A_HANG), minutes=minutes, env=WIDE)
+
+    unit = ("tests/unit", f"--ignore={REHEARSALS}")
+    main = [str(path.relative_to(ROOT)) for path in with_marker(REHEARSALS, "main")]
     return [
-        Part("rehearsals", "pytest", pytest(REHEARSALS, "-m", "not slow", *workers(SLOTS)), minutes=70, env=WIDE),
-        Part("unit", "pytest", unit, minutes=60, env=WIDE),
-        Part("unit", "model", pytest("tests/model", *NAME_A_HANG), minutes=20, env=WIDE),
-        Part("consistency", "pytest", pytest("tests/consistency"), minutes=20, env=WIDE),
+        part("rehearsals", "other", REHEARSALS, "-m", "not main", *workers(SLOTS), minutes=70),
+        part("unit", "pytest", *unit, "-m", "not system and not slow"),
+        part("rehearsals", "main", *main, "-m", "main"),
+        part("unit", "slow", *unit, "-m", "slow and not system", minutes=40),
+        part("unit", "model", "tests/model", f"--ignore={REGRESSIONS}"),
+        part("consistency", "slow", "tests/consistency", "-m", "slow"),
+        part("consistency", "pytest", "tests/consistency", "-m", "not slow"),
+        part("unit", "regressions", REGRESSIONS),
         *lint(),
         Part("docs", "mkdocs", ("mkdocs", "build", "--strict")),
     ]
 
 
 def system() -> list[Part]:
-    """Checks that need root or Debian packages but no cluster, the slow rehearsals and the slow static checks."""
+    """Checks that need root or Debian packages but no cluster, and the slow static checks."""
+    marked = [str(path.relative_to(ROOT)) for path in with_marker("tests/unit", "system")]
     return [
-        Part("system", "pytest", pytest("tests/unit", "-m", "system"), needs=("setup:deps",), env=WIDE),
-        Part("system", "rehearsals", pytest(REHEARSALS, "-m", "slow"), minutes=30, env=WIDE),
+        Part("system", "pytest", pytest(*marked, "-m", "system"), needs=("setup:deps",), env=WIDE),
         Part("system", "sanity", (*SANITY, *(f"--test={test}" for test in SLOW_SANITY)), minutes=30),
         Part("system", "shellcheck", (sys.executable, "-m", "tests.shell_scripts"), needs=("setup:deps",)),
         Part("system", "molecule-lint", (*ANSIBLE_LINT, "molecule"), minutes=20),
@@ -142,7 +185,7 @@ def newest() -> list[Part]:
 
     def part(name: str, *paths: str, by_hand: str = "") -> Part:
         argv = pytest(*paths, "-m", "not system", *workers(SLOTS), python=str(binaries / "python"))
-        return Part(NEWEST, name, argv, minutes=45, by_hand=by_hand, env=env)
+        return Part(NEWEST, name, argv, needs=("setup:newest",), minutes=70, by_hand=by_hand, env=env)
 
     plugins = [f"tests/unit/plugins/{kind}" for kind in ("action", "callback", "filter", "plugin_utils")]
     # test_validate_first_plays.py has a case for every playbook with more than one stage. The others run to the end.
@@ -150,36 +193,27 @@ def newest() -> list[Part]:
     plays += [f"{REHEARSALS}/test_upgrade_plays.py::test_a_whole_upgrade_ends_with_the_addons_and_the_record"]
     return [
         part("plugins", *plays, *plugins),
-        part("all", "tests/unit", "tests/consistency", by_hand="all fast tests on the newest ansible-core"),
+        part(
+            "all",
+            "tests/unit",
+            "tests/consistency",
+            by_hand="all local tests on the newest ansible-core",
+        ),
     ]
-
-
-def scenario_lab(scenario: str) -> str:
-    """Return the lab name for a Molecule scenario. Lab names are limited to 21 characters."""
-    return f"mol-{scenario.removeprefix('kube_').replace('_', '-')}"
-
-
-def scenario_of(role: str) -> str:
-    """Return the scenario that tests a role. Roles that need a whole cluster share one, with a test file for each."""
-    return "cluster" if (ROOT / "molecule" / "cluster" / "tests" / f"test_{role}.py").is_file() else role
 
 
 def molecule() -> list[Part]:
-    scenarios = sorted(path.parent.name for path in ROOT.glob("molecule/*/molecule.yml"))
-    return [
-        Part(
-            "molecule",
-            name,
-            (sys.executable, "-m", "tests.scenario", "test", name),
-            needs=("setup:artifacts", "setup:image", *(["setup:chart"] if name == "cluster" else [])),
-            waits=True,
-            lab=scenario_lab(name),
-            env={"NO_COLOR": "1", "MOLECULE_COMMAND_BORDERS": "false", "ANSIBLE_NOCOLOR": "1"},
-            minutes=25,
+    def part(name: str) -> Part:
+        argv = (sys.executable, "-m", "tests.scenario", "test", name)
+        env = {"NO_COLOR": "1", "MOLECULE_COMMAND_BORDERS": "false", "ANSIBLE_NOCOLOR": "1"}
+        if name in scenarios.WITHOUT_MACHINES:
+            return Part("molecule", name, argv, env=env)
+        needs = ("setup:artifacts", "setup:image", *(["setup:chart"] if name == scenarios.CLUSTER else []))
+        return Part(
+            "molecule", name, argv, needs=needs, waits=True, lab=scenarios.scenario_lab(name), env=env, minutes=25
         )
-        # The cluster scenario takes longest, so it starts first.
-        for name in sorted(scenarios, key=lambda name: name != "cluster")
-    ]
+
+    return [part(name) for name in scenarios.distinct()]
 
 
 def integration() -> list[Part]:
@@ -192,15 +226,25 @@ def integration() -> list[Part]:
 
 
 def e2e() -> list[Part]:
-    def part(name: str, lab: str, *tests: str, by_hand: str = "") -> Part:
+    def part(name: str, lab: str, *tests: str, by_hand: str = "", older: str = "setup:artifacts-before") -> Part:
         argv = pytest(*(f"tests/e2e/test_{test}.py" for test in tests))
-        needs = ("setup:artifacts", "setup:image", *([] if name == "short" else ["setup:artifacts-before"]))
+        needs = ("setup:artifacts", "setup:image", *([older] if older else []))
         # These tests measure outages and search every process for secrets, so nothing else may run.
         return Part("e2e", name, argv, needs=needs, alone=True, lab=lab, minutes=60, by_hand=by_hand, env=WIDE)
 
+    tests, about = ("site", "upgrade", "replace"), "the installation, the upgrade and the replacement alone"
+    gate = part("gate", TEST_LAB, *tests, by_hand=about)
+    if not (load().cache / "bundles" / KUBE_VERSION_BEFORE).exists():
+        gate = replace(
+            part("gate", TEST_LAB, *tests, by_hand=about, older="setup:artifacts-relinked"),
+            env={**WIDE, "UPGRADE_FROM": RELINKED},
+            caveat=f"upgrades from {label(RELINKED)}, so there is no version skew and no etcd upgrade. "
+            f"It upgrades from {KUBE_VERSION_BEFORE} once the lab has built that version",
+        )
     return [
         part("pytest", TEST_LAB, "site", "power_cut", "upgrade", "replace"),
-        part("short", TEST_LAB, "site", "replace", by_hand="the installation and the replacement alone"),
+        gate,
+        part("short", TEST_LAB, "site", "replace", by_hand="the installation and the replacement alone", older=""),
         part("policies", TEST_LAB, "site", "validate_first", by_hand="operations under admission policies"),
         part("small", SMALL_LAB, "small", by_hand="three all-in-one machines"),
         part("rocky", ROCKY_LAB, "rocky", "repository_keys", by_hand="Rocky Linux, and expired repository keys"),
@@ -209,24 +253,86 @@ def e2e() -> list[Part]:
 
 def all_parts(*, quick: bool = False) -> list[Part]:
     """Return every part, in the order in which the runner tries to start them."""
-    parts = [*setup(), *fast(), *integration(), *molecule(), *system(), *e2e(), *newest()]
-    if os.environ.get("WITHOUT_UPGRADE"):
-        swapped = {"e2e:short": "", "e2e:pytest": "the power cut and the upgrade"}
-        parts = [replace(part, by_hand=swapped.get(part.id, part.by_hand)) for part in parts]
+    parts = [*setup(), *local(), *integration(), *molecule(), *system(), *e2e(), *newest()]
     return [replace(part, by_hand=LONG[part.id]) if quick and part.id in LONG else part for part in parts]
 
 
-def select(lanes: list[str], only: str = "", *, quick: bool = False) -> list[Part]:
-    """Return the parts of these lanes, or the part named by `only`, together with their prerequisites."""
-    parts = all_parts(quick=quick)
-    by_id = {part.id: part for part in parts}
+def suite(name: str, *, quick: bool = False) -> list[str]:
+    """Return the IDs of the parts of a suite or a lane."""
+    parts = [part for part in all_parts(quick=quick) if part.lane != SETUP]
+    if name == "all":
+        return [part.id for part in parts if part.id not in SUBSETS]
+    lanes = CLUSTER if name == "cluster" else (name,)
+    in_lanes = [part.id for part in parts if part.lane in lanes and not part.by_hand]
+    return list({"fast": FAST, "gate": GATE}.get(name, in_lanes))
+
+
+def with_prerequisites(parts: Iterable[Part]) -> list[Part]:
+    """Put each prerequisite before the first part that needs it."""
+    known = {part.id: part for part in setup()}
+    ordered: dict[str, Part] = {}
+
+    def add(part: Part) -> None:
+        for need in part.needs:
+            add(known[need])
+        ordered.setdefault(part.id, part)
+
+    for part in parts:
+        add(part)
+    return list(ordered.values())
+
+
+def select(names: Sequence[str], only: str = "", *, quick: bool = False) -> list[Part]:
+    """Return the parts of these suites and lanes, or the part named by `only`, together with their prerequisites."""
     if only.startswith("molecule:"):
-        only = f"molecule:{scenario_of(only.removeprefix('molecule:'))}"
-    chosen = {part.id for part in parts if (part.id == only if only else part.lane in lanes and not part.by_hand)}
-    waiting = list(chosen)
-    while waiting:
-        for need in by_id[waiting.pop()].needs:
-            if need not in chosen:
-                chosen.add(need)
-                waiting.append(need)
-    return [part for part in parts if part.id in chosen]
+        only = f"molecule:{scenarios.scenario_of(only.removeprefix('molecule:'))}"
+    chosen = {only} if only else {part for name in names for part in suite(name, quick=quick)}
+    parts = all_parts(quick=quick)
+    needed = {part.id for part in with_prerequisites(part for part in parts if part.id in chosen)}
+    return [part for part in parts if part.id in needed]
+
+
+def file_candidates() -> Iterator[Candidate]:
+    """Yield a candidate for each test file that `make test` does not run completely."""
+
+    def candidate(lane: str, path: Path, *arguments: str, minutes: float, needs: tuple[str, ...] = ()) -> Candidate:
+        name = path.stem.removeprefix("test_")
+        argv = pytest(str(path.relative_to(ROOT)), *arguments)
+        part = Part(lane, name, argv, needs=needs, minutes=20, env=WIDE, expected_minutes=minutes)
+        topic = name.removesuffix("_plays")
+        return Candidate(part, (path,), (topic,), runs_modules=lane != "rehearsals")
+
+    for path in sorted((ROOT / REHEARSALS).glob("test_*.py")):
+        text = path.read_text()
+        if others := text.count("\ndef test_") - text.count("@pytest.mark.main"):
+            yield candidate("rehearsals", path, "-m", "not main", minutes=others / 5)
+    for lane in ("unit", "consistency"):
+        for path in with_marker(f"tests/{lane}", "slow"):
+            found = candidate(lane, path, "-m", "slow and not system", minutes=1)
+            yield replace(found, part=replace(found.part, name=f"{path.parent.name}/{found.part.name}"))
+    for path in sorted(ROOT.glob("tests/integration/test_*.py")):
+        minutes = 4 if "pytest.mark.slow" in path.read_text() else 1.5
+        yield candidate("integration", path, minutes=minutes, needs=("setup:artifacts",))
+
+
+def candidates() -> list[Candidate]:
+    """Return what the gate chooses from. With FAST, GATE and the end-to-end parts, that is every test."""
+    by_id = {part.id: part for part in all_parts()}
+
+    def whole(part: str, minutes: float, *patterns: str, topics: tuple[str, ...] = ()) -> Candidate:
+        files = tuple(path for pattern in patterns for path in sorted(ROOT.glob(pattern)) if path.is_file())
+        return Candidate(replace(by_id[part], expected_minutes=minutes), files, topics)
+
+    found = [
+        *file_candidates(),
+        whole("unit:model", 3, "tests/model/test_*.py"),
+        whole("newest:plugins", 5, "requirements/newest.txt"),
+        whole("system:sanity", 8, "tests/sanity.py"),
+    ]
+    for part in molecule():
+        roles = tuple(path.stem.removeprefix("test_") for path in ROOT.glob(f"molecule/{part.name}/tests/test_*.py"))
+        patterns = (f"molecule/{part.name}/**/*.yml", f"molecule/{part.name}/**/*.py", "molecule/shared/*.yml")
+        found.append(
+            whole(part.id, 7 if part.name == scenarios.CLUSTER else 3 if part.lab else 1, *patterns, topics=roles)
+        )
+    return found

@@ -1,6 +1,6 @@
 """Run test lanes in parallel, show progress, and report the time of each part.
 
-Usage: python3 -m tests.run [SUITE | LANE ...] [--only PART] [--quick] [--list]
+Usage: python3 -m tests.run [SUITE | LANE ...] [--only PART] [--quick] [--list] [--minutes N]
 Logs are written to .build/logs. The exit status is 0 only if every part passed.
 """
 
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import math
 import os
 import re
 import resource
@@ -15,18 +16,21 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
 from typing import IO
 
-from tests.lanes import FAST, LANES, ROOT, SETUP, SLOTS, SUITES, Part, all_parts, select
+from tests import lanes, selection
+from tests.lanes import LANES, ROOT, SETUP, SLOTS, SUITES, Part, all_parts, select
 
 LOGS = ROOT / ".build" / "logs"
 # A part that mostly waits gets an extra slot if the CPUs were IDLE_SHARE idle for WATCHED_SECONDS.
 WATCHED_SECONDS = 10.0
 IDLE_SHARE = 0.3
+# However long the mandatory parts of the gate took, the selected ones get this much time, within the limit.
+SELECTION_MINUTES = 10
 HEARTBEAT_SECONDS = 30
 TAIL_LINES = 60
 ERROR_LINES = 20
@@ -58,7 +62,7 @@ class Run:
 
     @property
     def path(self) -> Path:
-        return LOGS / (self.part.id.replace(":", "-") + ".log")
+        return LOGS / (re.sub("[:/]", "-", self.part.id) + ".log")
 
     def text(self) -> str:
         return self.path.read_text(errors="replace") if self.path.exists() else ""
@@ -111,6 +115,9 @@ class Gate:
         self.waiting = parts
         self.running: list[Run] = []
         self.done: list[Run] = []
+        # A part starts only if it is expected to end by the deadline. Otherwise, it is postponed.
+        self.deadline = math.inf
+        self.postponed: list[Part] = []
         self.began = time.monotonic()
         self.last_output = self.began
         self.watched = (self.began, processor_times())
@@ -122,11 +129,28 @@ class Gate:
     def run(self) -> None:
         while self.waiting or self.running:
             self._fail_dependents()
+            self._postpone()
             while (part := self._next()) is not None:
                 self._start(part)
             self._collect()
             self._heartbeat()
             time.sleep(0.1)
+
+    def run_until(self, parts: Sequence[Part], deadline: float) -> None:
+        """Run as many more parts as fit before the deadline, and the prerequisites that have not run yet."""
+        finished = {run.part.id for run in self.done}
+        self.waiting = [part for part in lanes.with_prerequisites(parts) if part.id not in finished]
+        self.deadline = deadline
+        self.run()
+
+    def _postpone(self) -> None:
+        left = self.deadline - time.monotonic()
+        late = [part for part in self.waiting if part.lane != SETUP and part.expected_minutes * 60 > left]
+        if late:
+            self.postponed += late
+            kept = [part for part in self.waiting if part not in late]
+            needed = {part.id for part in lanes.with_prerequisites(part for part in kept if part.lane != SETUP)}
+            self.waiting = [part for part in kept if part.id in needed]
 
     def _fail_dependents(self) -> None:
         bad = {run.part.id for run in self.done if not run.ok}
@@ -180,7 +204,7 @@ class Gate:
             start_new_session=True,
         )
         self.running.append(run)
-        self.say(f"{part.id}  started")
+        self.say(f"{part.id}  started  {part.reason}".rstrip())
 
     def _collect(self) -> None:
         now = time.monotonic()
@@ -281,7 +305,7 @@ def print_failures(runs: list[Run]) -> None:
         print("\nFailed:", *bad, sep="\n")
 
 
-def report(runs: list[Run], wall: float, spent: str = "", by_hand: Sequence[Part] = ()) -> bool:
+def report(runs: list[Run], wall: float, spent: str = "", omissions: Sequence[str] = ()) -> bool:
     """Print the timings, the tests that did not run, the failures and the totals.
 
     Failures come last because some CI systems keep only the end of the output.
@@ -304,7 +328,8 @@ def report(runs: list[Run], wall: float, spent: str = "", by_hand: Sequence[Part
         if run.closing():
             print(f"{run.part.id}\n===== {run.closing()} =====")
     omitted = [f"  {run.part.id}  {line}" for run in runs for line in run.skipped()]
-    omitted += [f"  {part.id}  {part.by_hand} (python3 -m tests.run --only {part.id})" for part in by_hand]
+    omitted += [f"  {run.part.id}  {run.part.caveat}" for run in runs if run.part.caveat]
+    omitted += [f"  {line}" for line in omissions]
     if omitted:
         print("\nNot run:", *omitted, sep="\n")
     print_failures(runs)
@@ -318,35 +343,96 @@ def interrupted(number: int, _frame: FrameType | None) -> None:
     raise KeyboardInterrupt(signal.Signals(number).name)
 
 
-def main() -> int:
+def by_hand(parts: Iterable[Part]) -> list[str]:
+    return [f"{part.id}  {part.by_hand} (python3 -m tests.run --only {part.id})" for part in parts]
+
+
+def omitted_by(names: Sequence[str], *, quick: bool) -> list[str]:
+    """Describe the parts that these suites and lanes leave out."""
+    chosen = {part.id for part in select(names, quick=quick)}
+    others = [
+        part for part in all_parts(quick=quick) if part.id not in {*chosen, *lanes.SUBSETS} and part.lane != SETUP
+    ]
+    if "fast" in names:
+        return [f"{' '.join(part.id for part in others)} (make test-all)"]
+    if "gate" in names:
+        return [f"{' '.join(part.id for part in others if part.lane in ('e2e', lanes.NEWEST))} (make test-all)"]
+    in_lanes = {part.lane for part in all_parts() if part.id in chosen}
+    return by_hand(part for part in others if part.by_hand and part.lane in in_lanes)
+
+
+def postponed(parts: Sequence[Part], affected: Sequence[Part]) -> list[str]:
+    """Describe the candidates that did not run, the affected ones first."""
+    first = [part.id for part in affected if part in parts]
+    rest = sorted(part.id for part in parts if part not in affected)
+    groups = (
+        (first, "AFFECTED by the change, but there was no time left (make test-affected)"),
+        (rest, "not affected by the change (make test-all)"),
+    )
+    return [f"{len(ids)} parts {text}: {' '.join(ids)}" for ids, text in groups if ids]
+
+
+def selection_deadline(began: float, now: float, minutes: float, limit: float) -> float:
+    """Return when the selected parts must have ended. A cold cache delays that, but never beyond the limit."""
+    return min(max(began + 60 * minutes, now + 60 * SELECTION_MINUTES), began + 60 * limit)
+
+
+def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests.run", description="Run the tests.")
     parser.add_argument("lanes", nargs="*", choices=[*SUITES, *LANES, []], help="default: fast")
     parser.add_argument("--only", default="", metavar="PART", help="one part, for example molecule:containerd")
     parser.add_argument("--quick", action="store_true", help="omit the longest parts of the cluster suite")
     parser.add_argument("--list", action="store_true", help="list the parts and exit")
-    args = parser.parse_args()
-    default = LANES if args.list else FAST
-    lanes = [lane for name in args.lanes or default for lane in SUITES.get(name, (name,))]
-    parts = select(lanes, args.only, quick=args.quick)
-    by_hand = [part for part in all_parts(quick=args.quick) if part.by_hand and part.lane in lanes and not args.only]
-    if args.list:
-        print(*(part.id for part in parts), *(f"{part.id}  by hand: {part.by_hand}" for part in by_hand), sep="\n")
-        return 0
-    if not parts:
+    parser.add_argument("--minutes", type=float, default=40, help="gate: fill this much time with selected parts")
+    parser.add_argument("--limit", type=float, default=math.inf, help="gate: end the selected parts by this minute")
+    return parser.parse_args()
+
+
+def choose(names: Sequence[str]) -> tuple[list[Part], list[Part]]:
+    """Return the candidates that the change affects, and the others. Only two suites have candidates."""
+    if not {"gate", "affected"} & set(names):
+        return [], []
+    change = selection.current_change()
+    affected, others = selection.by_priority(lanes.candidates(), change)
+    since = f"since {change.base[:8]}" if change.base else "(no Git history)"
+    print(f"{len(change.files)} changed files {since} affect {len(affected)} of {len(affected + others)} candidates.")
+    return affected, others
+
+
+def main() -> int:
+    args = parse_arguments()
+    names = [] if args.only else args.lanes or (LANES if args.list else ["fast"])
+    parts = select(names, args.only, quick=args.quick)
+    if args.only and not parts:
         print(f"There is no part named {args.only}. Use --list to see the names.")
         return 2
+    affected, others = choose(names)
+    omissions = omitted_by(names, quick=args.quick)
+    if args.list:
+        print(*(f"{part.id}  {part.reason}".rstrip() for part in (*parts, *affected)), sep="\n")
+        print(*(f"Not run: {line}" for line in omissions), sep="\n")
+        return 0
     LOGS.mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, interrupted)
     gate, before = Gate(parts), processor_times()
     try:
         gate.run()
+        if "gate" in names:
+            deadline = selection_deadline(gate.began, time.monotonic(), args.minutes, args.limit)
+            gate.run_until([*affected, *others], deadline)
+        else:
+            gate.run_until(affected, math.inf)
     except KeyboardInterrupt as why:
         gate.say(f"{str(why) or 'SIGINT'}: stopping {', '.join(run.part.id for run in gate.running)}")
         gate.stop()
         return 130
+    omissions += postponed(gate.postponed if "gate" in names else others, affected)
     spent = processors(before, processor_times())
-    return 0 if report(gate.done, time.monotonic() - gate.began, spent, by_hand) else 1
+    return 0 if report(gate.done, time.monotonic() - gate.began, spent, omissions) else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except selection.UnknownBaseError as error:
+        sys.exit(str(error))

@@ -13,17 +13,18 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-# `make test-cluster-quick` needs root on Debian and privileged containers. It runs through .ci/run on a dedicated machine.
+# The cluster tests need root on Debian and privileged containers. They run through .ci/run on a dedicated machine.
 jobs:
   test:
     name: make ${{ matrix.target }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
         include:
           - {target: test, python: "3.11"}
+          - {target: lint docs-site, python: "3.11"}
           - {target: test-newest, python: "3.13"}
     steps:
       - uses: actions/checkout@v4

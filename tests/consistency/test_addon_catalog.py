@@ -14,12 +14,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons
 from tests.consistency.repo import ROOT
+from tests.consistency.rules import rule
 from tests.faults.untested_addons import INPUTS, entry, with_requirements
 
 UNTESTED = [name for name in catalog.known_names() if catalog.load(name).untested]
 
 
-@pytest.mark.parametrize("name", catalog.known_names())
+@rule(catalog.known_names())
 def test_verify_has_something_to_check(name: str) -> None:
     addon = catalog.load(name)
     assert addon.proofs or addon.health or addon.apis

@@ -5,24 +5,23 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import pytest
-
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from docs import generate
 from docs.reference import figures, playbooks, variables
 from tests.consistency import pages
 from tests.consistency.pages import DOCUMENTS, MANUAL
 from tests.consistency.repo import ROLES, ROOT, where
+from tests.consistency.rules import rule
 
 DOCS = ROOT / "docs"
 
 
-@pytest.mark.parametrize("name", generate.PAGES)
+@rule(generate.PAGES)
 def test_generated_pages_are_fresh(name: str) -> None:
     assert (DOCS / name).read_text() == generate.PAGES[name](), f"docs/{name} is stale: run `make docs`"
 
 
-@pytest.mark.parametrize("name", generate.TABLES)
+@rule(generate.TABLES)
 def test_generated_tables_are_fresh(name: str) -> None:
     assert (DOCS / name).read_text() == generate.with_tables(name), f"docs/{name} is stale: run `make docs`"
 
@@ -39,7 +38,7 @@ def anchors(path: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
-@pytest.mark.parametrize("path", DOCUMENTS, ids=where)
+@rule(DOCUMENTS)
 def test_links_resolve(path: Path) -> None:
     for name, anchor in pages.links(path.read_text()):
         link = f"{name}#{anchor}"
@@ -49,7 +48,7 @@ def test_links_resolve(path: Path) -> None:
             assert anchor in anchors(target), f"{where(path)}: no heading for {link}"
 
 
-@pytest.mark.parametrize("path", DOCUMENTS, ids=where)
+@rule(DOCUMENTS)
 def test_named_playbooks_and_targets_exist(path: Path) -> None:
     text = pages.without_the_example(path.read_text())
     for name in re.findall(r"\bplaybooks/([\w-]+\.yml)", text):
@@ -60,14 +59,14 @@ def test_named_playbooks_and_targets_exist(path: Path) -> None:
         assert name in known, f"{path.name} names `make {name}`"
 
 
-@pytest.mark.parametrize("path", DOCUMENTS, ids=where)
+@rule(DOCUMENTS)
 def test_commands_work_as_printed(path: Path) -> None:
     for command in pages.commands(pages.without_the_example(path.read_text())):
         problems = list(pages.problems_of_command(command))
         assert not problems, f"{where(path)}: ansible-playbook {command}: {'; '.join(problems)}"
 
 
-@pytest.mark.parametrize("name", playbooks.names())
+@rule(playbooks.names())
 def test_the_examples_of_a_specification_work(name: str) -> None:
     commands = pages.commands(f"```sh\n{playbooks.playbook(name).command}\n```")
     assert not [problem for command in commands for problem in pages.problems_of_command(command)]
@@ -85,7 +84,7 @@ def test_bad_commands_are_found() -> None:
     assert "does not know -e w=" in problems("`ansible-playbook quorum.kubeadm.add_nodes -i prod -e w=w4`")[0]
 
 
-@pytest.mark.parametrize("path", MANUAL, ids=where)
+@rule(MANUAL)
 def test_named_variables_exist_with_their_defaults(path: Path) -> None:
     text = pages.without_the_example(path.read_text())
     unknown = pages.unknown_names(text)
@@ -105,7 +104,7 @@ def test_wrong_names_and_defaults_are_found() -> None:
     assert list(pages.wrong_defaults(table)) == ["drain_seconds has the default 300, not `30`"]
 
 
-@pytest.mark.parametrize("path", MANUAL, ids=where)
+@rule(MANUAL)
 def test_files_of_the_controller_are_found(path: Path) -> None:
     """Ansible resolves relative paths against the playbook, and parses every non-hidden file next to an inventory."""
     text = path.read_text()
@@ -116,7 +115,7 @@ def test_files_of_the_controller_are_found(path: Path) -> None:
     assert not visible, f"{where(path)}: with a directory as inventory Ansible would read {visible}: use /.files/"
 
 
-@pytest.mark.parametrize("path", [path for path in MANUAL if path.name != "measurements.md"], ids=where)
+@rule([path for path in MANUAL if path.name != "measurements.md"])
 def test_measured_times_stand_in_the_measurements_alone(path: Path) -> None:
     text = figures.README_PART.sub("", path.read_text())
     assert not pages.measured(text), f"{where(path)}: {pages.measured(text)}; they belong into docs/measurements.md"
@@ -133,7 +132,7 @@ def test_every_variable_is_in_one_page() -> None:
                 assert bool(re.search(entry, settings)) == variables.is_for_users(name, option), name
 
 
-@pytest.mark.parametrize("name", playbooks.names())
+@rule(playbooks.names())
 def test_every_option_has_a_row_or_links_to_one(name: str) -> None:
     text = "\n".join(playbooks.section(playbooks.playbook(name)))
     for option in specs.entry(name).get("options", ()):
@@ -145,7 +144,7 @@ def test_every_option_has_a_row_or_links_to_one(name: str) -> None:
         assert f"| `{option}=" in home, option
 
 
-@pytest.mark.parametrize("path", [*sorted(DOCS.glob("*.md")), ROOT / "README.md"], ids=lambda path: path.stem)
+@rule([*sorted(DOCS.glob("*.md")), ROOT / "README.md"])
 def test_named_files_exist(path: Path) -> None:
     """Checks every path in backticks that starts with one of this repository's directories."""
     for name in re.findall(
@@ -156,7 +155,7 @@ def test_named_files_exist(path: Path) -> None:
 
 
 def test_readme_gives_the_commands_that_ci_runs() -> None:
-    assert {"suite test", "suite test-cluster-quick"} <= set((ROOT / ".ci" / "run").read_text().splitlines())
+    assert "suite test" in (ROOT / ".ci" / "run").read_text().splitlines()
     assert re.search(r"^make lab(?: +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
     assert re.search(r"^make test(?: +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
 

@@ -15,9 +15,10 @@ from typing import Any
 
 import jinja2.meta
 import jinja2.nativetypes
-import pytest
 import yaml
 from ansible.plugins.filter.core import FilterModule as AnsibleFilters
+
+from tests.consistency.rules import rule
 
 ROOT = Path(__file__).resolve().parents[2]
 COLLECTION = "ansible_collections.quorum.kubeadm.plugins.filter"
@@ -173,12 +174,12 @@ OWN_LINES = {
 }
 
 
-@pytest.mark.parametrize("what", [*TEMPLATES, *VARIABLES])
+@rule([*TEMPLATES, *VARIABLES])
 def test_ipv6_has_the_files_of_ipv4_with_other_addresses(what: str) -> None:
     assert differences(what, IPV6, as_ipv4) == OWN_LINES.get(what, set())
 
 
-@pytest.mark.parametrize("what", [*TEMPLATES, *VARIABLES])
+@rule([*TEMPLATES, *VARIABLES])
 def test_no_ipv6_address_stands_before_a_port_without_brackets(what: str) -> None:
     for line in file_lines(what, IPV6):
         for name in ("vip", "node", "other", "monitor"):

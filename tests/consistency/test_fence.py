@@ -6,12 +6,11 @@ import importlib
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import module_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import MODULES, ROOT, ROUTED, entry_playbooks, imported_playbook, load, tasks
+from tests.consistency.rules import rule
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
@@ -36,7 +35,7 @@ def action_class(module: str) -> Any:
     return importlib.import_module(f"{module_table.PLUGINS}.action.{module}").ActionModule
 
 
-@pytest.mark.parametrize("module", [module for module in MODULES if module not in LOOKS])
+@rule([module for module in MODULES if module not in LOOKS])
 def test_what_changes_something_is_fenced(module: str) -> None:
     action = action_class(module)
     assert issubclass(action, FencedAction)
@@ -51,7 +50,7 @@ def test_the_table_has_every_module_that_shares_the_action_once() -> None:
     assert sorted([*ROUTED, *(path.stem for path in ACTIONS.glob("*.py"))]) == MODULES
 
 
-@pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)
+@rule(PLAYBOOKS)
 def test_what_changes_a_cluster_takes_the_lock_first(path: Path) -> None:
     if path.stem in ("adopt", "startup"):
         # They can take the lock only once the endpoint is known or the machines are up. Until then, nothing changes.

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.consistency.repo import entry_playbooks, load
+from tests.consistency.rules import rule
 
 PLAYBOOKS = entry_playbooks()
 
@@ -28,6 +27,6 @@ def requires_hosts(path: Path) -> bool:
     return False
 
 
-@pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)
+@rule(PLAYBOOKS)
 def test_a_playbook_fails_without_a_host(path: Path) -> None:
     assert requires_hosts(path), "give its first play hosts with the filter require_hosts"

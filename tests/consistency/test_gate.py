@@ -6,11 +6,10 @@ import re
 import subprocess
 from pathlib import Path
 
-import pytest
-
 from lab.settings import DEFAULT_NAME, subnet_of
-from tests import lanes
+from tests import lanes, scenarios
 from tests.consistency.repo import ROLES, ROOT, SHARED, load
+from tests.consistency.rules import rule
 
 SUPPRESSION = re.compile(r"#\s*(?:noqa|type: ignore|pylint: disable|nosec|pragma: no cover|shellcheck disable)")
 BASE_SCENARIO = load(ROOT / ".config" / "molecule" / "config.yml")["scenario"]
@@ -27,19 +26,32 @@ def lines(path: Path) -> list[tuple[int, str]]:
     return list(enumerate(path.read_text(errors="replace").splitlines(), 1))
 
 
-@pytest.mark.parametrize("role", [role for role in ROLES if role != SHARED])
+@rule([role for role in ROLES if role != SHARED])
 def test_role_has_a_scenario_that_ci_runs(role: str) -> None:
-    scenario = ROOT / "molecule" / lanes.scenario_of(role)
+    scenario = ROOT / "molecule" / scenarios.scenario_of(role)
     assert (scenario / "tests" / f"test_{role}.py").is_file(), "assertions by testinfra"
     assert role in (scenario / "converge.yml").read_text()
     sequence = (load(scenario / "molecule.yml").get("scenario") or BASE_SCENARIO)["test_sequence"]
     assert {"converge", "idempotence", "verify"} <= set(sequence)
-    assert f"molecule:{scenario.name}" in {part.id for part in lanes.select(list(lanes.CLUSTER), quick=True)}
+    assert f"molecule:{scenario.name}" in {candidate.part.id for candidate in lanes.candidates()}
     assert lanes.select([], f"molecule:{role}")[-1].name == scenario.name
 
 
-def test_ci_runs_the_fast_and_the_quick_cluster_suite() -> None:
-    assert {"suite test", "suite test-cluster-quick"} <= set((ROOT / ".ci" / "run").read_text().splitlines())
+def test_ci_runs_the_fast_suite_and_the_gate() -> None:
+    assert re.findall(r"(?m)^suite (\S+)", (ROOT / ".ci" / "run").read_text()) == ["test", "test-gate"]
+
+
+def test_the_gate_can_run_every_part_but_the_longer_cluster_tests() -> None:
+    candidates = lanes.candidates()
+    covered = {*lanes.FAST, *lanes.GATE, *(candidate.part.id for candidate in candidates)}
+    by_file = {"rehearsals:other", "unit:slow", "consistency:slow", "integration:pytest", "integration:slow"}
+    assert {part for part in lanes.suite("all") if not part.startswith("e2e:")} - covered == {*by_file, "newest:all"}
+    assert len({candidate.part.id for candidate in candidates}) == len(candidates)
+    files = {path for candidate in candidates for path in candidate.files}
+    slow = [*lanes.with_marker("tests/unit", "slow"), *lanes.with_marker("tests/consistency", "slow")]
+    assert {*slow, *ROOT.glob("tests/integration/test_*.py")} <= files
+    for path in set(ROOT.glob("tests/unit/plays/test_*.py")) - files:
+        assert path.read_text().count("\ndef test_") == path.read_text().count("\n@pytest.mark.main\n")
 
 
 def test_every_lane_has_parts() -> None:

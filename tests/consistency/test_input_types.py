@@ -18,6 +18,7 @@ import pytest
 from jinja2 import nodes
 
 from tests.consistency.repo import ROLES, ROOT, load, options, playbook_files, where
+from tests.consistency.rules import rule
 from tests.consistency.test_roles import EXPRESSIONS, AnyName
 
 CONVERT = {
@@ -111,7 +112,7 @@ FILES = sorted(
 ) + [path for path in playbook_files("**/*.yml") if path.parent != ROOT / "playbooks" / "addons"]
 
 
-@pytest.mark.parametrize("path", FILES, ids=where)
+@rule(FILES)
 def test_variables_have_their_type_where_they_are_used(path: Path) -> None:
     for text in expressions(path):
         found = unconverted(text)

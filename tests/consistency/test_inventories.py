@@ -13,13 +13,13 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
-import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
 from tests.consistency.repo import ROOT, defaults, load, options
+from tests.consistency.rules import rule
 from tests.unit.preflight_world import blank_node
 
 GROUPS = {"control_plane": "kube_control_plane", "worker": "kube_node", "lb": "kube_lb", "etcd": "etcd"}
@@ -99,7 +99,7 @@ def test_there_are_examples() -> None:
     assert {STACKED, COLOCATED, EXTERNAL, SMALL} <= set(EXAMPLES)
 
 
-@pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: path.name)
+@rule(EXAMPLES)
 def test_preflight_accepts_the_example(path: Path) -> None:
     found = inventory(path)
     answer = ask(found)
@@ -115,12 +115,12 @@ def test_preflight_accepts_the_example(path: Path) -> None:
     assert workers or path == SMALL
 
 
-@pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: path.name)
+@rule(EXAMPLES)
 def test_site_can_be_read_with_the_example(path: Path) -> None:
     ansible("ansible-playbook", "-i", str(path), "site.yml", "--syntax-check")
 
 
-@pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: path.name)
+@rule(EXAMPLES)
 def test_the_example_sets_only_what_exists_and_spreads_its_control_planes(path: Path) -> None:
     found = inventory(path)
     known = {name for role in (ROOT / "roles").iterdir() for name in options(role.name)}

@@ -8,9 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from tests.consistency.repo import ROOT, load, playbook_files
+from tests.consistency.rules import rule
 
 CAMPAIGNS = sorted((ROOT / "tests" / "faults").glob("*.py"))
 LABS = sorted((ROOT / "tests" / "integration").glob("test_*.py"))
@@ -44,13 +43,13 @@ def strings(path: Path) -> Iterator[str]:
             yield node.value
 
 
-@pytest.mark.parametrize("path", CAMPAIGNS, ids=lambda path: path.stem)
+@rule(CAMPAIGNS)
 def test_the_tasks_of_a_campaign_are_there(path: Path) -> None:
     patterns = [one for text in strings(path) if text.startswith("TASK ") for one in re.split(r"\|(?=TASK )", text)]
     assert not [pattern for pattern in patterns if not re.search(pattern, TITLES)]
 
 
-@pytest.mark.parametrize("path", LABS, ids=lambda path: path.stem)
+@rule(LABS)
 def test_the_tasks_at_which_a_test_kills_are_there(path: Path) -> None:
     points = [
         str(element.value)

@@ -6,9 +6,8 @@ import ast
 from importlib.util import resolve_name
 from pathlib import Path
 
-import pytest
-
 from tests.consistency.repo import ROOT
+from tests.consistency.rules import rule
 
 BASE = "ansible_collections.quorum.kubeadm.plugins.module_utils"
 UTILS = ROOT / "plugins" / "module_utils"
@@ -53,7 +52,7 @@ def test_every_package_has_its_level() -> None:
     assert {package_of(path) for path in UTILS.rglob("*.py")} == set(LEVEL)
 
 
-@pytest.mark.parametrize("package", LEVEL)
+@rule(LEVEL)
 def test_a_package_imports_itself_and_lower_levels(package: str) -> None:
     for path in UTILS.rglob("*.py"):
         if package_of(path) == package:

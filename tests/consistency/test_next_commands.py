@@ -9,11 +9,10 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import pytest
-
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rules import rules
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import ROLES, ROOT, defaults, load, options, where
+from tests.consistency.rules import rule
 
 # Matches to the end of the line or the closing quote. Variables in the command are substituted later.
 COMMAND = re.compile(r"(?:playbooks/|quorum\.kubeadm\.)(\w+)(?:\.yml)?((?:\s+(?:-[ei]|with)\s+[^\s`'\"]+)+)")
@@ -50,7 +49,7 @@ def commands(path: Path) -> list[tuple[str, str]]:
     return written(path.read_text())
 
 
-@pytest.mark.parametrize("path", [*FILES, ROOT / "README.md"], ids=where)
+@rule([*FILES, ROOT / "README.md"])
 def test_a_command_gives_its_playbook_what_it_knows(path: Path) -> None:
     for name, variable in commands(path):
         playbook = ROOT / "playbooks" / f"{name}.yml"
@@ -59,12 +58,12 @@ def test_a_command_gives_its_playbook_what_it_knows(path: Path) -> None:
         assert known, f"{where(path)}: {name} does not know -e {variable}="
 
 
-@pytest.mark.parametrize("path", [path for path in FILES if path.parts[len(ROOT.parts)] != "docs"], ids=where)
+@rule([path for path in FILES if path.parts[len(ROOT.parts)] != "docs"])
 def test_a_command_in_a_message_has_its_inventory(path: Path) -> None:
     assert WITHOUT_INVENTORY.findall(path.read_text()) == []
 
 
-@pytest.mark.parametrize("path", FILES, ids=where)
+@rule(FILES)
 def test_a_command_without_options_names_an_existing_playbook(path: Path) -> None:
     assert set(PLAYBOOK.findall(path.read_text())) - {"NAME"} <= set(specs.public_playbooks())
 

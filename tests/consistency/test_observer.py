@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.consistency.repo import ROOT, load
+from tests.consistency.rules import rule
 
 OWN_CLIENT = "plugins.module_utils.kube"
 SOURCES = sorted(path for folder in ("tests/e2e", "molecule") for path in (ROOT / folder).rglob("*.py"))
@@ -36,7 +37,7 @@ def violations(text: str, *, python: bool) -> list[str]:
     return found + KUBECTL.findall(text)
 
 
-@pytest.mark.parametrize("path", [*SOURCES, *PLAYS], ids=lambda path: str(path.relative_to(ROOT)))
+@rule([*SOURCES, *PLAYS])
 def test_only_the_official_client_observes_the_cluster(path: Path) -> None:
     found = violations(path.read_text(), python=path.suffix == ".py")
     if path == ROOT / "tests/e2e/support.py":

@@ -12,9 +12,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from tests.consistency.repo import BLOCKS, ROOT, imported_playbook, load, playbook_files, specs, strings, where
+from tests.consistency.rules import rule
 
 PLAYBOOKS = playbook_files()
 TASK_FILES = sorted((ROOT / "playbooks" / "tasks").rglob("*.yml"))
@@ -75,7 +74,7 @@ def role_calls(path: Path, given: Variables) -> Iterator[tuple[str, str, Variabl
             yield from roles(task, path.parent, variables)
 
 
-@pytest.mark.parametrize("path", PLAYBOOKS, ids=where)
+@rule(PLAYBOOKS)
 def test_every_play_tells_the_family_to_the_roles_that_take_it(path: Path) -> None:
     for role, entry, given in role_calls(path, {}):
         name = f"{role}_os_family"
@@ -96,7 +95,7 @@ def readers(role: str) -> set[str]:
     return found
 
 
-@pytest.mark.parametrize("role", FAMILIES)
+@rule(FAMILIES)
 def test_an_entry_point_takes_the_family_if_it_depends_on_it(role: str) -> None:
     base, names = ROOT / "roles" / role, readers(role)
     for entry, spec in specs(role).items():

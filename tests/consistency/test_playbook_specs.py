@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 from typing import Any
 
-import pytest
 from jinja2 import Environment, nodes
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
 from docs.reference import playbooks
 from docs.reference.source import assigned, set_by_plays
-from tests.consistency.repo import ROLES, load, options, playbook_files, where
+from tests.consistency.repo import ROLES, load, options, playbook_files
+from tests.consistency.rules import rule
 from tests.consistency.test_wiring import FILES, templates
+from tests.dependencies import included_files
 
 FOLDER = playbooks.FOLDER
 NAMES = playbooks.names()
@@ -32,17 +32,6 @@ MAGIC = {"groups", "hostvars", "ansible_failed_task"}
 OPTIONS = specs.all_playbook_options().keys() - ROLE_VARIABLES.keys()
 
 
-def referenced_files(path: Path, text: str) -> Iterator[Path]:
-    """Yield the playbooks and task files that this file may load. A template in a name matches any text."""
-    text = text.replace("{{ __preparation }}", "site/prepare_*")
-    for name in re.findall(r'(?m)(?:import_playbook|_tasks|file): "?(.*\.yml)"?$', text):
-        if not re.fullmatch(r"\.\./\{\{ \w+ \}\}\.yml", name):
-            yield from (file.resolve() for file in path.parent.glob(re.sub(r"\{\{.*?\}\}", "*", name)))
-    # A variable such as roll_change names a task file without its suffix.
-    for name in re.findall(r'(?m)^ +\w+: "?(\w+/[\w{}. ]+)"?$', text):
-        yield from FOLDER.glob("tasks/" + re.sub(r"\{\{.*?\}\}", "*", name) + ".yml")
-
-
 @cache
 def files_of(name: str) -> dict[Path, str]:
     """Return the text of a playbook, its task files and the internal playbooks that it imports, without comments."""
@@ -52,7 +41,7 @@ def files_of(name: str) -> dict[Path, str]:
         if path in seen:
             continue
         text = seen[path] = re.sub(r"(?m)^ *#.*\n", "", path.read_text())
-        todo += [file for file in referenced_files(path, text) if not file.with_suffix(".meta.yml").exists()]
+        todo += [file for file in included_files(path, text) if not file.with_suffix(".meta.yml").exists()]
     return seen
 
 
@@ -81,7 +70,7 @@ def variables_in(path: Path) -> set[str]:
     return {variable.name for tree in trees for variable in tree.find_all(nodes.Name)}
 
 
-@pytest.mark.parametrize("path", FILES, ids=where)
+@rule(FILES)
 def test_an_option_is_read_only_through_the_lookup(path: Path) -> None:
     """A plain variable would miss the aliases, and would take `nodes` or `confirm` from the inventory."""
     read = sorted(variables_in(path) & {*OPTIONS, "__drain"})
@@ -95,13 +84,13 @@ def test_an_option_is_read_only_through_the_lookup(path: Path) -> None:
         assert not re.fullmatch(r"\d+|true|false|'.*'", default), f"specify the default of {option}"
 
 
-@pytest.mark.parametrize("path", FILES, ids=where)
+@rule(FILES)
 def test_no_play_sets_a_common_option(path: Path) -> None:
     """It would count as the user's value."""
     assert not set(assigned(load(path))) & specs.common_options().keys()
 
 
-@pytest.mark.parametrize("path", playbook_files(), ids=where)
+@rule(playbook_files())
 def test_a_common_option_names_its_playbook_where_the_running_one_is_unknown_or_another(path: Path) -> None:
     is_imported = any(path in files_of(imported) for name in NAMES for imported in specs.entry(name).get("imports", ()))
     for play in load(path):
@@ -112,20 +101,20 @@ def test_a_common_option_names_its_playbook_where_the_running_one_is_unknown_or_
                 assert not playbook or option in specs.own_options(playbook)
 
 
-@pytest.mark.parametrize("name", NAMES)
+@rule(NAMES)
 def test_every_variable_that_a_playbook_reads_is_specified(name: str) -> None:
     declared = {*specs.accepted_options(name), *specs.entry(name).get("unused_options", ())}
     assert not looked_up(name) - inapplicable(name) - declared, f"add them to playbooks/{name}.meta.yml"
     assert not set(READ.findall(source(name))) - {*ROLE_VARIABLES, *set_by_plays(), *MAGIC}
 
 
-@pytest.mark.parametrize("name", NAMES)
+@rule(NAMES)
 def test_every_specified_option_is_read(name: str) -> None:
     by_plan = READ_BY_PLANS if FOLDER / "tasks" / "inspect.yml" in files_of(name) else set()
     assert not specs.own_options(name).keys() - looked_up(name) - by_plan - ROLE_VARIABLES.keys()
 
 
-@pytest.mark.parametrize("name", NAMES)
+@rule(NAMES)
 def test_specified_defaults_are_valid_and_equal_those_of_the_roles(name: str) -> None:
     for option, spec in specs.own_options(name).items():
         if "default" in spec:
@@ -134,7 +123,7 @@ def test_specified_defaults_are_valid_and_equal_those_of_the_roles(name: str) ->
                 assert spec["default"] == ROLE_VARIABLES[spelling]["default"], spelling
 
 
-@pytest.mark.parametrize("name", NAMES)
+@rule(NAMES)
 def test_a_specification_lists_the_playbooks_that_are_imported(name: str) -> None:
     assert set(playbooks.playbook(name).includes) == set(IMPORT.findall(source(name))) & set(NAMES)
 
@@ -152,12 +141,12 @@ def test_an_option_has_the_same_rules_everywhere() -> None:
                 assert spec.get(key) == ROLE_VARIABLES[option].get(key), f"{name}: {key} of {option}"
 
 
-@pytest.mark.parametrize("name", NAMES)
+@rule(NAMES)
 def test_a_common_concept_has_its_common_name(name: str) -> None:
     concept = re.compile(r"\w+_(allow_downtime|confirm|acknowledge|until|lost|output|output_file|hosts|nodes)|node")
     assert not list(filter(concept.fullmatch, specs.own_options(name).keys() - specs.common_options()))
 
 
-@pytest.mark.parametrize("name", NAMES)
+@rule(NAMES)
 def test_usage_comment_is_fresh(name: str) -> None:
     assert (FOLDER / f"{name}.yml").read_text() == playbooks.with_usage_comment(name), "run `make docs`"

@@ -5,11 +5,11 @@ from __future__ import annotations
 import ast
 from pathlib import Path
 
-import pytest
 import yaml
 
 from docs.reference.source import public
 from tests.consistency.repo import MODULES, ROOT, ROUTED, STEPS, load, tasks
+from tests.consistency.rules import rule
 
 HEADER = (
     "# Copyright: quorum.kubeadm contributors\n"
@@ -99,7 +99,7 @@ def constants(path: Path) -> dict[str, str]:
     return found
 
 
-@pytest.mark.parametrize("module", MODULES)
+@rule(MODULES)
 def test_module_is_documented(module: str) -> None:
     path = ROOT / "plugins" / "modules" / f"{module}.py"
     parts = constants(path)
@@ -118,7 +118,7 @@ def test_module_is_documented(module: str) -> None:
     assert action.exists() or module in ROUTED or "supports_check_mode" in path.read_text()
 
 
-@pytest.mark.parametrize("module", MODULES)
+@rule(MODULES)
 def test_module_has_a_test_file(module: str) -> None:
     found = [path for path in (ROOT / "tests").rglob("test_*.py") if module in path.stem]
     assert found, f"no test file is named after {module}"
@@ -141,13 +141,13 @@ def test_tasks_call_steps_through_the_step_action() -> None:
     assert not {key for task in all_tasks for key in task} & {f"quorum.kubeadm.{name}" for name in STEPS}
 
 
-@pytest.mark.parametrize("path", PYTHON, ids=lambda path: str(path.relative_to(ROOT)))
+@rule(PYTHON)
 def test_python_file_has_the_license_header(path: Path) -> None:
     text = path.read_text()
     assert text.removeprefix("#!/usr/bin/python\n").startswith(HEADER)
 
 
-@pytest.mark.parametrize("path", CORE, ids=lambda path: path.stem)
+@rule(CORE)
 def test_pure_core_does_no_io(path: Path) -> None:
     name = path.stem
     for node in ast.walk(ast.parse(path.read_text())):

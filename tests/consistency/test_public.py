@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import re
 
-import pytest
-
 from docs.reference import modules, playbooks, variables
 from docs.reference.source import INTERNAL, documentation, plugin_names, public
 from tests.consistency.repo import ROLES, ROOT, SHARED, SHARED_DEFAULTS, load, playbook_files, specs, tasks
+from tests.consistency.rules import rule
 
 KINDS = ("modules", "filter", "lookup")
 PUBLIC_ROLES = sorted(public("roles"))
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@rule(KINDS)
 def test_exactly_the_unlisted_plugins_are_marked_internal(kind: str) -> None:
     unmarked = [
         name for name in plugin_names(kind) if not documentation(kind, name)["short_description"].startswith(INTERNAL)
@@ -22,7 +21,7 @@ def test_exactly_the_unlisted_plugins_are_marked_internal(kind: str) -> None:
     assert unmarked == public(kind), f"start the short_description with {INTERNAL!r}, or add the name to public.yml"
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@rule(KINDS)
 def test_the_reference_shows_exactly_the_public_plugins(kind: str) -> None:
     page = modules.render()
     assert [name for name in plugin_names(kind) if f"`{name}`" in page] == public(kind)
@@ -35,7 +34,7 @@ def test_public_modules_support_check_mode() -> None:
         assert attributes.get("check_mode", {}).get("support", "full") == "full", name
 
 
-@pytest.mark.parametrize("role", [*ROLES, SHARED_DEFAULTS])
+@rule([*ROLES, SHARED_DEFAULTS])
 def test_exactly_the_unlisted_entry_points_are_marked_internal(role: str) -> None:
     unmarked = {name for name, spec in specs(role).items() if not spec["short_description"].startswith(INTERNAL)}
     assert unmarked == set(public("roles").get(role, ()))
@@ -43,12 +42,12 @@ def test_exactly_the_unlisted_entry_points_are_marked_internal(role: str) -> Non
     assert description.startswith(INTERNAL) == (role not in PUBLIC_ROLES)
 
 
-@pytest.mark.parametrize("role", sorted(set(ROLES) - {SHARED}))
+@rule(sorted(set(ROLES) - {SHARED}))
 def test_no_role_silently_does_nothing(role: str) -> None:
     assert list(tasks(ROOT / "roles" / role / "tasks" / "main.yml")), "add a main.yml that fails and names the playbook"
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_repeated_shared_variables_match_their_specification(role: str) -> None:
     shared = specs(SHARED)["main"]["options"]
     for spec in specs(role).values():
@@ -57,7 +56,7 @@ def test_repeated_shared_variables_match_their_specification(role: str) -> None:
                 assert option.get(key) == shared[name].get(key), f"{role}: {key} of {name}"
 
 
-@pytest.mark.parametrize("role", PUBLIC_ROLES)
+@rule(PUBLIC_ROLES)
 def test_a_standalone_role_validates_the_shared_variables_that_it_reads(role: str) -> None:
     """Any value passes as a plain string, the playbooks set kube_receipts, and actions check kube_timeout_factor."""
     shared = specs(SHARED)["main"]["options"]

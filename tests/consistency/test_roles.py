@@ -29,6 +29,7 @@ from tests.consistency.repo import (
     tasks,
     where,
 )
+from tests.consistency.rules import rule
 
 TASK_NAME = re.compile(r"(?:[a-z_]+ \| )?[A-Za-z][\w -]* \| [A-Z][^|]*[^.\s]")
 # Names that Ansible itself provides.
@@ -59,19 +60,19 @@ WRITEBACK = "vm.dirty_background_bytes"
 EXPRESSIONS = ("when", "failed_when", "changed_when", "until", "that")
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_defaults_equal_the_argument_specs(role: str) -> None:
     documented = {name: option["default"] for name, option in options(role).items() if "default" in option}
     assert defaults(role) == documented
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_an_option_is_required_or_has_a_default(role: str) -> None:
     neither = [n for n, option in options(role).items() if ("default" in option) == bool(option.get("required"))]
     assert not neither, "each option is required, or has a default, and never both"
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_an_option_means_the_same_in_every_entry_point(role: str) -> None:
     known = {name: option for spec in specs(role).values() for name, option in (spec.get("options") or {}).items()}
     for entry, spec in specs(role).items():
@@ -79,7 +80,7 @@ def test_an_option_means_the_same_in_every_entry_point(role: str) -> None:
             assert option == known[name], f"{role}: {name} differs in {entry}"
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_role_has_its_files(role: str) -> None:
     base = ROOT / "roles" / role
     for path in (
@@ -98,7 +99,7 @@ def test_the_role_that_every_role_loads_costs_little() -> None:
     assert not [task for path in task_files(SHARED_DEFAULTS) for task in tasks(path)]
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_every_entry_point_is_a_task_file_and_the_other_way_round(role: str) -> None:
     base = ROOT / "roles" / role / "tasks"
     files = {path.stem for path in base.glob("*.yml")}
@@ -120,7 +121,7 @@ def included(role: str) -> Iterator[str]:
                     yield target["file"] if isinstance(target, dict) else target
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_roles_know_hosts_not_groups(role: str) -> None:
     for path in task_files(role):
         for task in tasks(path):
@@ -137,7 +138,7 @@ def all_task_files() -> list[Path]:
     return sorted([*(path for role in ROLES for path in task_files(role)), *plays])
 
 
-@pytest.mark.parametrize("path", all_task_files(), ids=where)
+@rule(all_task_files())
 def test_task_names_and_forbidden_words(path: Path) -> None:
     for task in tasks(path):
         assert "set_fact" not in str(task.keys()), f"{where(path)}: derive with vars, or return it from a module"
@@ -147,7 +148,7 @@ def test_task_names_and_forbidden_words(path: Path) -> None:
             assert TASK_NAME.fullmatch(name), f"{where(path)}: {name!r} is not `component | Imperative sentence`"
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_names_that_a_role_makes_carry_its_prefix(role: str) -> None:
     made = {*options(role), *defaults(role)}
     for path in (ROOT / "roles" / role / "vars").glob("*.yml"):
@@ -168,7 +169,7 @@ def loop_variable(task: dict[str, Any]) -> str:
     return str((task.get("loop_control") or {}).get("loop_var", "item"))
 
 
-@pytest.mark.parametrize("role", ROLES)
+@rule(ROLES)
 def test_names_that_a_role_reads_are_its_own_or_shared(role: str) -> None:
     # The shared variable kube_api_endpoint defaults to the control plane's endpoint.
     shared = {*options(SHARED), *(["kube_control_plane_endpoint"] if role == SHARED else [])}

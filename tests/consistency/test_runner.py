@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from lab.releases import RELINKED
 from tests import lanes, run
 from tests.e2e.support import run_in_time
 from tests.lanes import ROOT, Part, select
@@ -147,7 +148,7 @@ def test_the_processor_time_of_a_part_is_its_own(capsys: pytest.CaptureFixture[s
 def test_a_selection_includes_its_prerequisites() -> None:
     ids = [part.id for part in select(["integration"])]
     assert ids == ["setup:deps", "setup:artifacts", "integration:pytest", "integration:slow"]
-    assert [part.id for part in select(["unit"])] == ["unit:pytest", "unit:model"]
+    assert [part.id for part in select(["unit"])] == ["unit:pytest", "unit:slow", "unit:model", "unit:regressions"]
 
 
 def test_by_hand_parts_run_only_when_named() -> None:
@@ -204,20 +205,47 @@ def test_nothing_overlaps_a_part_that_runs_alone() -> None:
         assert other.started + other.seconds <= alone.started or alone.started + alone.seconds <= other.started
 
 
-def test_without_the_upgrade_a_node_is_still_replaced_and_one_version_is_built(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("WITHOUT_UPGRADE", "true")
-    arguments = {word for part in select(list(lanes.CLUSTER), quick=True) for word in part.argv}
-    assert "tests/e2e/test_replace.py" in arguments
-    assert not {"tests/e2e/test_upgrade.py", lanes.KUBE_VERSION_BEFORE} & arguments
+@pytest.mark.parametrize("is_cached", [False, True])
+def test_the_gate_always_upgrades_and_compiles_kubernetes_once(
+    is_cached: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    if is_cached:
+        (tmp_path / "quorum-kubeadm" / "bundles" / lanes.KUBE_VERSION_BEFORE).mkdir(parents=True)
+    parts = select(["gate"])
+    (e2e,) = (part for part in parts if part.lane == "e2e")
+    assert {f"tests/e2e/test_{name}.py" for name in ("site", "upgrade", "replace")} <= set(e2e.argv)
+    older = lanes.KUBE_VERSION_BEFORE if is_cached else RELINKED
+    assert {part.argv[-1] for part in parts if "--kube-version" in part.argv} == {lanes.KUBE_VERSION, older}
+    assert e2e.env.get("UPGRADE_FROM", lanes.KUBE_VERSION_BEFORE) == older
+    assert ("relinked" in e2e.caveat) != is_cached
 
 
 @pytest.mark.parametrize("quick", [False, True])
-def test_the_cluster_suite_upgrades_and_replaces_a_node(quick: bool, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.delenv("WITHOUT_UPGRADE", raising=False)
-    arguments = {word for part in select(list(lanes.CLUSTER), quick=quick) for word in part.argv}
+def test_the_cluster_suite_upgrades_and_replaces_a_node(quick: bool) -> None:
+    arguments = {word for part in select(["cluster"], quick=quick) for word in part.argv}
     for name in ("tests/e2e/test_upgrade.py", "tests/e2e/test_replace.py"):
         assert name in arguments
         assert not re.search(r"^pytestmark.*by_hand", (ROOT / name).read_text(), re.MULTILINE)
+
+
+def test_only_the_parts_that_fit_start_and_the_others_are_named() -> None:
+    def part(name: str, minutes: float, *needs: str) -> Part:
+        return replace(script(name, ""), expected_minutes=minutes, needs=needs)
+
+    long, short, other = part("long", 9, "setup:chart"), part("short", 1), part("other", 9)
+    gate = run.Gate([])
+    gate.run_until([long, short, other], time.monotonic() + 5 * 60)
+    assert [done.part.id for done in gate.done] == ["unit:short"], "nothing is built for a postponed part"
+    assert run.postponed(gate.postponed, [long, short]) == [
+        "1 parts AFFECTED by the change, but there was no time left (make test-affected): unit:long",
+        "1 parts not affected by the change (make test-all): unit:other",
+    ]
+
+
+@pytest.mark.parametrize(("mandatory", "end"), [(20, 40), (35, 45), (75, 80), (85, 80)])
+def test_the_selection_fills_the_time_and_survives_a_cold_cache(mandatory: int, end: int) -> None:
+    assert run.selection_deadline(0, mandatory * 60, minutes=40, limit=80) == end * 60
 
 
 def test_the_quick_suite_omits_only_the_long_parts() -> None:
@@ -233,7 +261,7 @@ def test_every_e2e_file_belongs_to_a_part() -> None:
 
 
 def test_the_fast_suite_needs_no_setup_and_no_lab() -> None:
-    assert not [part.id for part in select(list(lanes.FAST)) if part.lane == lanes.SETUP or part.lab]
+    assert not [part.id for part in select(["fast"]) if part.lane == lanes.SETUP or part.lab]
 
 
 @pytest.mark.parametrize(("flags", "passed"), [((), 1), (("--by-hand",), 2)])
@@ -245,7 +273,7 @@ def test_the_report_names_everything_that_did_not_run(
     argv = lanes.pytest("-p", "tests.conftest", "-c", str(ROOT / "pyproject.toml"), *flags, str(path))
     gate = run.Gate([Part("unit", "real", argv, env=lanes.WIDE)])
     gate.run()
-    assert run.report(gate.done, 1.0, by_hand=[replace(script("manual", ""), by_hand="a long campaign")])
+    assert run.report(gate.done, 1.0, omissions=run.by_hand([replace(script("manual", ""), by_hand="a long campaign")]))
     omitted = capsys.readouterr().out.partition("Not run:")[2]
     assert ("test_long runs with --by-hand: slow" in omitted) == (not flags)
     assert "unit:manual  a long campaign (python3 -m tests.run --only unit:manual)" in omitted

@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import derived_facts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import package_repository as repository
 from tests.consistency.repo import ROOT
+from tests.consistency.rules import rule
 from tests.unit.preflight_world import blank
 
 ROLES = ("kube_host", "kube_lb", "kube_bundle", "kubelet")
@@ -139,7 +140,7 @@ def shown(tmp_path_factory: pytest.TempPathFactory) -> dict[tuple[str, str], dic
     return rendered(tmp_path_factory.mktemp("systems"))
 
 
-@pytest.mark.parametrize("name", SYSTEMS)
+@rule(SYSTEMS)
 def test_the_system_gets_what_is_called_so_there(name: str, shown: dict[tuple[str, str], dict[str, Any]]) -> None:
     system = SYSTEMS[name]
     host, balancer, bundle, kubelet = (shown[name, role] for role in ROLES)
@@ -160,7 +161,7 @@ def test_the_system_gets_what_is_called_so_there(name: str, shown: dict[tuple[st
     assert any(url in text for text in texts)
 
 
-@pytest.mark.parametrize("name", SYSTEMS)
+@rule(SYSTEMS)
 def test_preflight_knows_the_system_and_asks_for_the_same_packages(name: str) -> None:
     system = SYSTEMS[name]
     told = facts(system)

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS, REPAIRS
 from docs.reference.unfinished import WITHOUT_LOCK
 from tests.consistency.repo import ROOT, entry_playbooks, imported_playbook, load, tasks
+from tests.consistency.rules import rule
 
 LOCK, CHECK = "take_run_lock.yml", "check_unfinished.yml"
 
@@ -32,7 +31,7 @@ def test_the_table_names_only_public_playbooks() -> None:
     assert named <= {path.stem for path in entry_playbooks()}
 
 
-@pytest.mark.parametrize("path", entry_playbooks(), ids=lambda path: path.stem)
+@rule(entry_playbooks())
 def test_a_changing_playbook_checks_the_records_that_refuse_it(path: Path) -> None:
     files = imported_files(path)
     refusing = [operation.name for operation in OPERATIONS if not (operation.config_map or operation.allows(path.stem))]

@@ -17,8 +17,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from ansible_collections.quorum.kubeadm.plugins.modules import cluster_verify
 from lab.releases import DEFAULT as LAB_DEFAULT
 from lab.releases import RELEASES as LAB
+from lab.releases import RELINKED_FROM
 from tests import lanes
 from tests.consistency.repo import ROOT, defaults, load, where
+from tests.consistency.rules import rule
 
 # The components that site or rolling_restart apply to a running cluster, as they were released.
 SHARED = {"sandbox": "3.10.1", "flannel": "0.28.4", "flannel_cni": "1.9.1-flannel1", "cni_plugins": "1.9.1"}
@@ -44,7 +46,7 @@ def test_an_update_of_the_collection_changes_no_component_of_a_running_cluster(s
     )
 
 
-@pytest.mark.parametrize("version", LAB)
+@rule(LAB)
 def test_lab_builds_what_the_table_says(version: str) -> None:
     table = dataclasses.asdict(RELEASES[parse_version(version).series])
     built = dataclasses.asdict(LAB[version])
@@ -59,7 +61,7 @@ def test_default_version_is_the_one_of_the_table() -> None:
     assert RELEASES[DEFAULT_VERSION.rpartition(".")[0]].newest_patch == DEFAULT_VERSION
     assert defaults("kube")["kube_version"] == LAB_DEFAULT, "make it the first row of lab/releases.py"
     assert defaults("kube")["kube_version"] == lanes.KUBE_VERSION
-    assert f"KUBE_VERSION ?= {lanes.KUBE_VERSION}\n" in (ROOT / "Makefile").read_text()
+    assert lanes.KUBE_VERSION == RELINKED_FROM
 
 
 def test_probe_pods_have_the_image_that_nodes_of_the_default_version_have() -> None:

@@ -10,11 +10,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
 from jinja2 import Environment, nodes
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.consistency.repo import ROOT, entry_playbooks, imported_playbook, load, playbook_files
+from tests.consistency.rules import rule
 
 PLAYBOOKS = playbook_files()
 FILES = [*PLAYBOOKS, *sorted((ROOT / "playbooks" / "tasks").rglob("*.yml"))]
@@ -72,13 +72,13 @@ def test_filters_are_counted() -> None:
     assert list(filters_in("{{ a | default([]) | map('b') | select | list }} {{ c(d | first) | last }}")) == [3, 0, 2]
 
 
-@pytest.mark.parametrize("path", FILES, ids=name_of)
+@rule(FILES)
 def test_playbooks_compute_nothing(path: Path) -> None:
     long = [text for text in templates(load(path)) if max(filters_in(text), default=0) > MAX_FILTERS]
     assert not long, "compute this in the playbook's plan"
 
 
-@pytest.mark.parametrize("path", PUBLIC, ids=name_of)
+@rule(PUBLIC)
 def test_the_first_task_validates_the_options(path: Path) -> None:
     first = load(path)[0]
     if IMPORT in first:
@@ -87,7 +87,7 @@ def test_the_first_task_validates_the_options(path: Path) -> None:
     assert first["tasks"][0]["quorum.kubeadm.step"]["name"] == "playbook_options"
 
 
-@pytest.mark.parametrize("path", PLAYBOOKS, ids=name_of)
+@rule(PLAYBOOKS)
 def test_an_imported_playbook_keeps_the_layout(path: Path) -> None:
     """A second start would derive the layout again, and a skipped one would overwrite it."""
     for entry in load(path):
@@ -121,7 +121,7 @@ def test_only_one_file_names_registers() -> None:
     assert not others, "import the name from plugin_utils/actions/registers.py"
 
 
-@pytest.mark.parametrize("path", [*FILES, *ROLE_TASKS], ids=name_of)
+@rule([*FILES, *ROLE_TASKS])
 def test_an_ignored_unreachable_host_does_not_end_the_play(path: Path) -> None:
     """With run_once or any_errors_fatal, ignore_unreachable keeps the play going only together with ignore_errors."""
     fragile = [
@@ -134,7 +134,7 @@ def test_an_ignored_unreachable_host_does_not_end_the_play(path: Path) -> None:
     assert not fragile
 
 
-@pytest.mark.parametrize("path", FILES, ids=name_of)
+@rule(FILES)
 def test_no_step_gets_module_defaults(path: Path) -> None:
     """They would apply to every step of the play, and a task's own `args` would replace them."""
     assert not [task for task in tasks(load(path), {}) if "quorum.kubeadm.step" in task.get("module_defaults", {})]

@@ -16,7 +16,7 @@ import pytest
 
 from lab import nodes
 from tests.e2e.support import Site, own_lab
-from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
+from tests.lanes import KUBE_VERSION, UPGRADE_FROM
 
 # The files run on the shared cluster in this order.
 ORDER = ("test_site", "test_validate_first", "test_power_cut", "test_upgrade", "test_replace")
@@ -35,7 +35,7 @@ def site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     """Seven fresh nodes. They get the previous Kubernetes version if test_upgrade is selected."""
     settings = own_lab()
     upgraded = any(item.path.stem == "test_upgrade" for item in request.session.items)
-    version = KUBE_VERSION_BEFORE if upgraded else KUBE_VERSION
+    version = UPGRADE_FROM if upgraded else KUBE_VERSION
     made = Site(settings, MACHINES, Path(tmp_path_factory.mktemp("e2e")), version)
     made.cluster.recreate()
     yield made

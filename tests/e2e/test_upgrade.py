@@ -15,10 +15,10 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, state, watched
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import NAME, Workload
-from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
+from tests.lanes import KUBE_VERSION, UPGRADE_FROM
 
 # Every node already has the test image of the previous version.
-IMAGE = release(KUBE_VERSION_BEFORE).test_image
+IMAGE = release(UPGRADE_FROM).test_image
 UPGRADE = "playbooks/upgrade.yml"
 
 
@@ -59,7 +59,7 @@ def test_the_upgraded_cluster_passes_verify(site: Site, upgraded: tuple[Run, Wat
     run, _seen, _witness = upgraded
     assert run.status == 0, run.end()
     for planned in (
-        f"Upgrade {KUBE_VERSION_BEFORE} -> ",
+        f"Upgrade {UPGRADE_FROM} -> ",
         "3 control planes and 2 workers to upgrade",
         "etcd 2 of 3 voters, 0 can fail",
     ):
@@ -89,7 +89,7 @@ def test_clients_saw_no_outage(upgraded: tuple[Run, Watched, Witness]) -> None:
 def test_the_upgrade_is_recorded(site: Site, upgraded: tuple[Run, Watched, Witness]) -> None:
     records = sorted((site.inventory / ".upgrades").glob("*.json"))
     document = json.loads(records[-1].read_text(encoding="utf-8"))
-    assert (document["result"], document["from"], document["to"]) == ("done", [KUBE_VERSION_BEFORE], KUBE_VERSION)
+    assert (document["result"], document["from"], document["to"]) == ("done", [UPGRADE_FROM], KUBE_VERSION)
     finished = [step["node"] for step in document["steps"] if step["step"] == "finished"]
     assert sorted(finished[:3]) == ["cp1", "cp2", "cp3"]
     # The etcd leader is upgraded last, and another member takes the snapshot.

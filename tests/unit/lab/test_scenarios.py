@@ -47,6 +47,7 @@ def verified_files(config: Config) -> list[str]:
     return [Path(path).name for path in Verifier(config)._get_tests()]
 
 
+@pytest.mark.slow
 def test_every_role_has_a_scenario_that_builds_converges_and_verifies_it(export: Path) -> None:
     for role in ROLES:
         config = configured(export, role)
@@ -63,6 +64,7 @@ def test_every_role_has_a_scenario_that_builds_converges_and_verifies_it(export:
             assert Path(playbooks["create"]).is_file(), role
 
 
+@pytest.mark.slow
 def test_the_distinct_scenarios_run_every_test_file_once(export: Path) -> None:
     files = [name for one in scenarios.distinct() for name in verified_files(configured(export, one))]
     assert sorted(files) == sorted(path.name for path in scenarios.MOLECULE.rglob("test_*.py"))

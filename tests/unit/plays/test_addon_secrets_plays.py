@@ -15,7 +15,6 @@ import pytest
 from tests.unit.addon_world import SECRET, addon_file, thing
 from tests.unit.plays.rehearsal import Rehearsal, serving
 
-pytestmark = pytest.mark.slow
 UNSAFE = "{{ not-a-template }}"
 
 

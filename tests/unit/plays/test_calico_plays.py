@@ -5,8 +5,6 @@ from __future__ import annotations
 import hashlib
 from pathlib import Path
 
-import pytest
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networks import RELEASES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import owned
 from tests.consistency.repo import ROOT
@@ -16,7 +14,6 @@ from tests.unit.preflight_world import PLANES, WORKERS
 MANIFEST = ROOT / "molecule" / "cluster" / "files" / "like-calico.yaml"
 
 
-@pytest.mark.slow
 def test_an_upgrade_prepares_every_node_and_applies_what_site_holds_back(tmp_path: Path) -> None:
     plays, release = flannel_cluster(tmp_path), RELEASES["calico"]
     plays.variables = {

@@ -7,12 +7,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.unit.plays.rehearsal import serving
 
 
-@pytest.mark.slow
 def test_the_settings_are_checked_first_and_applied_once(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     plays.variables["kube_control_plane_coredns_replicas"] = 3

@@ -42,7 +42,6 @@ def test_diff_calls_every_module_in_check_mode_and_survives_a_failure(tmp_path: 
     assert [call for call in plays.calls if not call.check] == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", [("rolling_restart",), ("replace_node", "-e", "nodes=cp1", "-e", "replace_anew=true")]
 )

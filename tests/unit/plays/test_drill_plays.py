@@ -219,7 +219,6 @@ def test_a_worker_is_drained_by_the_run_and_uncordoned_by_itself(plays: Rehearsa
     assert "1 would move to other nodes" in plays.output
 
 
-@pytest.mark.slow
 def test_the_ingress_drill_kills_the_node_that_holds_the_address(plays: Rehearsal) -> None:
     ingress = {"ingress_class": "traefik", "service": "traefik/traefik", "urls": ["http://192.0.2.80"], "node": "w2"}
     plays.answers["drill_probe"]["*"]["ingress"] = {**ingress, "is_confirmed": True, "standby": ["w1"]}

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.unit import other_clusters as other
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.preflight_world import PLANES, WORKERS
@@ -33,7 +31,6 @@ REFUSED: dict[str, tuple[str, ...]] = {
 }
 
 
-@pytest.mark.slow
 def test_a_cluster_by_kubeadm_alone_is_left_untouched(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     set_up_by(plays, tmp_path, other.PACKAGES, *PLANES, *WORKERS)

@@ -121,7 +121,6 @@ def test_cilium_is_upgraded_while_clients_are_asked(plays: Rehearsal) -> None:
     assert states == ["started", "watched", "stopped"]
 
 
-@pytest.mark.slow
 def test_what_has_left_the_release_is_pruned_after_the_rollout(plays: Rehearsal) -> None:
     plays.variables |= {"kube_proxy": False, "kube_cni_cilium_pod_cidr": ""}
     running = {"versions": {"cilium": "1.19.6"}, "other_releases": ["cilium"]}

@@ -80,7 +80,6 @@ def test_pools_go_in_order_with_their_batch_size_between_the_task_files(plays: R
         assert line in plays.output
 
 
-@pytest.mark.slow
 def test_a_failed_task_stops_the_run_and_the_next_run_repeats_it(plays: Rehearsal) -> None:
     plays.answers["web_request"] = {"*": {"failed": True, "msg": "503"}}
     assert play(plays, roll_only="ingress,general", roll_after_tasks=hook(plays, "after")) != 0
@@ -98,7 +97,6 @@ def test_a_failed_task_stops_the_run_and_the_next_run_repeats_it(plays: Rehearsa
     assert plays.of("host_config", "w3")[-1].arguments == {"absent": [written.arguments["files"][0]["path"]]}
 
 
-@pytest.mark.slow
 def test_an_unknown_module_in_a_task_file_is_refused_before_any_change(plays: Rehearsal) -> None:
     path = plays.folder / "typo.yml"
     path.write_text("- ansible.builtin.comand: /bin/true\n")

@@ -58,7 +58,6 @@ def test_a_resumed_reboot_finishes_one_machine_and_takes_the_others_through_ever
     assert sorted(seen[-3:]) == ["forget cp1", "forget lb1", "forget w1"]
 
 
-@pytest.mark.slow
 def test_a_machine_that_does_not_come_back_stops_the_run(plays: Rehearsal) -> None:
     plays.answers["machine_wait"] = {"*": {"failed": True, "msg": "The machine did not come back"}}
     assert plays.play("reboot") != 0
@@ -67,7 +66,7 @@ def test_a_machine_that_does_not_come_back_stops_the_run(plays: Rehearsal) -> No
     )
 
 
-@pytest.mark.slow
+@pytest.mark.main
 def test_a_shutdown_powers_off_in_order_after_the_backup(plays: Rehearsal) -> None:
     assert plays.play("shutdown", *CONFIRMED) == 0, plays.output
     seen = [entry.rstrip("123") for entry in story(plays, "machine_step", "etcd_backup", "kube_drain", "run_lock")]
@@ -77,7 +76,6 @@ def test_a_shutdown_powers_off_in_order_after_the_backup(plays: Rehearsal) -> No
     assert plays.of("cluster_info")[0].arguments["unmanaged_pods"]
 
 
-@pytest.mark.slow
 def test_nothing_is_shut_down_if_the_backup_fails_on_one_host(plays: Rehearsal) -> None:
     plays.answers["host_config"]["cp1"] = {"failed": True, "msg": "the disk is full"}
     assert plays.play("shutdown", *CONFIRMED) != 0

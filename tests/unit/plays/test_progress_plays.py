@@ -64,7 +64,6 @@ def test_a_no_op_site_fits_in_40_lines_with_its_plan_and_report(plays: Rehearsal
     assert any(line.endswith("Finished: 7 hosts; no changes") for line in lines), plays.output
 
 
-@pytest.mark.slow
 def test_an_upgrade_names_the_node_that_it_works_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     plays = running(tmp_path, OLD)
     use_progress(plays, monkeypatch)

@@ -72,6 +72,7 @@ def doubted(plays: Rehearsal) -> list[list[str]]:
     return [call.arguments["settle_leases"] for call in plays.of("cluster_info") if "settle_leases" in call.arguments]
 
 
+@pytest.mark.main
 def test_a_worker_goes_and_nobody_else_is_touched(make: Make) -> None:
     plays = make()
     assert plays.play("remove_node", "-e", "nodes=w1") == 0, plays.output
@@ -174,6 +175,7 @@ def test_what_cannot_be_cleaned_is_told_when_the_cluster_has_forgotten_the_machi
     assert "kube_node_absent w1" not in plays.order()
 
 
+@pytest.mark.main
 def test_a_blank_first_control_plane_is_prepared_then_the_old_member_goes_then_it_joins(make: Make) -> None:
     plays = make(lost="cp1")
     plays.answers["node_info"]["cp1"]["node"]["units"] = {"containerd": ACTIVE, "kubelet": ACTIVE}
@@ -192,7 +194,6 @@ def test_a_blank_first_control_plane_is_prepared_then_the_old_member_goes_then_i
     assert [call.arguments["control_planes"] for call in plays.of("cluster_verify")] == [list(PLANES)]
 
 
-@pytest.mark.slow
 def test_a_living_one_stays_until_the_new_one_has_joined(make: Make) -> None:
     plays = make(new=(("cp4", "control_plane", "10.0.0.24"),))
     left(plays, "cp1", "cp3", "cp4")
@@ -208,7 +209,6 @@ def test_a_living_one_stays_until_the_new_one_has_joined(make: Make) -> None:
     assert verified.arguments["absent"] == "cp2"
 
 
-@pytest.mark.slow
 def test_the_same_worker_again(make: Make) -> None:
     plays = make()
     plays.answers["node_info"]["w1"] = [
@@ -233,7 +233,6 @@ def test_the_software_is_fetched_before_a_working_machine_is_wiped(make: Make) -
     assert plays.order() == ["bundle_receive w1"], plays.output
 
 
-@pytest.mark.slow
 def test_a_worker_that_has_been_replaced_stays_when_the_command_is_given_again(make: Make) -> None:
     plays = make()
     assert plays.play("replace_node", "-e", "nodes=w1") == 0, plays.output
@@ -265,7 +264,6 @@ def test_a_name_that_the_inventory_does_not_have_is_not_added(make: Make) -> Non
     assert plays.calls == []
 
 
-@pytest.mark.slow
 def test_behind_a_jump_host_the_api_is_not_called_from_the_removed_control_plane(make: Make) -> None:
     plays = make()
     left(plays, "cp2", "cp3")
@@ -301,7 +299,6 @@ def test_alerts_are_silenced_and_the_monitors_are_reconfigured(tmp_path: Path) -
     assert plays.order()[-3:] == ["kube_node_absent w1", "host_config lb1", "host_packages lb1"], plays.output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("dead", ["", "w1"])
 def test_a_closed_gate_stops_the_removal_of_a_running_node_only(make: Make, dead: str) -> None:
     plays = make(dead=dead)

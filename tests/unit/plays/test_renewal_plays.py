@@ -47,6 +47,7 @@ def renewed(plays: Rehearsal) -> list[tuple[str, list[str]]]:
 ALL = ["files", "pods", "proof"]
 
 
+@pytest.mark.main
 def test_one_after_another_the_leader_last_and_each_behind_its_gates(plays: Rehearsal) -> None:
     assert plays.play("renew_certificates") == 0, plays.output
     assert renewed(plays) == [("cp2", ALL), ("cp3", ALL), ("cp1", ALL)]
@@ -66,7 +67,6 @@ def test_one_after_another_the_leader_last_and_each_behind_its_gates(plays: Rehe
         ]  # fmt: skip
 
 
-@pytest.mark.slow
 def test_a_renewal_expects_the_version_that_runs(plays: Rehearsal) -> None:
     """A collection with a newer default must not leave a control plane out of HAProxy, waiting for that version."""
     for node in plays.answers["cluster_info"]["*"]["cluster"]["nodes"]:
@@ -143,7 +143,6 @@ def test_kubelets_with_an_expired_certificate_get_another_one(plays: Rehearsal) 
     assert [call.arguments.get("state") for call in plays.of("bootstrap_token")] == [None, "absent"]
 
 
-@pytest.mark.slow
 def test_machines_of_an_external_etcd_are_renewed_and_restarted_behind_their_gate(plays: Rehearsal) -> None:
     machines, mine = ("etcd1", "etcd2", "etcd3"), dict(plays.answers)
     plays.world.with_etcd().etcd_runs(*machines).external(*machines)
@@ -169,7 +168,6 @@ def test_machines_of_an_external_etcd_are_renewed_and_restarted_behind_their_gat
         assert "/etc/kubernetes/pki/etcd/server.crt" in restarted.arguments["units"][0]["reads"]
 
 
-@pytest.mark.slow
 def test_site_brings_the_timer_to_control_planes_where_the_inventory_speaks_of_it(plays: Rehearsal) -> None:
     plays.variables = {"kube_certificates_renewal_timer": True, "kube_certificates_renewal_within_days": 45}
     # The timer shares the Lease with playbooks, which also hold it through a jump host.

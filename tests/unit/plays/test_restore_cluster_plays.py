@@ -142,13 +142,11 @@ def test_kubeconfig_of_another_cluster_is_refused_before_any_change(plays: Rehea
     assert "it is for another cluster, at https://192.0.2.99:6443" in " ".join(plays.output.split())
 
 
-@pytest.mark.slow
 def test_version_that_differs_from_the_backup_gets_a_warning(plays: Rehearsal) -> None:
     assert restore(plays, PKI, "--check", "-e", "kube_version=1.35.3") == 0, plays.output[-3000:]
     assert "kube_version is 1.35.3, but the backup is from Kubernetes 1.36.3" in " ".join(plays.output.split())
 
 
-@pytest.mark.slow
 def test_behind_a_jump_host_the_restored_control_plane_calls_the_api(tmp_path: Path) -> None:
     """The first control plane of the inventory responds too, but has no kubeconfig until it has joined."""
     plays = fresh(tmp_path, World(), PLANES)

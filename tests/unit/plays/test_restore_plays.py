@@ -53,6 +53,7 @@ def test_without_the_words_and_in_check_mode_nothing_is_done(plays: Rehearsal) -
         assert "WOULD BE DONE" in plays.output
 
 
+@pytest.mark.main
 def test_all_is_prepared_before_anything_stops_and_all_has_stopped_before_anything_is_put_in_place(
     plays: Rehearsal,
 ) -> None:

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.unit import rotation_world
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.preflight_world import PLANES
@@ -48,7 +46,6 @@ def test_a_leak_is_shut_out_before_the_dead_machine_is_refused(tmp_path: Path) -
     assert "nothing was changed, except that the leaked admin.conf is shut out" in plays.output
 
 
-@pytest.mark.slow
 def test_an_expired_ca_is_extended_without_the_dead_machine(tmp_path: Path) -> None:
     plays = without_cp1(tmp_path, -1)
     plays.answers["node_info"]["cp2"]["node"]["kubernetes"]["unfinished"] = {"endpoint-switch": ""}
@@ -57,7 +54,6 @@ def test_an_expired_ca_is_extended_without_the_dead_machine(tmp_path: Path) -> N
     assert len(steps(plays, "forget")) == len(plays.world.hosts) - 1
 
 
-@pytest.mark.slow
 def test_an_expired_ca_is_extended_without_quorum(tmp_path: Path) -> None:
     plays = without_cp1(tmp_path, -1)
     plays.answers["ca_rotation_info"]["cp3"] = DEAD
@@ -67,7 +63,6 @@ def test_an_expired_ca_is_extended_without_quorum(tmp_path: Path) -> None:
     assert steps(plays, "cluster", "prove", "publish", "forget") == [], plays.output
 
 
-@pytest.mark.slow
 def test_the_end_of_a_leak_restores_the_group_and_reports(tmp_path: Path) -> None:
     plays, world = rotating(tmp_path)
     for machine in world.machines.values():

@@ -12,12 +12,11 @@ import pytest
 from tests.unit.plays.rehearsal import serving
 from tests.unit.plays.test_validate_first_plays import changes, with_certificates
 
-SLOW = pytest.mark.slow
 ORIGINAL = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 COPIES = [{"path": f"{ORIGINAL}.bak", "pod": "kube-system/kube-apiserver", "original": ORIGINAL}]
 
 
-@pytest.mark.parametrize("playbook", ["rolling_restart", pytest.param("rotate_ca", marks=SLOW)])
+@pytest.mark.parametrize("playbook", ["rolling_restart", "rotate_ca"])
 def test_a_playbook_that_restarts_the_pod_changes_nothing(tmp_path: Path, playbook: str) -> None:
     if playbook == "rotate_ca":
         plays = with_certificates(tmp_path)

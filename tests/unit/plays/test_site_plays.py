@@ -172,6 +172,7 @@ def test_a_refusal_names_host_cause_and_next_command_and_calls_nothing_that_chan
     assert plays.order() == []
 
 
+@pytest.mark.main
 def test_fault_2_an_init_that_was_killed_goes_on_with_its_own_ca_on_its_own_host(make: Make, ca_pem: str) -> None:
     """init was killed between the certificates and the manifests, on a host that is not first in the inventory."""
 
@@ -325,6 +326,7 @@ def assert_installs_the_eviction_guard_and_restarts_nothing(plays: Rehearsal) ->
     assert not plays.of("static_pods") + plays.of("kubeadm")
 
 
+@pytest.mark.main
 def test_a_second_run_finds_no_difference_to_the_running_cluster(again: Rehearsal) -> None:
     assert again.play("site") == 0, again.output[-3000:]
     assert "Preflight of 7 hosts: 0 fatal, 0 warnings" in again.output
@@ -349,7 +351,6 @@ def test_another_pod_network_is_refused_before_anything_is_written(again: Rehear
     assert again.order() == []
 
 
-@pytest.mark.slow
 def test_a_newer_default_of_the_collection_upgrades_nothing(again: Rehearsal) -> None:
     """The inventory has never set a version, and the cluster runs the default from when it was installed."""
     again.variables["kube_version"] = None
@@ -423,7 +424,6 @@ def wants_metrics(plays: Rehearsal, *, verified: bool) -> None:
     }
 
 
-@pytest.mark.slow
 def test_addons_are_applied_when_the_workers_have_joined(make: Make) -> None:
     plays = make(nodes=())
     wants_metrics(plays, verified=True)
@@ -438,7 +438,6 @@ def test_addons_are_applied_when_the_workers_have_joined(make: Make) -> None:
     assert verified.arguments["changed_addons"] == ["metrics-server"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("nodes", "words", "expected"),
     [
@@ -460,7 +459,6 @@ def test_the_plan_of_the_addons_is_printed_once(
     assert [(one.check, one.arguments["quiet"], one.arguments["new_cluster"]) for one in calls] == expected
 
 
-@pytest.mark.slow
 def test_an_addon_that_fails_stops_the_run_after_the_timers(make: Make) -> None:
     plays = make()
     wants_metrics(plays, verified=True)
@@ -483,7 +481,6 @@ def test_metrics_server_is_refused_if_it_cannot_verify_the_kubelets(make: Make) 
     assert plays.order() == []
 
 
-@pytest.mark.slow
 def test_machines_leave_etcd_in_the_order_of_the_plan(tmp_path: Path) -> None:
     """The broken member leaves first and the leader last."""
     names = [f"etcd{number}" for number in range(1, 6)]
@@ -498,7 +495,6 @@ def test_machines_leave_etcd_in_the_order_of_the_plan(tmp_path: Path) -> None:
     assert removed == ["etcd5", "etcd1"]
 
 
-@pytest.mark.slow
 def test_in_a_restored_cluster_the_nodes_of_all_blank_machines_are_deleted_before_they_join(
     make: Make, ca_pem: str
 ) -> None:

@@ -10,13 +10,11 @@ import json
 from pathlib import Path
 from typing import Any
 
-import pytest
 import yaml
 
 from tests.unit.plays.rehearsal import Rehearsal, watched
 from tests.unit.plays.test_monitoring_plays import written
 
-pytestmark = pytest.mark.slow
 SECRET = "do-not-print-this"
 S3 = {"bucket": "metrics", "endpoint": "https://s3.example.com", "access_key": "id", "secret_key": SECRET}
 ETC, UNITS = "/etc/quorum-kubeadm/monitoring", "/etc/systemd/system/quorum-kubeadm-"

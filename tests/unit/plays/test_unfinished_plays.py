@@ -12,8 +12,6 @@ import pytest
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_validate_first_plays import changes, with_certificates
 
-SLOW = pytest.mark.slow
-
 
 def with_record(plays: Rehearsal, host: str, operation: str) -> Rehearsal:
     plays.answers["node_info"][host]["node"]["kubernetes"]["unfinished"] = {operation: ""}
@@ -25,10 +23,10 @@ def with_record(plays: Rehearsal, host: str, operation: str) -> Rehearsal:
     [
         ("rolling_restart", "move"),
         ("site", "endpoint-switch"),
-        pytest.param("reboot", "static-pods", marks=SLOW),
-        pytest.param("move_node -e nodes=cp2", "join", marks=SLOW),
-        pytest.param("change_endpoint", "move", marks=SLOW),
-        pytest.param("rotate_ca --check", "endpoint-removal", marks=SLOW),
+        ("reboot", "static-pods"),
+        ("move_node -e nodes=cp2", "join"),
+        ("change_endpoint", "move"),
+        ("rotate_ca --check", "endpoint-removal"),
     ],
 )
 def test_a_conflicting_playbook_changes_nothing(tmp_path: Path, command: str, operation: str) -> None:
@@ -39,7 +37,6 @@ def test_a_conflicting_playbook_changes_nothing(tmp_path: Path, command: str, op
     assert changes(plays) == []
 
 
-@SLOW
 @pytest.mark.parametrize(("name", "is_permitted"), [("lb2", True), ("w2", False)])
 def test_only_a_load_balancer_is_added_during_a_ca_rotation(tmp_path: Path, name: str, is_permitted: bool) -> None:
     plays = with_record(serving(tmp_path), "cp1", "ca-rotation")
@@ -47,7 +44,6 @@ def test_only_a_load_balancer_is_added_during_a_ca_rotation(tmp_path: Path, name
     assert ("playbook" not in plays.of("run_lock")[0].arguments) == is_permitted
 
 
-@SLOW
 def test_site_runs_during_a_move_and_its_verify_names_the_command(tmp_path: Path) -> None:
     plays = with_record(serving(tmp_path), "w1", "move")
     assert plays.play("site") == 0, plays.output

@@ -61,7 +61,6 @@ def test_a_version_that_cannot_be_reached_is_refused(plays: Rehearsal) -> None:
     assert plays.order() == []
 
 
-@pytest.mark.slow
 def test_the_snapshot_comes_first_and_the_leader_of_etcd_last(plays: Rehearsal, tmp_path: Path) -> None:
     words = ("-e", f"kube_version={NEW}")
     assert plays.play("upgrade", *words, "--check") == 0, plays.output
@@ -75,7 +74,6 @@ def test_the_snapshot_comes_first_and_the_leader_of_etcd_last(plays: Rehearsal, 
     assert {call.arguments["path"] for call in begun} == {str(tmp_path / "record")}
 
 
-@pytest.mark.slow
 def test_the_snapshot_of_an_external_etcd_is_taken_on_its_machine_and_recorded(tmp_path: Path) -> None:
     plays = running(tmp_path, OLD)
     world = plays.world.with_etcd().external(*MACHINES)
@@ -126,6 +124,7 @@ def test_a_drain_policy_from_the_inventory_is_shown_and_applied(
     assert (done["event"], sorted(done["nodes"])) == ("done", [*PLANES, "w1"])
 
 
+@pytest.mark.main
 def test_a_whole_upgrade_ends_with_the_addons_and_the_record(plays: Rehearsal) -> None:
     before = plays.answers["cluster_info"]["*"]
     kept = [{"op": "add", "path": "/spec/template/spec/tolerations", "value": []}]
@@ -180,7 +179,6 @@ def test_containerd_1_7_is_upgraded_through_the_long_term_release(plays: Rehears
     assert plays.of("bundle_files")[0].arguments["containerd"] == "2.3.7"
 
 
-@pytest.mark.slow
 def test_an_unsupported_addon_stops_the_upgrade_before_any_change(plays: Rehearsal) -> None:
     supported = {"oldest": "1.31.0", "tested": "", "newest": OLD.rpartition(".")[0]}
     plays.answers["addon_gate"] = {"*": {"installed": [{"name": "rook-ceph", "version": "1", "kubernetes": supported}]}}
@@ -192,7 +190,6 @@ def test_an_unsupported_addon_stops_the_upgrade_before_any_change(plays: Rehears
     assert "rook-ceph 1 supports Kubernetes up to" in " ".join(plays.output.split())
 
 
-@pytest.mark.slow
 def test_each_drain_waits_for_the_gates_and_a_closed_one_stops_the_run(tmp_path: Path) -> None:
     plays = running(tmp_path, NEW)
     plays.answers["kubeadm"] = {"*": {}}

@@ -7,11 +7,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.unit.plays.rehearsal import serving
 
-pytestmark = pytest.mark.slow
 FAILED = {"check": "add-on proofs", "subject": "web", "status": "fail", "found": "no address", "next_step": ""}
 
 

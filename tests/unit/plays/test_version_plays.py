@@ -43,7 +43,6 @@ def test_a_run_that_is_limited_to_a_worker_asks_the_control_planes(tmp_path: Pat
     assert [call.arguments["version"] for call in plays.of("cluster_verify")] == [RUNNING], plays.output
 
 
-@pytest.mark.slow
 def test_a_working_node_is_replaced_with_the_running_version(tmp_path: Path) -> None:
     plays = unpinned(serving(tmp_path))
     plays.play("replace_node", "-e", "nodes=w1 replace_anew=true")

@@ -96,6 +96,7 @@ def maker(server: FileServer, tmp_path: Path, refused: str = "", **given: Any) -
     return BundleBuilder(HttpOpener(), skopeo, told.append, params), told
 
 
+@pytest.mark.slow
 def test_the_list_downloads_nothing(server: FileServer, tmp_path: Path) -> None:
     one, _told = maker(server, tmp_path)
     items = one.items()
@@ -215,6 +216,7 @@ def test_the_table_counts_more_than_the_list_beside_a_file(
         one.make(str(tmp_path / "bundle.tar"), None, "")
 
 
+@pytest.mark.slow
 def test_addons_render_from_the_bundle_without_a_download(
     server: FileServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -164,6 +164,7 @@ def test_hosts_outside_the_limit_are_named(monkeypatch: pytest.MonkeyPatch) -> N
     assert "note: not checked, because this run was limited: cp2, w1" in printed
 
 
+@pytest.mark.slow
 def test_many_workers_are_summarized(monkeypatch: pytest.MonkeyPatch) -> None:
     many = [one for number in range(1, 1001) for one in host(f"w{number}", "worker")]
     many = changed(changed(many, "w7", "kubelet-client", not_after=at(3)), "w500", "ca", not_after=at(3500))

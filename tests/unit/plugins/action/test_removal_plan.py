@@ -48,6 +48,7 @@ def play(folder: Path, world: Removal, given: dict[str, Any], *words: str) -> tu
     return play_plan(folder, "removal_plan", given, variables(world), *words)[1:]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [[], ["--check"]])
 def test_a_dead_control_plane_is_found_out(tmp_path: Path, words: list[str]) -> None:
     world = Removal(planes=("cp1", "cp2", "cp3", "cp4"), leader="cp1").lose("cp2")
@@ -61,6 +62,7 @@ def test_a_dead_control_plane_is_found_out(tmp_path: Path, words: list[str]) -> 
     assert "Tolerance after: etcd 3 of 3 voters, 1 can fail, 3 API servers" in printed
 
 
+@pytest.mark.slow
 def test_a_refusal_names_every_reason_and_nothing_was_changed(tmp_path: Path) -> None:
     world = Removal()
     world.away.add("w1")
@@ -72,6 +74,7 @@ def test_a_refusal_names_every_reason_and_nothing_was_changed(tmp_path: Path) ->
     assert "FATAL" in printed
 
 
+@pytest.mark.slow
 def test_a_replacement_is_told_with_its_hosts(tmp_path: Path) -> None:
     world = Removal(leader="cp2").wipe("cp1")
     printed, result = play(tmp_path, world, arguments(world, "cp1", replacement="cp1"))
@@ -81,6 +84,7 @@ def test_a_replacement_is_told_with_its_hosts(tmp_path: Path) -> None:
     assert "cp1: a fresh machine responds at its address" in printed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["", " , "])
 def test_nobody_is_named(tmp_path: Path, names: str) -> None:
     world = Removal()
@@ -88,6 +92,7 @@ def test_nobody_is_named(tmp_path: Path, names: str) -> None:
     assert "No machine was named" in result["msg"]
 
 
+@pytest.mark.slow
 def test_a_cluster_that_cannot_be_read(tmp_path: Path) -> None:
     world = Removal()
     failed = {"failed": False, "msg": "no endpoint answered"}

@@ -38,6 +38,7 @@ def _local_tmp(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
 
 
+@pytest.mark.slow
 def test_a_fresh_clone_holds_the_lease_and_leaves_nothing_behind(tmp_path: Path, server: LeaseServer) -> None:
     controller, missing = Controller(tmp_path), str(tmp_path / "project" / "config")
     expired, admin = server.kubeconfig(tmp_path / "old.conf", "expired"), server.kubeconfig(tmp_path / "admin.conf")
@@ -67,6 +68,7 @@ def test_a_fresh_clone_holds_the_lease_and_leaves_nothing_behind(tmp_path: Path,
     assert not (tmp_path / "project").exists()
 
 
+@pytest.mark.slow
 def test_the_lease_is_held_through_a_host_and_refuses_a_second_run(tmp_path: Path, server: LeaseServer) -> None:
     controller, admin = Controller(tmp_path), server.kubeconfig(tmp_path / "admin.conf")
     hosts = f"down ansible_python_interpreter=/bin/false\ncp2 ansible_python_interpreter={sys.executable}\n"

@@ -98,6 +98,7 @@ def _holder(controller: Controller) -> Iterator[subprocess.Popen[str]]:
     process.communicate()
 
 
+@pytest.mark.slow
 def test_a_run_has_its_lock_in_every_play_and_releases_it_at_its_end(controller: Controller) -> None:
     again = {"name": "Say", "ansible.builtin.debug": {"msg": "run={{ lock.run }} level={{ lock.level }}"}}
     status, text = controller.run(LOCK, again, {**LOCK, "name": "Import"}, again, controller.change())
@@ -113,6 +114,7 @@ def test_a_run_has_its_lock_in_every_play_and_releases_it_at_its_end(controller:
     assert list((controller.home / "ansible" / "tmp").glob("*")) == [], "no state is left"
 
 
+@pytest.mark.slow
 def test_the_second_run_ends_soon_and_names_the_first(controller: Controller, holder: subprocess.Popen[str]) -> None:
     began = time.monotonic()
     status, text = controller.run(LOCK, controller.change())
@@ -124,6 +126,7 @@ def test_the_second_run_ends_soon_and_names_the_first(controller: Controller, ho
     assert not controller.made.exists()
 
 
+@pytest.mark.slow
 def test_a_read_only_run_prints_the_holder_and_continues(controller: Controller, holder: subprocess.Popen[str]) -> None:
     status, text = controller.run(LOCK, controller.change(), words=("--check",))
     assert status == 0, text
@@ -131,6 +134,7 @@ def test_a_read_only_run_prints_the_holder_and_continues(controller: Controller,
     assert f"(process {holder.pid}), playbook long.yml" in text
 
 
+@pytest.mark.slow
 def test_a_query_does_not_acquire_the_lock(controller: Controller) -> None:
     status, text = controller.run(LOCK, words=("--check",))
     assert status == 0, text
@@ -138,6 +142,7 @@ def test_a_query_does_not_acquire_the_lock(controller: Controller) -> None:
     assert not (controller.home / "ansible" / "quorum-kubeadm").exists()
 
 
+@pytest.mark.slow
 def test_the_lock_of_a_killed_run_becomes_free(controller: Controller, holder: subprocess.Popen[str]) -> None:
     os.killpg(holder.pid, signal.SIGKILL)
     status, text = controller.run(LOCK, controller.change())
@@ -154,6 +159,7 @@ def lose(controller: Controller) -> dict[str, Any]:
     return {"name": "Lose it", "ansible.builtin.shell": edit, "check_mode": False}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [{}, {"delegate_to": "localhost"}])
 def test_a_run_that_lost_the_lock_changes_nothing_more(controller: Controller, keys: dict[str, str]) -> None:
     status, text = controller.run(LOCK, lose(controller), controller.change(**keys))
@@ -163,6 +169,7 @@ def test_a_run_that_lost_the_lock_changes_nothing_more(controller: Controller, k
     assert not controller.made.exists()
 
 
+@pytest.mark.slow
 def test_a_run_that_lost_the_lock_may_still_read(controller: Controller) -> None:
     looks = {"name": "Look", "quorum.kubeadm.node_info": {}}
     status, text = controller.run(LOCK, lose(controller), looks, controller.change(check_mode=True))
@@ -172,6 +179,7 @@ def test_a_run_that_lost_the_lock_may_still_read(controller: Controller) -> None
     assert "it is held by bob" in text
 
 
+@pytest.mark.slow
 def test_the_lock_can_be_released_before_the_end(controller: Controller) -> None:
     gives = {"name": "Give it back", "quorum.kubeadm.run_lock": {"state": "released"}}
     look = {"name": "Try", "ansible.builtin.command": "true"}
@@ -181,6 +189,7 @@ def test_the_lock_can_be_released_before_the_end(controller: Controller) -> None
     assert status == 0, text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "words"),
     [
@@ -204,6 +213,7 @@ def lock_of(server: LeaseServer, folder: Path, **options: Any) -> dict[str, Any]
     return {"name": "Lock", "quorum.kubeadm.run_lock": given}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [(), ("--check",)])
 @pytest.mark.parametrize("via", [[], ["localhost"]])
 def test_a_run_is_refused_during_a_ca_rotation(controller: Controller, words: tuple[str, ...], via: list[str]) -> None:
@@ -220,6 +230,7 @@ def test_a_run_is_refused_during_a_ca_rotation(controller: Controller, words: tu
     assert not controller.made.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [(), ("--check",)])
 def test_playbooks_that_an_allowed_one_imports_are_not_refused(controller: Controller, words: tuple[str, ...]) -> None:
     with lease_server(controller.home) as server:
@@ -229,6 +240,7 @@ def test_playbooks_that_an_allowed_one_imports_are_not_refused(controller: Contr
     assert status == 0, text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("playbook", "expected"), [("remove_node", 0), ("site", 2), ("", 2)])
 def test_the_table_decides_which_playbook_runs_during_a_ca_rotation(
     controller: Controller, playbook: str, expected: int
@@ -240,6 +252,7 @@ def test_the_table_decides_which_playbook_runs_during_a_ca_rotation(
     assert ("is stale: ansible-playbook quorum.kubeadm.reconcile" in text) is bool(expected)
 
 
+@pytest.mark.slow
 def test_a_run_passes_the_check_without_a_ca_rotation(controller: Controller) -> None:
     with lease_server(controller.home) as server:
         status, text = controller.run(lock_of(server, controller.home, during_ca_rotation=False), controller.change())

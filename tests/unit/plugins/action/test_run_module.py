@@ -8,9 +8,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.ansible_run import run_tasks
 
 
+@pytest.mark.slow
 def test_modules_that_share_an_action_do_not_share_their_defaults(tmp_path: Path) -> None:
     shared, own = str(tmp_path / "shared.conf"), str(tmp_path / "own.conf")
     defaults = {

@@ -85,6 +85,7 @@ def play(world: World, tmp_path: Path, *arguments: str) -> tuple[int, str, dict[
     return done.returncode, done.stdout + done.stderr, result
 
 
+@pytest.mark.slow
 def test_new_cluster(tmp_path: Path) -> None:
     world = blank()
     world.hosts["w1"]["kube_node_labels"] = {"topology.kubernetes.io/zone": "zone-a"}
@@ -98,6 +99,7 @@ def test_new_cluster(tmp_path: Path) -> None:
     assert "cannot be changed later: kube_cni flannel (vxlan): enforces no NetworkPolicy" in " ".join(printed.split())
 
 
+@pytest.mark.slow
 def test_kubespray_variables_are_read_from_the_inventory(tmp_path: Path) -> None:
     world = existing()
     world.cluster |= {"kubelet_max_pods": 200, "kube_pods_subnet": "{{ undefined_here }}", "dns_domain": "corp.local"}
@@ -112,6 +114,7 @@ def test_kubespray_variables_are_read_from_the_inventory(tmp_path: Path) -> None
     assert "cannot be changed later" not in printed
 
 
+@pytest.mark.slow
 def test_the_inputs_of_every_host_are_told_and_prove_a_prepared_one(tmp_path: Path) -> None:
     world = existing()
     _code, printed, result = play(world, tmp_path)
@@ -126,12 +129,14 @@ def test_the_inputs_of_every_host_are_told_and_prove_a_prepared_one(tmp_path: Pa
     assert other["plan"]["prepared"] == [], printed
 
 
+@pytest.mark.slow
 def test_check_mode_says_the_same(tmp_path: Path) -> None:
     world = blank()
     _code, printed, _result = play(world, tmp_path, "--check")
     assert "cp1 starts a new cluster. 5 of 7 hosts join." in printed
 
 
+@pytest.mark.slow
 def test_every_fatal_finding_of_every_host_is_in_the_message(tmp_path: Path) -> None:
     world = blank()
     world.nodes["w1"]["cgroup"] = "v1"
@@ -149,6 +154,7 @@ def test_every_fatal_finding_of_every_host_is_in_the_message(tmp_path: Path) -> 
     assert "starts a new cluster" not in printed
 
 
+@pytest.mark.slow
 def test_limit_to_a_new_host(tmp_path: Path) -> None:
     world = existing()
     world.add("w3", "worker", "10.0.0.43")

@@ -50,6 +50,7 @@ def result(run: PlayRun, case: str) -> dict[str, Any]:
     return run.results[list(TASKS).index(case)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", ["step", "released name", "short name", "omit", "template", "retry"])
 def test_every_call_form_has_the_same_result(run: PlayRun, case: str) -> None:
     assert "192.0.2.100:6443" in str(result(run, case)["layout"])
@@ -88,6 +89,7 @@ def test_a_bad_call_fails_and_says_why(run: PlayRun, case: str, message: str) ->
     assert message in result(run, case)["msg"]
 
 
+@pytest.mark.slow
 def test_every_released_name_without_a_module_reaches_its_step(tmp_path: Path) -> None:
     names = [name for name in load(ROOT / "tests" / "released" / "names.yml")["modules"] if name not in MODULES]
     run = run_tasks(tmp_path, "localhost", [{f"quorum.kubeadm.{name}": {"colour": "red"}} for name in names])

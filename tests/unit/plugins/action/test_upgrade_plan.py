@@ -46,6 +46,7 @@ class World:
         return play_plan(folder, "upgrade_plan", self.arguments, hosts, *words)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [[], ["--check"]])
 def test_the_plan_of_a_cluster_that_is_well(tmp_path: Path, words: list[str]) -> None:
     _code, printed, result = World().play(tmp_path, *words)
@@ -65,6 +66,7 @@ def test_the_plan_of_a_cluster_that_is_well(tmp_path: Path, words: list[str]) ->
     assert "2 of 3 API servers" in printed
 
 
+@pytest.mark.slow
 def test_every_fatal_finding_is_in_the_message_and_the_plan_is_told_all_the_same(tmp_path: Path) -> None:
     world = World()
     world.facts["w1"] = {"unreachable": True, "msg": "no route to host"}
@@ -79,6 +81,7 @@ def test_every_fatal_finding_is_in_the_message_and_the_plan_is_told_all_the_same
     assert f"Upgrade {OLD} -> {NEW}" in printed
 
 
+@pytest.mark.slow
 def test_a_canary_is_the_last_node(tmp_path: Path) -> None:
     world = World()
     world.arguments["last"] = "cp2"
@@ -86,11 +89,13 @@ def test_a_canary_is_the_last_node(tmp_path: Path) -> None:
     assert (result["plan"]["todo"], result["plan"]["later"]) == (["cp2"], ["cp3", "cp1", "w1"]), printed
 
 
+@pytest.mark.slow
 def test_the_target_is_reached(tmp_path: Path) -> None:
     _code, _printed, result = World(NEW).play(tmp_path)
     assert (result["findings"], result["plan"]["todo"], result["plan"]["addons"]) == ([], [], [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "words"), [("latest", "not a version"), ("1.99.0", "Kubernetes 1.99.0 is not supported")]
 )
@@ -102,6 +107,7 @@ def test_a_version_that_is_none_is_an_error_with_its_parts(tmp_path: Path, versi
     assert result["error"]["where"] == "kube_version"
 
 
+@pytest.mark.slow
 def test_a_cluster_that_cannot_be_read(tmp_path: Path) -> None:
     world = World()
     world.arguments["cluster"] = {"failed": True, "msg": "no endpoint answered"}

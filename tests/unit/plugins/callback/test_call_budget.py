@@ -140,6 +140,7 @@ def calls_of(report: dict[str, Any], name: str) -> int:
     return sum(task["remote_calls"] for task in report["tasks"] if task["name"].endswith(name))
 
 
+@pytest.mark.slow
 def test_outcomes_per_role(report: dict[str, Any]) -> None:
     role = report["roles"]["noun"]
     assert (role["tasks"], role["skipped"], role["ignored"], role["failed"]) == (11, 2, 2, 0)
@@ -223,6 +224,7 @@ def test_the_wrappers_log_only_the_destination(tmp_path: Path, argv: list[str], 
     assert Path(environment["SSH_CALLS_LOG"]).read_text() == logged
 
 
+@pytest.mark.slow
 def test_a_delegate_outside_the_limit_and_a_skipped_role_are_counted(tmp_path: Path) -> None:
     ssh = tmp_path / "ssh"
     ssh.write_text(FAKE_SSH)

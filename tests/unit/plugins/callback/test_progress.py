@@ -121,6 +121,7 @@ def playbook(tmp_path: Path) -> Playbook:
     return Playbook(tmp_path)
 
 
+@pytest.mark.slow
 def test_a_passing_run_prints_phases_batches_messages_and_a_summary(playbook: Playbook) -> None:
     status, lines, err = playbook.run(PASSING)
     assert lines == [
@@ -142,6 +143,7 @@ def test_a_passing_run_prints_phases_batches_messages_and_a_summary(playbook: Pl
     assert re.search(r"The option is old.*quorum\.kubeadm.*9\.0\.0", err)
 
 
+@pytest.mark.slow
 def test_each_error_is_printed_once_and_no_log_is_respected(playbook: Playbook) -> None:
     status, lines, err = playbook.run(FAILING)
     assert status != 0
@@ -160,6 +162,7 @@ def test_each_error_is_printed_once_and_no_log_is_respected(playbook: Playbook) 
     ]
 
 
+@pytest.mark.slow
 def test_check_and_diff_show_what_would_change(playbook: Playbook) -> None:
     plays = """
     - name: Files | Write
@@ -179,6 +182,7 @@ def test_check_and_diff_show_what_would_change(playbook: Playbook) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_verbose_output_is_that_of_the_default_callback(playbook: Playbook) -> None:
     plays = PASSING.replace("hosts: h*", "hosts: h1")
     ours = playbook.run(plays, "-v")
@@ -187,6 +191,7 @@ def test_verbose_output_is_that_of_the_default_callback(playbook: Playbook) -> N
     assert any(line.startswith("PLAY RECAP") for line in ours[1])
 
 
+@pytest.mark.slow
 def test_the_heartbeat_reaches_a_pipe_during_the_wait(playbook: Playbook) -> None:
     """The task waits for a file that the test creates only after it has read the heartbeat."""
     playbook.environment["ANSIBLE_PROGRESS_HEARTBEAT"] = "0.2"
@@ -207,6 +212,7 @@ def is_running(pid: int) -> bool:
         return False
 
 
+@pytest.mark.slow
 def test_ctrl_c_prints_the_errors_that_were_held_back(playbook: Playbook) -> None:
     # h1 fails while h2 is still running. The warning shows that the callback has seen the failure.
     plays = """
@@ -239,6 +245,7 @@ def read_until(terminal: int, expected: bytes) -> bytes:
     return seen
 
 
+@pytest.mark.slow
 def test_a_prompt_works_on_a_terminal(playbook: Playbook) -> None:
     plays = """
     - name: Ask | Ask

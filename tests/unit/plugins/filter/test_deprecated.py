@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import (
@@ -58,6 +59,7 @@ def test_no_python_file_has_the_name_of_a_deprecated_filter() -> None:
     assert not {path.stem for path in (ROOT / "plugins" / "filter").glob("*.py")}.intersection(CALLS)
 
 
+@pytest.mark.slow
 def test_ansible_warns_about_each_of_them(tmp_path: Path) -> None:
     plan = {"hosts": {}, "prepared": [], "idle": [], "etcd_leave": []}
     task = {

@@ -246,6 +246,7 @@ def killed_at(number: int, node: KubesprayNode, states: tuple[str, ...]) -> bool
     return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("resumes", [True, False])
 def test_an_interrupted_conversion_resumes_or_rolls_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, resumes: bool

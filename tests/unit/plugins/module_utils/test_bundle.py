@@ -139,6 +139,7 @@ def test_a_damaged_manifest_is_refused(where: str, key: str, value: object) -> N
         parsed(raw)
 
 
+@pytest.mark.slow
 @given(
     st.recursive(
         st.none() | st.booleans() | st.text() | st.integers(), lambda x: st.lists(x) | st.dictionaries(st.text(), x)

@@ -79,6 +79,7 @@ def days_pass(monkeypatch):
     return advance
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dead", ["w1", "cp1"])
 def test_a_leak_is_shut_out_while_a_machine_is_down(tmp_path, dead):
     world = World(tmp_path, THREE, overrides={dead: DEAD})
@@ -106,6 +107,7 @@ def test_a_control_plane_that_missed_the_shut_out_is_admitted_after_the_others(t
     assert group in groups_of(world.machines["cp1"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", [1, 5, 0], ids=["trust", "sign", "paused"])
 def test_a_leak_during_a_rotation_is_shut_out_and_replaces_its_new_keys_too(tmp_path, steps):
     world = World(tmp_path, SMALL)
@@ -135,6 +137,7 @@ def test_another_clusters_kubeconfig_stops_only_an_ordinary_rotation(tmp_path, m
     assert is_refused or plan.values["kubeconfig"] == ca_rotation_plan.run_kubeconfig.path()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("state", [DEAD, {"files": {}, "record": ""}], ids=["dead", "wiped"])
 def test_the_first_control_plane_can_be_left_out_of_a_rotation(tmp_path, state):
     world = World(tmp_path, dict(THREE), cluster={"nodes": dict.fromkeys(THREE, True)})
@@ -150,6 +153,7 @@ def test_the_first_control_plane_can_be_left_out_of_a_rotation(tmp_path, state):
     assert_finished(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dead", ["cp1", "w1"])
 def test_an_expired_ca_is_extended_without_a_dead_machine_which_catches_up_later(tmp_path, dead):
     world = World(tmp_path, THREE, ca_days=-1, cluster=API_DOWN)
@@ -181,6 +185,7 @@ def test_a_worker_that_died_during_an_extension_returns_with_its_record(tmp_path
     assert_finished(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("subjects", "steps", "days", "then"),
     [((), 2, 31, "drop"), ((), 0, 31, "rollback"), ((), 0, 4000, "drop"), (("etcd",), 0, 31, "drop")],

@@ -30,6 +30,7 @@ def old_keys(world):
     return [pem.private_key(text) or kubeconfig_text.only_field(text, "key", "") for text in world.texts().values()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("roles", [STACKED, EXTERNAL])
 def test_every_step_works_and_no_old_key_is_left(tmp_path, roles):
     world = World(tmp_path, roles)
@@ -58,6 +59,7 @@ def test_a_host_stores_only_the_keys_that_it_already_has(tmp_path):
     assert not world.machines["cp1"].exists(f"{PKI}/etcd/ca.key")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("subject", "restarted"),
     [
@@ -88,6 +90,7 @@ def killed_at(monkeypatch, number):
 SMALL = {"cp1": STACKED["cp1"], "w1": STACKED["w1"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("then", ["drop", "rollback"])
 @pytest.mark.parametrize("number", range(0, 110, 13))
 def test_a_power_loss_at_any_write_can_be_resumed(tmp_path, monkeypatch, number, then):
@@ -117,6 +120,7 @@ def test_a_second_run_during_the_pause_restarts_nothing(tmp_path):
     assert (world.texts(), {name: one.started for name, one in world.machines.items()}) == (before, started)
 
 
+@pytest.mark.slow
 def test_a_rollback_keeps_the_cluster_working_and_remembers_both_cas(tmp_path):
     world = World(tmp_path)
     world.run()
@@ -126,6 +130,7 @@ def test_a_rollback_keeps_the_cluster_working_and_remembers_both_cas(tmp_path):
     assert not world.machines["cp1"].exists(CA_CHAIN)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("host", "failing"), [("cp1", MANAGER), ("w1", "kubelet.service"), ("lb1", "haproxy.service")])
 def test_a_part_that_does_not_start_gets_its_files_back(tmp_path, host, failing):
     world = World(tmp_path)
@@ -138,6 +143,7 @@ def test_a_part_that_does_not_start_gets_its_files_back(tmp_path, host, failing)
     world.run(world.assert_works)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("days", [30, -1])
 def test_an_extension_keeps_the_keys_and_replaces_only_expired_certificates(tmp_path, days):
     world = World(tmp_path, ca_days=days, leaf_days=days)

@@ -117,6 +117,7 @@ def test_a_key_that_does_not_match_stops_the_run_before_any_change(tmp_path):
     assert world.texts() == before
 
 
+@pytest.mark.slow
 def test_an_intermediate_from_the_inventory_is_the_target_and_its_root_is_trusted_nowhere(tmp_path):
     root, own = certificate("company", days=3000), certificate("cluster", days=2000, path_length=0)
     signed = issue.cross_signed(own.cert, root)

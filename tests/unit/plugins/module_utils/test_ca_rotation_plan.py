@@ -150,6 +150,7 @@ def test_each_dependent_blocks_the_drop_by_name(paused):
     assert refusals(paused, drop=True, force=True) == refusals(paused) == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pod", "issued", "blocks"), [("web/a", "2020", True), ("web/a", "2999", False), ("web/deleted", "2020", False)]
 )
@@ -176,6 +177,7 @@ def test_a_new_admin_conf_passes_but_does_not_hide_an_old_one(paused):
     assert any("no audit log" in one.found for one in paused.plan(drop=True).findings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["", "[]", '{"format": 2, "stage": "sign", "done": {}}'])
 def test_a_damaged_or_newer_record_is_refused(paused, text):
     paused.machines["w1"].put(ROTATION_RECORD, text)
@@ -183,6 +185,7 @@ def test_a_damaged_or_newer_record_is_refused(paused, text):
         paused.plan()
 
 
+@pytest.mark.slow
 def test_a_deleted_record_is_rebuilt_from_the_other_hosts(paused):
     paused.machines["cp2"].steps.files.forget()
     paused.run(paused.assert_works)

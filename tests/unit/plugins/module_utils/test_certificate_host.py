@@ -189,6 +189,7 @@ def test_damaged_files_are_reported(fake: FakeControlPlane, file: str, content: 
     assert one["not_after"] == ""
 
 
+@pytest.mark.slow
 def test_any_damaged_byte_is_handled(fake: FakeControlPlane) -> None:
     """Flipping every fifth byte yields a value or `damaged`, never an exception or a valid signature."""
     pair = fake.pairs["front-proxy-client"]

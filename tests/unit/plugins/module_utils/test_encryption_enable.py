@@ -153,6 +153,7 @@ class Cluster:
             pods.host().finish()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kills", [(), *((step,) for step in range(24)), *((step, step + 2) for step in range(24))])
 def test_a_run_that_is_killed_anywhere_is_finished_by_the_next(tmp_path: Path, kills: tuple[int, ...]) -> None:
     cluster = Cluster(tmp_path, kills)

@@ -50,6 +50,7 @@ def killed(etcd: Fake, unit: FakeUnit, before: int) -> bool:
     return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("swept_in_between", [False, True])
 def test_a_join_killed_at_any_moment_is_completed_by_the_next_call(swept_in_between: bool) -> None:
     ends = set()
@@ -147,6 +148,7 @@ def test_permanent_errors_are_reported() -> None:
     assert CLAIM not in etcd.keys
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("unit", "words"),
     [

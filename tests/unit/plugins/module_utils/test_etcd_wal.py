@@ -201,6 +201,7 @@ LONG = (metadata(), snapshot(1, 1), state(1, 1), *(entry(n, data=b"\xa5" * (n * 
 WHOLE, _CHECKSUM = written(LONG)
 
 
+@pytest.mark.slow
 @settings(max_examples=600)
 @given(st.integers(0, len(WHOLE) * 8 - 1))
 def test_every_flipped_bit_is_noticed(bit: int) -> None:

@@ -28,7 +28,7 @@ HEALTHY: dict[str, Any] = {
         {"interface": "cni0", "address": "10.244.0.1", "prefix": 24, "mtu": 1450},
     ],
     "kernel": {"sysctls": {"net.ipv4.ip_forward": "1", "net.ipv6.conf.all.forwarding": "0"}},
-    "units": {"kubelet": {"active": "active", "enabled": "enabled"}},
+    "units": {"kubelet": {"active": "active", "enabled": "enabled", "main_pid": 0}},
     "kubernetes": {
         "kubelet_conf": {"server": "https://192.0.2.10:6443"},
         "node_ip": "192.0.2.11",

@@ -167,6 +167,7 @@ def test_another_release_in_the_bundle_is_refused(tmp_path: Path) -> None:
     assert result["error"]["next"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [

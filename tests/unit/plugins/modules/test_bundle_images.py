@@ -95,6 +95,7 @@ def test_in_check_mode_a_containerd_that_is_not_there_yet_has_no_images(host: Fa
     assert len(import_images(host, arguments, effects=False)["imported"]) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [

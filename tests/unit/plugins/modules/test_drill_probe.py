@@ -157,6 +157,7 @@ def call(**params: Any) -> dict[str, Any]:
     return drill_probe.call({**defaults, **params}, check_mode=False)
 
 
+@pytest.mark.slow
 def test_an_outage_is_measured_and_nothing_stays(api: ApiServer, tmp_path: Path) -> None:
     url = f"https://127.0.0.1:{api.server_port}"
     program = base64.b64encode(build_program("drills.probe_main")).decode()
@@ -185,6 +186,7 @@ def test_an_outage_is_measured_and_nothing_stays(api: ApiServer, tmp_path: Path)
     assert not Path(directory).exists()
 
 
+@pytest.mark.slow
 def test_a_workload_is_asked_as_well_and_deleted(api: ApiServer, tmp_path: Path) -> None:
     url = f"https://127.0.0.1:{api.server_port}"
     program = base64.b64encode(build_program("drills.probe_main")).decode()
@@ -203,6 +205,7 @@ def test_a_workload_is_asked_as_well_and_deleted(api: ApiServer, tmp_path: Path)
     assert api.leases == {}
 
 
+@pytest.mark.slow
 def test_a_prober_that_cannot_start_says_why_and_leaves_nothing(api: ApiServer, tmp_path: Path) -> None:
     given = {"kubeconfig": str(tmp_path / "config"), "server": f"https://127.0.0.1:{api.server_port}"}
     before = set(Path(tempfile.gettempdir()).glob(f"{PREFIX}*"))
@@ -217,6 +220,7 @@ def test_only_the_directory_of_a_prober_is_ever_removed(tmp_path: Path) -> None:
     assert tmp_path.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DRILLS)
 def test_check_mode_tells_the_steps_of_a_failure(name: str) -> None:
     params = {"state": "started", "drill": name, "node": "cp2", "program": ""}

@@ -8,6 +8,8 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from tests.unit.plugins.modules.support import run_module
 
 
@@ -37,6 +39,7 @@ def test_an_existing_key_is_kept(tmp_path: Path) -> None:
     assert path.read_bytes() == before
 
 
+@pytest.mark.slow
 def test_check_mode_predicts_the_same_and_writes_nothing(tmp_path: Path) -> None:
     path = tmp_path / "encryption" / "config.yaml"
     checked = run_module("encryption_config", {"path": str(path)}, check=True)

@@ -36,6 +36,7 @@ def names(result: dict[str, Any]) -> list[str]:
     return [key["name"] for key in result["keys"]]
 
 
+@pytest.mark.slow
 def test_from_one_key_to_the_next(path: Path) -> None:
     (old,) = secrets(path).values()
     added = call(path, "key1", "key2", make="key2")
@@ -63,6 +64,7 @@ def test_nothing_to_do_writes_nothing(path: Path) -> None:
     assert (path.stat().st_ino, path.stat().st_mtime_ns) == (before.st_ino, before.st_mtime_ns)
 
 
+@pytest.mark.slow
 def test_check_mode_predicts_the_same_and_writes_nothing(path: Path) -> None:
     before = path.read_bytes()
     checked = call(path, "key1", "key2", make="key2", check=True)
@@ -71,6 +73,7 @@ def test_check_mode_predicts_the_same_and_writes_nothing(path: Path) -> None:
     assert (checked["changed"], names(checked), checked["diff"]) == (real["changed"], names(real), real["diff"])
 
 
+@pytest.mark.slow
 def test_another_control_plane_gets_the_same_key(path: Path, tmp_path: Path) -> None:
     other = tmp_path / "other.yaml"
     other.write_bytes(path.read_bytes())
@@ -81,6 +84,7 @@ def test_another_control_plane_gets_the_same_key(path: Path, tmp_path: Path) -> 
     assert result["keys"] == call(path)["keys"], "the marks say that they are the same"
 
 
+@pytest.mark.slow
 def test_a_key_is_only_dropped_if_it_is_unused(path: Path) -> None:
     call(path, "key1", "key2", make="key2")
     before = path.read_bytes()
@@ -100,6 +104,7 @@ def test_an_unknown_key_is_refused(path: Path) -> None:
     assert path.read_bytes() == before
 
 
+@pytest.mark.slow
 def test_a_different_key_with_the_same_name_is_refused(path: Path, tmp_path: Path) -> None:
     other = tmp_path / "foreign" / "config.yaml"
     run_module("encryption_config", {"path": str(other)})
@@ -112,6 +117,7 @@ def test_a_different_key_with_the_same_name_is_refused(path: Path, tmp_path: Pat
     assert path.read_bytes() == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "providers",
     [

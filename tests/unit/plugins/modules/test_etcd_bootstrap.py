@@ -144,6 +144,7 @@ def test_a_service_that_fails_is_not_waited_for() -> None:
     assert machine.clock.time < 5
 
 
+@pytest.mark.slow
 def test_as_ansible_runs_it(tmp_path: Path) -> None:
     authority = Authority(tmp_path)
     client = authority.issue("client", "client")

@@ -31,6 +31,7 @@ def both(arguments: dict[str, Any], root: Path) -> dict[str, Any]:
     return real
 
 
+@pytest.mark.slow
 def test_files_are_written_once(tmp_path: Path) -> None:
     files = [
         {"path": f"{tmp_path}/d/a.conf", "content": "a = 1\n", **OWNER},
@@ -42,6 +43,7 @@ def test_files_are_written_once(tmp_path: Path) -> None:
     assert (tmp_path / "d/b").read_bytes() == b"\0\1"
 
 
+@pytest.mark.slow
 def test_a_secret_is_in_no_part_of_the_result(tmp_path: Path) -> None:
     path = tmp_path / "encryption.yaml"
     path.write_text("old-secret-text")
@@ -73,6 +75,7 @@ def test_a_validator_that_fails_leaves_no_trace(tmp_path: Path) -> None:
     assert tree(tmp_path) == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "content", ["; rm -rf /\n", "{{ lookup('pipe', 'id') }}", "$(id)", "a\nb\n", "x" * 100_000, "-n"]
 )
@@ -83,6 +86,7 @@ def test_content_is_taken_as_it_is(tmp_path: Path, content: str) -> None:
     assert (tmp_path / "x").read_text() == content
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [

@@ -71,6 +71,7 @@ def node(tmp_path: Path) -> ImagePinsHost:
     return ImagePinsHost(tmp_path)
 
 
+@pytest.mark.slow
 def test_check_predicts_the_run_and_a_second_run_does_nothing(node: ImagePinsHost) -> None:
     asked = {"pinned": [NEW, NEW], "unpinned": [OLD, "example.com/gone:1"]}
     told = node.run(check=True, **asked)
@@ -84,6 +85,7 @@ def test_check_predicts_the_run_and_a_second_run_does_nothing(node: ImagePinsHos
     assert (again["changed"], again["steps"], node.labelled()) == (False, [], [])
 
 
+@pytest.mark.slow
 def test_what_runs_is_pinned_and_what_is_gone_is_told(node: ImagePinsHost) -> None:
     done = node.run(running=True)
     assert PAUSE in done["used"]
@@ -92,6 +94,7 @@ def test_what_runs_is_pinned_and_what_is_gone_is_told(node: ImagePinsHost) -> No
     assert node.run(running=True)["changed"] is False
 
 
+@pytest.mark.slow
 def test_a_missing_image_is_named_before_anything_changes(node: ImagePinsHost) -> None:
     asked = {"pinned": [NEW, "example.com/a:1", "example.com/b:1"], "unpinned": [OLD]}
     failed = node.run(**asked)
@@ -119,6 +122,7 @@ def test_static_pods_count_even_when_no_container_of_theirs_is_there(node: Image
     assert node.pinned() == {OLD, NEW, PAUSE}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "args",
     [

@@ -65,6 +65,7 @@ def haproxy(tmp_path: Path) -> Iterator[HAProxy]:
         thread.join()
 
 
+@pytest.mark.slow
 def test_drain_query_and_restore(haproxy: HAProxy, tmp_path: Path) -> None:
     common = {"socket": str(tmp_path / "admin.sock"), "server": "cp1"}
     predicted = run_module("lb_backend", {**common, "state": "drained"}, check=True)

@@ -89,6 +89,7 @@ def test_what_an_upgrade_must_know() -> None:
     assert all(disk["inodes_total"] >= disk["inodes_free"] for disk in found["disks"].values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [

@@ -158,6 +158,7 @@ def mortal(monkeypatch: pytest.MonkeyPatch, death: Death) -> None:
         monkeypatch.setattr(module, name, counted(getattr(module, name)))
 
 
+@pytest.mark.slow
 def test_a_run_that_is_killed_anywhere_is_finished_by_the_next(tmp_path: Path) -> None:
     whole = control_plane(tmp_path / "whole")
     reset(whole)

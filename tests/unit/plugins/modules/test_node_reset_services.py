@@ -114,6 +114,7 @@ def test_every_run_lists_the_backups(tmp_path: Path) -> None:
     assert set(again["sensitive"]) == {line for line in (*local, data) if "kubeconfig" not in line}
 
 
+@pytest.mark.slow
 def test_an_interrupted_run_is_finished_by_the_next(tmp_path: Path) -> None:
     whole = equipped(blank(tmp_path / "whole"))
     reset(whole)

@@ -171,6 +171,7 @@ def test_an_archive_that_is_none(server: FileServer, tmp_path: Path) -> None:
         fetch_release_files(FakeHost(tmp_path), params(server), HttpOpener(), effects=True)
 
 
+@pytest.mark.slow
 def test_the_module_and_its_receipt(server: FileServer, tmp_path: Path) -> None:
     arguments = params(server, dest=str(tmp_path / "bundle"))
     predicted = run_module("release_files", arguments, check=True)

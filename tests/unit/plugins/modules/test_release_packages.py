@@ -244,6 +244,7 @@ def test_no_server_has_the_key(tmp_path: Path) -> None:
         bring(debian(tmp_path / "b"), key="", key_urls=[server.url("/Release.key")])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [{"key": EXPIRED}, {"url": "nothing"}, {"logins": {"h": {"username": "u"}}}])
 def test_the_module_refuses_with_words(change: dict[str, Any]) -> None:
     result = run_module("release_packages", {**PARAMS, "state": "installed", **change}, check=True)

@@ -34,6 +34,7 @@ def test_members_document_the_group() -> None:
     assert set(GROUP) == {name for name, page in pages.items() if any(mark in page for mark in marks)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["localhost", "far"])
 def test_defaults_reach_the_module_and_the_task_overrides_them(tmp_path: Path, host: str) -> None:
     shared, own = str(tmp_path / "shared.conf"), str(tmp_path / "own.conf")

@@ -415,6 +415,7 @@ def test_a_reused_process_id_is_not_the_run(world: Controller, sleeper: subproce
     assert soon(lambda: free(world))
 
 
+@pytest.mark.slow
 def test_only_one_of_two_concurrent_runs_gets_the_lock(world: Controller, sleeper: subprocess.Popen[bytes]) -> None:
     for number in range(10):
         names = [f"alice@laptop:{number}:{side}" for side in "ab"]

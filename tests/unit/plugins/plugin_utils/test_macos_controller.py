@@ -33,6 +33,7 @@ for kind in ("action", "filter", "lookup"):
 """
 
 
+@pytest.mark.slow
 def test_every_controller_plugin_loads_without_linux_interfaces() -> None:
     environment = {**os.environ, "PYTHONPATH": str(ROOT / ".build" / "collections")}
     command = [sys.executable, "-c", WITHOUT_LINUX, str(ROOT / "plugins")]

@@ -72,6 +72,7 @@ def play(folder: Path, tasks: list[dict[str, Any]]) -> str:
     return done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_ansible_shows_the_deprecations_of_modules_and_filters(tmp_path: Path) -> None:
     reset = {"wanted": "w1", "confirm": "prod", "cluster": "prod", "hosts": ["w1", "w2"]}
     balancer = {"state": "seen", "socket": str(tmp_path / "none.sock")}
@@ -141,6 +142,7 @@ def rehearsal(tmp_path_factory: pytest.TempPathFactory) -> Rehearsal:
     return made
 
 
+@pytest.mark.slow
 def test_old_entry_points_and_variables_do_the_same(rehearsal: Rehearsal) -> None:
     calls = rehearsal.calls
     marks = [number for number, call in enumerate(calls) if call.module == "run_lock"]

@@ -12,6 +12,8 @@ import sys
 from pathlib import Path
 from unittest.mock import MagicMock
 
+import pytest
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     OWN_NAME,
@@ -53,6 +55,7 @@ def test_a_table_keeps_a_command_on_one_line() -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_real_run_prints_and_records_its_next_steps(tmp_path: Path) -> None:
     parts = ["Repair it, then ", {"rerun": {}}, "OR", ", or run ", {"playbook": "reset", "options": {"nodes": "w1"}}]
     task = {"quorum.kubeadm.step": {"name": "message", "args": {"what": "It is down", "next": parts}}}

@@ -113,6 +113,7 @@ def play(folder: Path, task: dict[str, Any], factor: str) -> subprocess.Complete
     return subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.slow
 def test_ansible_passes_longer_timeouts_to_a_module_on_a_host(tmp_path: Path) -> None:
     task = {"quorum.kubeadm.kubeadm": {"action": "upgrade_node", "config": [JOIN]}, "check_mode": True}
     done = play(tmp_path, task, "2")
@@ -121,6 +122,7 @@ def test_ansible_passes_longer_timeouts_to_a_module_on_a_host(tmp_path: Path) ->
         assert expected in done.stdout
 
 
+@pytest.mark.slow
 def test_the_first_task_of_every_playbook_refuses_an_invalid_factor(tmp_path: Path) -> None:
     done = play(tmp_path, {"quorum.kubeadm.cluster_layout": {"vip": "192.0.2.100"}}, "slow")
     assert done.returncode != 0
