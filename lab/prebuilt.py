@@ -54,11 +54,16 @@ def _gather(cache: Path, release: Release) -> dict[str, Path]:
     """Build or reuse everything for the bundle. The downloads and the base layer overlap with the first builds."""
     parts = compiled(release)
     others = [name for name in parts if name not in (*FIRST, *KUBERNETES_CLIENTS)]
+
+    def download() -> None:
+        for name in (*FIRST[1:], *KUBERNETES_CLIENTS, *others):
+            parts[name].download(cache)
+
     with ThreadPoolExecutor() as pool:
         binaries = pool.submit(conda.KUBERNETES[release.kubernetes].fetch, cache)
         # A failure in the background is reported when the same step is repeated in the foreground.
         pool.submit(base_layer, cache)
-        pool.submit(lambda: [parts[name].download(cache) for name in (*FIRST[1:], *KUBERNETES_CLIENTS, *others)])
+        pool.submit(download)
         built = build_queues(cache, parts, [FIRST])
         built["kubernetes"] = binaries.result()
         return built | build_queues(cache, parts, [KUBERNETES_CLIENTS, others])

@@ -23,11 +23,14 @@ LANES = (*LOCAL, *CLUSTER, NEWEST)
 SETUP = "setup"
 SUITES = ("fast", "gate", "affected", "cluster", "all")
 # `make test`.
-FAST = ("unit:pytest", "rehearsals:main", "consistency:pytest", "unit:regressions", "lint:ruff", "lint:ruff-format")
+FAST = (
+    *("unit:module_utils", "unit:pytest", "unit:regressions", "rehearsals:main", "consistency:pytest"),
+    *("lint:ruff", "lint:ruff-format"),
+)
 # After `make test`, `.ci/run` always runs these, and then the candidates that the change affects.
 GATE = (
     *("lint:ansible-lint", "lint:mypy", "lint:sanity", "lint:docs", "lint:yamllint", "docs:mkdocs"),
-    *("system:pytest", "system:shellcheck", "system:molecule-lint", "e2e:gate"),
+    *("consistency:slow", "system:pytest", "system:shellcheck", "system:molecule-lint", "e2e:gate"),
 )
 # Other parts include these.
 SUBSETS = ("e2e:gate", "e2e:short", "newest:plugins")
@@ -47,6 +50,7 @@ SMALL_LAB = "qsmall"
 ROCKY_LAB = "qrocky"
 SLOTS = max(2, len(os.sched_getaffinity(0)))
 REHEARSALS = "tests/unit/plays"
+MODULE_UTILS = "tests/unit/plugins/module_utils"
 REGRESSIONS = "tests/model/test_regressions.py"
 ANSIBLE_LINT = ("ansible-lint", "--offline", "--nocolor", "-q")
 SANITY = (sys.executable, "-m", "tests.sanity")
@@ -156,8 +160,9 @@ def local() -> list[Part]:
     main = [str(path.relative_to(ROOT)) for path in with_marker(REHEARSALS, "main")]
     return [
         part("rehearsals", "other", REHEARSALS, "-m", "not main", *workers(SLOTS), minutes=70),
-        part("unit", "pytest", *unit, "-m", "not system and not slow"),
+        part("unit", "module_utils", MODULE_UTILS, "-m", "not system and not slow"),
         part("rehearsals", "main", *main, "-m", "main"),
+        part("unit", "pytest", *unit, f"--ignore={MODULE_UTILS}", "-m", "not system and not slow"),
         part("unit", "slow", *unit, "-m", "slow and not system", minutes=40),
         part("unit", "model", "tests/model", f"--ignore={REGRESSIONS}"),
         part("consistency", "slow", "tests/consistency", "-m", "slow"),
@@ -306,10 +311,9 @@ def file_candidates() -> Iterator[Candidate]:
         text = path.read_text()
         if others := text.count("\ndef test_") - text.count("@pytest.mark.main"):
             yield candidate("rehearsals", path, "-m", "not main", minutes=others / 5)
-    for lane in ("unit", "consistency"):
-        for path in with_marker(f"tests/{lane}", "slow"):
-            found = candidate(lane, path, "-m", "slow and not system", minutes=1)
-            yield replace(found, part=replace(found.part, name=f"{path.parent.name}/{found.part.name}"))
+    for path in with_marker("tests/unit", "slow"):
+        found = candidate("unit", path, "-m", "slow and not system", minutes=1)
+        yield replace(found, part=replace(found.part, name=f"{path.parent.name}/{found.part.name}"))
     for path in sorted(ROOT.glob("tests/integration/test_*.py")):
         minutes = 4 if "pytest.mark.slow" in path.read_text() else 1.5
         yield candidate("integration", path, minutes=minutes, needs=("setup:artifacts",))

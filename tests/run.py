@@ -30,7 +30,7 @@ LOGS = ROOT / ".build" / "logs"
 WATCHED_SECONDS = 10.0
 IDLE_SHARE = 0.3
 # However long the mandatory parts of the gate took, the selected ones get this much time, within the limit.
-SELECTION_MINUTES = 10
+SELECTION_MINUTES = 8
 HEARTBEAT_SECONDS = 30
 TAIL_LINES = 60
 ERROR_LINES = 20

@@ -39,6 +39,7 @@ def configured(entries: Any) -> list[str]:
     return [addon.describe().name for addon in configure_addons(variables, nodes=["w1"])]
 
 
+@pytest.mark.slow
 def test_the_guide_defines_everything_that_example_production_needs(tmp_path: Path) -> None:
     inventory = shutil.copytree(ROOT / "inventories" / "example-production", tmp_path / "prod")
     (vault,) = (block for block in blocks("applications.md") if block.startswith("vault_"))

@@ -44,11 +44,11 @@ def test_ci_runs_the_fast_suite_and_the_gate() -> None:
 def test_the_gate_can_run_every_part_but_the_longer_cluster_tests() -> None:
     candidates = lanes.candidates()
     covered = {*lanes.FAST, *lanes.GATE, *(candidate.part.id for candidate in candidates)}
-    by_file = {"rehearsals:other", "unit:slow", "consistency:slow", "integration:pytest", "integration:slow"}
+    by_file = {"rehearsals:other", "unit:slow", "integration:pytest", "integration:slow"}
     assert {part for part in lanes.suite("all") if not part.startswith("e2e:")} - covered == {*by_file, "newest:all"}
     assert len({candidate.part.id for candidate in candidates}) == len(candidates)
     files = {path for candidate in candidates for path in candidate.files}
-    slow = [*lanes.with_marker("tests/unit", "slow"), *lanes.with_marker("tests/consistency", "slow")]
+    slow = lanes.with_marker("tests/unit", "slow")
     assert {*slow, *ROOT.glob("tests/integration/test_*.py")} <= files
     for path in set(ROOT.glob("tests/unit/plays/test_*.py")) - files:
         assert path.read_text().count("\ndef test_") == path.read_text().count("\n@pytest.mark.main\n")

@@ -25,7 +25,7 @@ CONVERT = {
     "bool": {"bool"},
     "int": {"int"},
     "float": {"float", "int"},
-    "list": {"quorum.kubeadm.as_list"},
+    "list": {"quorum.kubeadm.as_list", "quorum.kubeadm.as_host_files"},
     "dict": {"quorum.kubeadm.as_dict"},
 }
 # These filters convert their input.

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import jinja2
+import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_list
@@ -99,6 +100,7 @@ def test_there_are_examples() -> None:
     assert {STACKED, COLOCATED, EXTERNAL, SMALL} <= set(EXAMPLES)
 
 
+@pytest.mark.slow
 @rule(EXAMPLES)
 def test_preflight_accepts_the_example(path: Path) -> None:
     found = inventory(path)
@@ -115,6 +117,7 @@ def test_preflight_accepts_the_example(path: Path) -> None:
     assert workers or path == SMALL
 
 
+@pytest.mark.slow
 @rule(EXAMPLES)
 def test_site_can_be_read_with_the_example(path: Path) -> None:
     ansible("ansible-playbook", "-i", str(path), "site.yml", "--syntax-check")
@@ -152,6 +155,7 @@ def test_external_etcd_begins_on_machines_of_its_own() -> None:
     assert all("topology" not in name for name in found["_meta"]["hostvars"]["etcd1"])
 
 
+@pytest.mark.slow
 def test_scale_etcd_can_be_read_with_the_example() -> None:
     ansible("ansible-playbook", "-i", str(EXTERNAL), "playbooks/scale_etcd.yml", "--syntax-check")
 
@@ -171,6 +175,7 @@ def test_three_machines_are_in_every_group() -> None:
         assert members(found, group) == list(machines)
 
 
+@pytest.mark.slow
 def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> None:
     """Ansible renders a template in ansible_host for the task's original host, not for the delegate."""
     ssh = tmp_path / "ssh"
@@ -194,6 +199,7 @@ def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> Non
     assert re.findall(r"192\.0\.2\.\d+", (tmp_path / "calls").read_text()) == ["192.0.2.21"] * 3
 
 
+@pytest.mark.slow
 def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
     """Uses the variables of the play of site, not test-specific ones."""
     phase = load(ROOT / "playbooks" / "phases" / "site_first_control_plane.yml")

@@ -73,6 +73,7 @@ def names(unpacked: Path) -> list[str]:
     return files(unpacked)
 
 
+@pytest.mark.slow
 def test_package_holds_no_development_files(names: list[str]) -> None:
     code = [
         name for name in names if not name.endswith(".md") and not name.startswith(("docs/examples/", "docs/images/"))
@@ -82,17 +83,20 @@ def test_package_holds_no_development_files(names: list[str]) -> None:
     assert not [name for name in names if name.endswith((".pyc", ".tar.gz")) or "__pycache__" in name]
 
 
+@pytest.mark.slow
 def test_package_holds_every_runtime_file(checkout: Path, names: list[str]) -> None:
     """This includes data files: option specifications, alert rules and HTML templates."""
     assert set(run("git", "ls-files", *RUNTIME, cwd=checkout).splitlines()) <= set(names)
 
 
+@pytest.mark.slow
 def test_package_holds_the_example_inventories_and_no_private_file(checkout: Path, names: list[str]) -> None:
     examples = run("git", "ls-files", "inventories/example-*", cwd=checkout).splitlines()
     assert "inventories/example-stacked/hosts.yml" in examples
     assert {name for name in names if name.startswith("inventories/")} == set(examples)
 
 
+@pytest.mark.slow
 def test_a_git_install_matches_the_archive_and_loads(checkout: Path, names: list[str], tmp_path: Path) -> None:
     env = {"ANSIBLE_COLLECTIONS_PATH": str(tmp_path), "PYTHONPATH": ""}
     run("ansible-galaxy", "collection", "install", f"git+file://{checkout}", cwd=tmp_path, **env)
@@ -103,6 +107,7 @@ def test_a_git_install_matches_the_archive_and_loads(checkout: Path, names: list
     assert "gpu1" in listed
 
 
+@pytest.mark.slow
 def test_the_execution_environment_lists_the_controller_requirements(unpacked: Path) -> None:
     def packages(path: Path) -> set[str]:
         return set(re.findall(r"^[a-z][\w-]*", path.read_text(), re.MULTILINE))
@@ -112,6 +117,7 @@ def test_the_execution_environment_lists_the_controller_requirements(unpacked: P
     assert "skopeo" in packages(unpacked / dependencies["system"])
 
 
+@pytest.mark.slow
 def test_package_holds_every_role_and_module(names: list[str]) -> None:
     for role in ROLES:
         assert f"roles/{role}/meta/argument_specs.yml" in names
@@ -122,6 +128,7 @@ def test_package_holds_every_role_and_module(names: list[str]) -> None:
         assert str(path.relative_to(ROOT)) in names
 
 
+@pytest.mark.slow
 def test_links_of_the_package_resolve(unpacked: Path) -> None:
     lost = [
         f"{path.relative_to(unpacked)}: {name}"
@@ -132,6 +139,7 @@ def test_links_of_the_package_resolve(unpacked: Path) -> None:
     assert not lost, "remove them from build_ignore in galaxy.yml, or mention the file without a link"
 
 
+@pytest.mark.slow
 def test_galaxy_metadata() -> None:
     galaxy = load(ROOT / "galaxy.yml")
     assert (galaxy["namespace"], galaxy["name"]) == ("quorum", "kubeadm")
@@ -139,6 +147,7 @@ def test_galaxy_metadata() -> None:
     assert galaxy["dependencies"] == {}, "the roles need only ansible-core"
 
 
+@pytest.mark.slow
 def test_the_changelog_starts_with_this_version_and_has_every_version_added() -> None:
     releases = re.findall(r"^## (\d+\.\d+\.\d+)\b", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
     assert releases[0] == load(ROOT / "galaxy.yml")["version"]
@@ -147,6 +156,7 @@ def test_the_changelog_starts_with_this_version_and_has_every_version_added() ->
     assert set(re.findall(r"version_added: (\S+)", "\n".join(sources))) <= set(releases)
 
 
+@pytest.mark.slow
 def test_playbooks_use_the_full_names_of_our_roles_and_modules() -> None:
     for path in playbook_files("**/*.yml"):
         text = path.read_text()

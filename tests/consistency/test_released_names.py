@@ -40,17 +40,20 @@ def import_role(role: str, entry_point: str) -> dict[str, Any]:
     return {"ansible.builtin.import_role": {"name": f"quorum.kubeadm.{role}", "tasks_from": entry_point}}
 
 
+@pytest.mark.slow
 def test_modules_and_actions_resolve(tmp_path: Path) -> None:
     done = play(tmp_path, [{name: {}} for name in qualified("modules")], "--syntax-check")
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 def test_role_entry_points_load(tmp_path: Path) -> None:
     tasks = [import_role(role, name) for role, names in RELEASED["entry_points"].items() for name in names]
     done = play(tmp_path, tasks, "--syntax-check")
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("task", [{"quorum.kubeadm.missing": {}}, import_role("etcd", "missing")])
 def test_the_syntax_check_detects_a_missing_name(tmp_path: Path, task: dict[str, Any]) -> None:
     done = play(tmp_path, [task], "--syntax-check")
@@ -58,17 +61,20 @@ def test_the_syntax_check_detects_a_missing_name(tmp_path: Path, task: dict[str,
     assert "missing" in done.stderr
 
 
+@pytest.mark.slow
 def test_playbooks_load(tmp_path: Path) -> None:
     done = ansible(tmp_path, "ansible-playbook", "--syntax-check", *qualified("playbooks"))
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 def test_filters_load(tmp_path: Path) -> None:
     conditions = [f"'{name}' is filter" for name in qualified("filters")]
     done = play(tmp_path, [{"ansible.builtin.assert": {"that": [*conditions, "'quorum.kubeadm.x' is not filter"]}}])
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["lookup", "callback"])
 def test_lookups_and_callbacks_resolve(tmp_path: Path, kind: str) -> None:
     done = ansible(tmp_path, "ansible-doc", "--json", "--type", kind, *qualified(f"{kind}s"))

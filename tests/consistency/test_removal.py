@@ -41,6 +41,7 @@ def derived(inventory: Path, tmp_path: Path, **variables: str) -> dict[str, Any]
     return dict(json.loads(" ".join(found.split())))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("inventory", [STACKED, EXTERNAL], ids=lambda path: path.name)
 def test_nothing_leaves_unless_a_playbook_says_so(inventory: Path, tmp_path: Path) -> None:
     found = derived(inventory, tmp_path, node="cp2", nodes="cp2")
@@ -48,6 +49,7 @@ def test_nothing_leaves_unless_a_playbook_says_so(inventory: Path, tmp_path: Pat
     assert len(found["api_urls"]) == 4
 
 
+@pytest.mark.slow
 def test_a_control_plane_leaves(tmp_path: Path) -> None:
     found = derived(STACKED, tmp_path, removal_nodes="cp2, w1")
     assert found["control_planes"] == found["etcd_hosts"] == ["cp1", "cp3"]
@@ -57,6 +59,7 @@ def test_a_control_plane_leaves(tmp_path: Path) -> None:
     assert (len(found["api_urls"]), len(found["etcd_urls"])) == (3, 2)
 
 
+@pytest.mark.slow
 def test_a_control_plane_that_the_group_etcd_has_too_leaves(tmp_path: Path) -> None:
     """It must not be mistaken for a dedicated etcd machine."""
     both = tmp_path / "hosts.yml"
@@ -67,6 +70,7 @@ def test_a_control_plane_that_the_group_etcd_has_too_leaves(tmp_path: Path) -> N
     assert (found["etcd_machines"], found["etcd_hosts"]) == ([], ["cp2", "cp3"])
 
 
+@pytest.mark.slow
 def test_a_machine_of_an_external_etcd_and_a_load_balancer_leave(tmp_path: Path) -> None:
     found = derived(EXTERNAL, tmp_path, removal_nodes="etcd1,lb1")
     assert found["etcd_machines"] == found["etcd_hosts"] == ["etcd2", "etcd3"]
@@ -84,18 +88,21 @@ def hosts(playbook: str, *words: str) -> dict[str, list[str]]:
     return found
 
 
+@pytest.mark.slow
 def test_removing_a_worker_looks_at_no_other_worker() -> None:
     plan = hosts("remove_node", "-e", "node=w2")["Plan | Check the machines to remove and the cluster"]
     assert "w2" in plan
     assert "w1" not in plan
 
 
+@pytest.mark.slow
 def test_adding_a_worker_looks_at_it_and_one_control_plane() -> None:
     found = hosts("add_nodes", "-e", "nodes=w2")
     assert sorted(found["Plan | Check every host and plan the run"]) == ["cp1", "w2"]
     assert sorted(found["Verify | Report"]) == ["cp1", "w2"]
 
 
+@pytest.mark.slow
 def test_site_looks_at_all() -> None:
     every = {"lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2", "etcd1", "etcd2", "etcd3"}
     found = hosts("site")
@@ -105,6 +112,7 @@ def test_site_looks_at_all() -> None:
     assert sorted(hosts("verify")["Verify | Check the load balancers"]) == ["lb1", "lb2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("playbook", ["remove_node", "replace_node"])
 def test_before_the_plan_nothing_but_the_plan_has_hosts(playbook: str) -> None:
     found = hosts(playbook, "-e", "node=cp1")

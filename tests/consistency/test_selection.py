@@ -25,6 +25,7 @@ def affected_by(name: str) -> list[str]:
     return [part.id for part in selection.affected(CANDIDATES, [ROOT / name])]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changed", "first", "unaffected"),
     [

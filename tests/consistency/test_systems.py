@@ -140,6 +140,7 @@ def shown(tmp_path_factory: pytest.TempPathFactory) -> dict[tuple[str, str], dic
     return rendered(tmp_path_factory.mktemp("systems"))
 
 
+@pytest.mark.slow
 @rule(SYSTEMS)
 def test_the_system_gets_what_is_called_so_there(name: str, shown: dict[tuple[str, str], dict[str, Any]]) -> None:
     system = SYSTEMS[name]

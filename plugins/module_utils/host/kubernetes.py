@@ -21,7 +21,6 @@ from .host import Host
 from .kubelet_facts import read_kubelet_facts
 from .node_name import node_name
 from .operations import read_unfinished
-from .second_manifests import report_second_manifests
 from .stopped_pods import read_stopped_pods
 
 MARKER = paths.MARKER
@@ -170,6 +169,14 @@ def read_ca_rotation(host: Host) -> dict[str, Any] | None:
     }
 
 
+def _second_manifests(host: Host) -> dict[str, Any]:
+    if not host.names(paths.STATIC_PODS):
+        return {"second_manifests": []}
+    from .second_manifests import report_second_manifests  # noqa: PLC0415 - most hosts have no static pods
+
+    return report_second_manifests(host)
+
+
 def read_kubernetes(host: Host) -> dict[str, Any]:
     etc = "/etc/kubernetes"
     kubelet_conf = host.read_text(f"{etc}/kubelet.conf")
@@ -184,7 +191,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "admin_conf": host.exists(f"{etc}/admin.conf"),
         "bootstrap_conf": host.exists(f"{etc}/bootstrap-kubelet.conf"),
         "manifests": read_manifests(host),
-        **report_second_manifests(host),
+        **_second_manifests(host),
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
         "marker": marker,

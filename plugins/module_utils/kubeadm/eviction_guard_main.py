@@ -8,7 +8,6 @@ Its only argument is the time limit in seconds.
 
 from __future__ import annotations
 
-import socket
 import sys
 import time
 from collections.abc import Iterator
@@ -22,6 +21,7 @@ from ..common.http_client import probe
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.network import parse_addresses
+from ..host.network_probes import resolve
 from ..kube import kubeconfig
 from ..kube.client import KubeApi, api_for
 from ..kube.endpoint_query import answer_query
@@ -63,11 +63,7 @@ class LocalGuardHost:
 
     def holds_endpoint(self) -> bool:
         """True if in doubt, because a wrong answer to another guard would end the protection."""
-        try:
-            resolved = socket.getaddrinfo(urlsplit(kubeconfig.load(ADMIN_CONF).server).hostname, None)
-        except OSError:
-            return True
-        endpoint = {ip_address(entry[4][0]) for entry in resolved}
+        endpoint = set(map(ip_address, resolve(urlsplit(kubeconfig.load(ADMIN_CONF).server).hostname or "")))
         own = {ip_address(entry["address"]) for entry in parse_addresses(self._host.run(["ip", "-j", "addr"]).out)[0]}
         return not own or all(address in own or address.is_loopback for address in endpoint)
 

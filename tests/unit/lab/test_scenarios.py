@@ -60,7 +60,7 @@ def test_every_role_has_a_scenario_that_builds_converges_and_verifies_it(export:
         assert bool(data["ansible"]["env"]["SCENARIO_NODES"]) == (role not in WITHOUT_MACHINES), role
         if role not in WITHOUT_MACHINES:
             assert sequence[:3] == ["dependency", "destroy", "create"], role
-            assert data["dependency"]["command"].endswith(f"tests.scenario build {role}")
+            assert str(data["dependency"]["command"]).endswith(f"tests.scenario build {role}")
             assert Path(playbooks["create"]).is_file(), role
 
 

@@ -16,7 +16,7 @@ from tests.unit.plays.test_upgrade_plays import running
 from tests.unit.upgrade_world import NEW
 
 CHANGED = {"changed": True}
-REFUSED = {"failed": True, "msg": "It is not safe to take this machine down now"}
+REFUSED: dict[str, Any] = {"failed": True, "msg": "It is not safe to take this machine down now"}
 LOST = {"unreachable": True, "msg": "No route to host"}
 STEPS = ("machine_step", "machine_wait", "kube_drain", "lb_backend", "etcd_gate", "uri")
 

@@ -7,14 +7,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.unit.plays.rehearsal import serving
 
 CONFIRM = ("-e", "confirm=kubernetes")
 
 
-@pytest.mark.main
 def test_unreachable_host_is_reported_and_the_others_are_reset(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     plays.answers["node_reset"] = {

@@ -5,12 +5,9 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import pytest
-
 from tests.unit.plays.rehearsal import serving
 
 
-@pytest.mark.main
 def test_a_bundle_with_the_first_control_plane_dead_and_the_api_down(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     plays.variables["kube_version"] = None

@@ -18,7 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_plan i
 from tests.unit.plugins.module_utils.test_verify_hosts import HEALTHY
 
 ACTIVE = {"active": "active"}
-NODE = {"addresses": [], "units": {"containerd": ACTIVE, "kubelet": ACTIVE}}
+NODE: dict[str, Any] = {"addresses": [], "units": {"containerd": ACTIVE, "kubelet": ACTIVE}}
 BALANCER = {
     "addresses": [{"interface": "eth0", "address": "192.0.2.10", "prefix": 32, "family": 4}],
     "units": {"haproxy": ACTIVE, "keepalived": ACTIVE},

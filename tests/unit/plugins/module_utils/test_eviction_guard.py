@@ -327,7 +327,8 @@ def test_a_guard_that_notices_the_outage_later_does_not_prolong_it() -> None:
 def test_each_outage_has_the_full_time_limit() -> None:
     cluster = Cluster()
     cluster.limit = 120
-    cluster.outage = cluster.probe_fails = [*range(30, 150), *range(200, 320)]
+    seconds: Any = [*range(30, 150), *range(200, 320)]
+    cluster.outage = cluster.probe_fails = seconds
     cluster.run()
     assert cluster.lost == {}
 

@@ -167,7 +167,7 @@ class DnfHost(FakeHost):
             path.touch()
         self.temporary |= set() if keeps else missing
         if specs and "--downloadonly" not in argv:
-            self.installed.update(spec.rsplit("-", 1) for spec in specs)
+            self.installed.update(spec.rpartition("-")[::2] for spec in specs)
             while self.temporary and not keeps:
                 self.temporary.pop().unlink()
         return ok()
