@@ -87,7 +87,7 @@ def _empty_container_store(source: LogSource) -> NextStep:
         NextStep(Manual("Make sure that the other etcd members are healthy"), ". ") if has_peers else "",
         f"On {host}, move it aside, which also reboots the machine: ",
         Shell(move, host),
-        ". Then restore the images with ",
+        " Then restore the images with ",
         Playbook("site"),
         ", and free the space: ",
         Shell(f"rm -rf {DAMAGED_STORE}.*", host),
