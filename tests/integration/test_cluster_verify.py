@@ -21,8 +21,9 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import AddonRecord, config_map
 from tests.integration.servers import LOOPBACK, Cluster, free_port
 from tests.integration.support import COLLECTIONS, MODULES
+from tests.lanes import KUBE_VERSION
 
-VERSION = "1.36.3"
+VERSION = KUBE_VERSION
 NAMES = ("cp1", "w1")
 Run = Callable[..., dict[str, Any]]
 
@@ -101,7 +102,7 @@ def test_in_order(verify: Run) -> None:
         ("tokens", "bootstrap tokens"): "ok",
         ("kubeadm-certs", "Secret"): "ok",
     }
-    assert result["nodes"][0] == {"name": "cp1", "ready": True, "kubelet_version": "v1.36.3", "zone": ""}
+    assert result["nodes"][0] == {"name": "cp1", "ready": True, "kubelet_version": f"v{VERSION}", "zone": ""}
     assert set(result["seconds"]) == {"nodes", "api", "leases", "tokens", "kubeadm-certs"}
 
 
