@@ -70,23 +70,23 @@ def is_about(candidate: Candidate, path: Path) -> bool:
 
 
 def affected(candidates: Sequence[Candidate], files: Collection[Path]) -> list[Part]:
-    """Return the parts that load a changed file, starting with those that are most likely to fail.
+    """Return the parts that load a changed file: first each file's closest test, then each one's second, and so on.
 
-    A file counts for more if few tests load it, if the chain of references is short, and if the test has its name.
+    A test is closer if it has the file's name, and if the chain of references is shorter.
     """
     loaded = [distances(candidate.files, with_modules=candidate.runs_modules) for candidate in candidates]
-    users = {path: sum(path in found for found in loaded) for path in files}
-    ranked = []
-    for candidate, found in zip(candidates, loaded):
-        weights = {
-            path: (4 if is_about(candidate, path) else 1) / (1 + found[path]) / users[path]
-            for path in sorted(files)
-            if path in found
-        }
-        if weights:
-            closest = max(weights, key=weights.__getitem__).relative_to(ROOT)
-            ranked.append((sum(weights.values()), replace(candidate.part, reason=f"affected by {closest}")))
-    return [part for _weight, part in sorted(ranked, key=lambda entry: -entry[0])]
+    # The places of each candidate in the files' rankings. A file that few tests load wins a tie.
+    places: dict[int, list[tuple[int, int, Path]]] = {}
+    for path in files:
+        users = [number for number, found in enumerate(loaded) if path in found]
+        ranking = sorted((not is_about(candidates[number], path), loaded[number][path], number) for number in users)
+        for place, (_is_unrelated, _distance, number) in enumerate(ranking):
+            places.setdefault(number, []).append((place, len(users), path))
+    best = sorted((min(found), number) for number, found in places.items())
+    return [
+        replace(candidates[number].part, reason=f"affected by {path.relative_to(ROOT)}")
+        for (_place, _users, path), number in best
+    ]
 
 
 def rotation(parts: Sequence[Part], seed: str) -> list[Part]:

@@ -129,7 +129,6 @@ def test_a_failed_drain_returns_the_rest_of_its_batch(tmp_path: Path) -> None:
     assert story(plays, *STEPS)[-6:] == expected, plays.output
 
 
-@pytest.mark.slow
 def test_a_rebooted_control_plane_returns_although_the_first_load_balancer_has_died(tmp_path: Path) -> None:
     plays = powered(tmp_path)
     in_service = plays.answers["lb_backend"]["*"]
