@@ -10,7 +10,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from docs.reference import playbooks, variables
 from tests.consistency.repo import MODULES, ROLES, ROOT, STEPS, playbook_files
 
-SKIPPED = {".build", ".venv", ".git", ".cache", ".ansible", ".pytest_cache"}
+SKIPPED = {".upgrades", ".build", ".venv", ".git", ".cache", ".ansible", ".pytest_cache"}
 DOCUMENTS = sorted(p for p in ROOT.rglob("*.md") if not SKIPPED & set(p.relative_to(ROOT).parts))
 # The user-facing documentation.
 MANUAL = [path for path in DOCUMENTS if path.parts[len(ROOT.parts)] not in ("bench", "lab", "tests")]

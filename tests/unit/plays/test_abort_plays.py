@@ -17,7 +17,7 @@ from tests.unit.upgrade_world import NEW
 
 CHANGED = {"changed": True}
 REFUSED: dict[str, Any] = {"failed": True, "msg": "It is not safe to take this machine down now"}
-LOST = {"unreachable": True, "msg": "No route to host"}
+LOST: dict[str, Any] = {"unreachable": True, "msg": "No route to host"}
 STEPS = ("machine_step", "machine_wait", "kube_drain", "lb_backend", "etcd_gate", "uri")
 
 
@@ -115,7 +115,7 @@ def test_a_load_balancer_that_cannot_reboot_returns(tmp_path: Path) -> None:
     plays.answers["machine_step"] = {"lb1": [*[CHANGED] * 4, failure, CHANGED]}
     assert plays.play("reboot", "-e", "nodes=lb1") == 2, plays.output
     assert story(plays, *STEPS)[-3:] == ["reboot lb1", "start_keepalived lb1", "abort lb1"], plays.output
-    assert failure["msg"] in last_error(plays)
+    assert str(failure["msg"]) in last_error(plays)
 
 
 def test_a_failed_drain_returns_the_rest_of_its_batch(tmp_path: Path) -> None:
