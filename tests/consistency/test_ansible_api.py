@@ -82,6 +82,7 @@ def private_uses(source: str) -> list[str]:
     return [*internal_imports(tree), *foreign_names(tree), *inherited_names(tree)]
 
 
+@pytest.mark.slow
 def test_no_source_file_uses_ansible_internals() -> None:
     found = {str(path.relative_to(ROOT)): private_uses(path.read_text()) for path in SOURCES}
     assert {path: names for path, names in found.items() if names} == {}

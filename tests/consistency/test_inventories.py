@@ -123,6 +123,7 @@ def test_site_can_be_read_with_the_example(path: Path) -> None:
     ansible("ansible-playbook", "-i", str(path), "site.yml", "--syntax-check")
 
 
+@pytest.mark.slow
 @rule(EXAMPLES)
 def test_the_example_sets_only_what_exists_and_spreads_its_control_planes(path: Path) -> None:
     found = inventory(path)

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS
@@ -101,6 +103,7 @@ def texts(node: ast.AST) -> Iterator[ast.Constant]:
         yield from texts(child)
 
 
+@pytest.mark.slow
 def test_suggested_playbooks_and_options_exist_under_their_current_names() -> None:
     problems = []
     for place, playbook, names in suggestions():

@@ -108,6 +108,7 @@ def test_a_part_that_hangs_is_ended(capsys: pytest.CaptureFixture[str]) -> None:
     assert "timed out" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("idle", "together"), [(30, 3), (20, 2)])
 def test_a_waiting_part_gets_an_extra_slot_when_the_cpus_are_idle(
     monkeypatch: pytest.MonkeyPatch, idle: int, together: int
@@ -164,6 +165,7 @@ def test_no_other_lab_runs_beside_a_whole_cluster_in_the_gate() -> None:
     assert all(part.alone for part in clusters)
 
 
+@pytest.mark.slow
 def test_a_playbook_that_takes_too_long_says_where_it_stood() -> None:
     code = "import time; print('TASK [First] ***\\nok\\nTASK [role : Second] ***', flush=True); time.sleep(60)"
     with pytest.raises(TimeoutError, match=r"not ended after 5 s.*last task: role : Second\n"):

@@ -44,12 +44,14 @@ def test_the_closest_test_runs_first(changed: str, first: str, unaffected: str) 
     assert unaffected in {candidate.part.id for candidate in CANDIDATES} - set(selected)
 
 
+@pytest.mark.slow
 def test_each_changed_file_gets_its_closest_test_before_any_gets_a_second() -> None:
     names = ("plugins/module_utils/power/reboot_plan.py", "roles/kube_host/templates/sysctl.conf.j2")
     first = selection.affected(CANDIDATES, [ROOT / name for name in names])[:2]
     assert {part.id for part in first} == {"rehearsals:power_plays", "molecule:kube_host"}
 
 
+@pytest.mark.slow
 def test_a_guide_affects_no_cluster_test() -> None:
     assert not [part for part in affected_by("docs/upgrade.md") if not part.startswith(("unit:", "consistency:"))]
 

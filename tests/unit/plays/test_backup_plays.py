@@ -58,7 +58,6 @@ def told(plays: Rehearsal, host: str) -> Any:
     return parse_config(base64.b64decode(secret).decode())
 
 
-@pytest.mark.main
 def test_one_that_does_not_lead_takes_it_and_all_can_receive(make: Make) -> None:
     plays = make()
     assert plays.play("backup_etcd") == 0, plays.output

@@ -116,7 +116,6 @@ def test_a_recovery_that_was_killed_when_etcd_had_just_started_is_finished(tmp_p
     assert sorted(asked) == ["cp1", "cp2", "cp3", "cp3"], "who is lost is not waited for"
 
 
-@pytest.mark.main
 def test_recovery_starts_the_survivor_and_ends_with_the_next_commands(tmp_path: Path) -> None:
     plays = lost(tmp_path, external=False)
     plays.settle(*PLANES)

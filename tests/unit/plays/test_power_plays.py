@@ -66,7 +66,6 @@ def test_a_machine_that_does_not_come_back_stops_the_run(plays: Rehearsal) -> No
     )
 
 
-@pytest.mark.main
 def test_a_shutdown_powers_off_in_order_after_the_backup(plays: Rehearsal) -> None:
     assert plays.play("shutdown", *CONFIRMED) == 0, plays.output
     seen = [entry.rstrip("123") for entry in story(plays, "machine_step", "etcd_backup", "kube_drain", "run_lock")]

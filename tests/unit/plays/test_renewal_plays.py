@@ -47,7 +47,6 @@ def renewed(plays: Rehearsal) -> list[tuple[str, list[str]]]:
 ALL = ["files", "pods", "proof"]
 
 
-@pytest.mark.main
 def test_one_after_another_the_leader_last_and_each_behind_its_gates(plays: Rehearsal) -> None:
     assert plays.play("renew_certificates") == 0, plays.output
     assert renewed(plays) == [("cp2", ALL), ("cp3", ALL), ("cp1", ALL)]

@@ -326,7 +326,6 @@ def assert_installs_the_eviction_guard_and_restarts_nothing(plays: Rehearsal) ->
     assert not plays.of("static_pods") + plays.of("kubeadm")
 
 
-@pytest.mark.main
 def test_a_second_run_finds_no_difference_to_the_running_cluster(again: Rehearsal) -> None:
     assert again.play("site") == 0, again.output[-3000:]
     assert "Preflight of 7 hosts: 0 fatal, 0 warnings" in again.output

@@ -57,21 +57,25 @@ def test_every_call_form_has_the_same_result(run: PlayRun, case: str) -> None:
     assert result(run, case)["layout"] == result(run, "step")["layout"]
 
 
+@pytest.mark.slow
 def test_a_released_name_is_deprecated(run: PlayRun) -> None:
     assert "quorum.kubeadm.cluster_layout has been deprecated" in run.output
 
 
+@pytest.mark.slow
 def test_each_loop_item_has_its_own_options(run: PlayRun) -> None:
     first, second = result(run, "loop")["results"]
     assert "192.0.2.1:" in str(first["layout"])
     assert "192.0.2.2:" in str(second["layout"])
 
 
+@pytest.mark.slow
 def test_no_log_hides_the_options_and_the_result(run: PlayRun) -> None:
     assert SECRET in str(result(run, "no_log")["layout"])
     assert SECRET not in run.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("case", "message"),
     [

@@ -149,12 +149,14 @@ def test_outcomes_per_role(report: dict[str, Any]) -> None:
     assert role["restarts"] == 1
 
 
+@pytest.mark.slow
 def test_a_raw_task_is_one_call(report: dict[str, Any]) -> None:
     assert calls_of(report, "noun | Ask") == 2
     assert calls_of(report, "noun | Skip") == 0
     assert calls_of(report, "Restart noun") == 1
 
 
+@pytest.mark.slow
 def test_the_round_trips_of_copy_are_measured_but_not_estimated(report: dict[str, Any]) -> None:
     if report["callback"] == "ssh_calls":
         assert calls_of(report, "Send a file") >= 2 * 4
@@ -162,16 +164,19 @@ def test_the_round_trips_of_copy_are_measured_but_not_estimated(report: dict[str
         assert calls_of(report, "Send a file") == 2
 
 
+@pytest.mark.slow
 def test_only_call_budget_is_deprecated(report: dict[str, Any]) -> None:
     assert ("call_budget has been deprecated" in report["stderr"]) == (report["callback"] == "call_budget")
     assert "Callback dispatch" not in report["stderr"]
 
 
+@pytest.mark.slow
 def test_the_report_keeps_its_keys(report: dict[str, Any]) -> None:
     assert {"bytes_sent", "bytes_received", "call_seconds", "controller_calls"} <= set(report["totals"])
     assert report["format"] == 1
 
 
+@pytest.mark.slow
 def test_delegated_calls_count_for_the_host_they_go_to(report: dict[str, Any]) -> None:
     assert report["hosts"]["here1"]["remote_calls"] == 0
     noun = report["roles_hosts"]["noun"]
@@ -182,22 +187,26 @@ def test_delegated_calls_count_for_the_host_they_go_to(report: dict[str, Any]) -
     assert set(report["hosts"]) == {"far1", "far2", "here1"}
 
 
+@pytest.mark.slow
 def test_local_calls_are_the_controllers(report: dict[str, Any]) -> None:
     assert report["hosts"]["here1"]["controller_calls"] >= 1
     assert report["hosts"]["far1"]["controller_calls"] == 0
 
 
+@pytest.mark.slow
 def test_wall_and_skip_share(report: dict[str, Any]) -> None:
     assert 0 < report["roles"]["noun"]["wall"] <= report["wall"]
     assert report["skip_share"] == pytest.approx(report["totals"]["skipped"] / report["totals"]["tasks"], abs=1e-4)
     assert report["playbook"] == "play.yml"
 
 
+@pytest.mark.slow
 def test_table_is_printed(report: dict[str, Any]) -> None:
     table = report["stdout"].split("CALL BUDGET", 1)[1]
     assert all(word in table for word in ("noun", "far1", "calls"))
 
 
+@pytest.mark.slow
 def test_no_command_line_is_recorded_and_nothing_is_left(report: dict[str, Any]) -> None:
     assert "secret-word" not in report["text"]
     assert "printf" not in report["text"]

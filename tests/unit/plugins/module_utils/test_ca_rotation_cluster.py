@@ -125,6 +125,7 @@ def store_workload(server, path, available=1):
     store(server, f"/apis/apps/v1/namespaces/{path}", metadata={"uid": path}, **fields)
 
 
+@pytest.mark.slow
 def test_the_clusters_own_pods_restart_once_for_each_ca_and_a_stall_is_only_noted(server):
     for path in ("kube-system/deployments/coredns", "shop/deployments/coredns"):
         store_workload(server, path)

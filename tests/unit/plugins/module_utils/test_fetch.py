@@ -115,6 +115,7 @@ def test_fault_10_a_page_with_status_200(server: FileServer, tmp_path: Path) -> 
     assert "returned 200 with a web page (text/html)" in refused(tmp_path, item(server.url("/tool"), size=0))
 
 
+@pytest.mark.slow
 def test_fault_10_a_dead_mirror(tmp_path: Path) -> None:
     with serving() as gone:
         url = gone.url("/tool")

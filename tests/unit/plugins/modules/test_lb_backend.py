@@ -94,6 +94,7 @@ def test_without_haproxy_only_a_query_succeeds(tmp_path: Path) -> None:
     assert "systemctl status haproxy" in failed["msg"]
 
 
+@pytest.mark.slow
 def test_a_frozen_haproxy_is_a_timeout(haproxy: HAProxy, tmp_path: Path) -> None:
     haproxy.silent = True
     looked = run_module("lb_backend", {"socket": str(tmp_path / "admin.sock"), "state": "queried"})

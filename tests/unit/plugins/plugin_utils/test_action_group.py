@@ -52,6 +52,7 @@ def test_defaults_reach_the_module_and_the_task_overrides_them(tmp_path: Path, h
     assert (shared in run.sent) == (host == "far")
 
 
+@pytest.mark.slow
 def test_defaults_reach_the_doubles_of_a_rehearsal(tmp_path: Path) -> None:
     plays = Rehearsal(tmp_path, World())
     defaults = {"kubeconfig": "/shared.conf", "endpoints": ["https://192.0.2.1:6443"]}

@@ -22,6 +22,7 @@ ENTRY = "backup.main"
 PROGRAMS = (ENTRY, "certificates.timer_main")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", PROGRAMS)
 def test_it_runs_without_ansible_and_without_packages(tmp_path: Path, entry: str) -> None:
     program = tmp_path / "program.pyz"

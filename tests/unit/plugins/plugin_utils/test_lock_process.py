@@ -373,6 +373,7 @@ def test_a_killed_run_releases_the_lock_at_once(
         world.require()
 
 
+@pytest.mark.slow
 def test_it_ends_with_its_run_even_during_a_hanging_request(
     world: Controller, sleeper: subprocess.Popen[bytes]
 ) -> None:

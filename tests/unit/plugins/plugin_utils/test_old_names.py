@@ -152,6 +152,7 @@ def test_old_entry_points_and_variables_do_the_same(rehearsal: Rehearsal) -> Non
     assert [call.arguments["renew_all"] for call in old if call.module == "certificate_renewal"] == [True, True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["halt", "hold", "seen", "pulls", *OLD_VARIABLES])
 def test_ansible_shows_the_deprecations_of_roles(name: str, rehearsal: Rehearsal) -> None:
     text = " ".join(rehearsal.output.split())
