@@ -58,12 +58,11 @@ def upgraded(site: Site, workload: Workload) -> tuple[Run, Watched, Witness]:
 def test_the_upgraded_cluster_passes_verify(site: Site, upgraded: tuple[Run, Watched, Witness]) -> None:
     run, _seen, _witness = upgraded
     assert run.status == 0, run.end()
-    for planned in (
-        f"Upgrade {UPGRADE_FROM} -> ",
-        "3 control planes and 2 workers to upgrade",
-        "etcd 2 of 3 voters, 0 can fail",
-    ):
+    for planned in (f"Upgrade {UPGRADE_FROM} -> ", "3 control planes and 2 workers to upgrade", "2 of 3 API servers"):
         assert planned in run.text
+    # The relinked version has the same etcd, so its members keep running.
+    upgrades_etcd = release(UPGRADE_FROM).etcd != release(KUBE_VERSION).etcd
+    assert ("etcd 2 of 3 voters, 0 can fail" in run.text) == upgrades_etcd
     assert run.verify["ok"] is True
     found = state(site)
     assert {version for version, _cordoned, _ours in found["nodes"].values()} == {f"v{KUBE_VERSION}"}
