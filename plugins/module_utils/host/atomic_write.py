@@ -126,3 +126,31 @@ def sync_path(path: str) -> None:
     except OSError as exc:
         if not folder or exc.errno not in NO_DIRECTORY_SYNC:
             raise
+
+
+def sync_trees(*paths: str) -> None:
+    """Wait until what another program wrote at or below these paths is on disk. Missing paths are skipped.
+
+    Each file is synced on its own, because syncing the whole file system would stall etcd. Links are not followed,
+    unless they are given as one of the paths.
+    """
+    for path in paths:
+        for folder, _folders, names in os.walk(path, topdown=False):
+            for name in names:
+                _sync_if_regular(os.path.join(folder, name))
+            with suppress(FileNotFoundError):
+                sync_path(folder)
+        _sync_if_regular(os.path.realpath(path))
+        with suppress(FileNotFoundError):
+            sync_path(os.path.dirname(os.path.abspath(path)))
+
+
+def _sync_if_regular(path: str) -> None:
+    with suppress(FileNotFoundError):
+        if stat.S_ISREG(os.lstat(path).st_mode):
+            # Read-only, because a running program cannot be opened for writing, and a writer would trigger inotify.
+            descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW)
+            try:
+                os.fsync(descriptor)
+            finally:
+                os.close(descriptor)
