@@ -33,6 +33,7 @@ from lab import (
     settings,
     status,
     version,
+    vmimage,
 )
 from lab.debian import SUITES
 from lab.delivered import BURDENS, KIND, put, take
@@ -45,7 +46,7 @@ from lab.shell import run, say
 Command = Callable[[Settings, argparse.Namespace], int]
 DEFAULT_TOPOLOGY = "lb=2,cp=3,w=2"
 MONITORS_HELP = "monitor the cluster with Prometheus on the load balancers"
-VM_HELP = "create virtual machines, with KVM if it works and emulated otherwise"
+VM_HELP = "create virtual machines, with KVM if it works and User-Mode Linux otherwise"
 DELIVERED_HELP = "delivered: add the quirks of freshly provisioned machines; default: prepared"
 
 
@@ -130,7 +131,7 @@ def _machines(create: argparse.ArgumentParser) -> None:
     create.add_argument("--monitors", action="store_true", help=MONITORS_HELP)
     families = ("ipv4", settings.IPV6, settings.DUAL)
     create.add_argument("--family", choices=families, default="ipv4", help="IP family; dual means dual-stack")
-    _vm(_suite(create), "create all nodes as virtual machines; needs KVM (untested)")
+    _vm(_suite(create), "create all nodes as virtual machines; each needs 3 GB and a CPU")
 
 
 def _vm(sub: argparse.ArgumentParser, text: str = VM_HELP) -> None:
@@ -142,7 +143,8 @@ def _kube_version(sub: argparse.ArgumentParser) -> None:
 
 
 def _suite(sub: argparse.ArgumentParser) -> argparse.ArgumentParser:
-    sub.add_argument("--suite", default=SUITES[0], choices=nodeimage.SYSTEMS, help="operating system of the nodes")
+    systems = (*nodeimage.SYSTEMS, vmimage.SELINUX)
+    sub.add_argument("--suite", default=SUITES[0], choices=systems, help="operating system of the nodes")
     return sub
 
 

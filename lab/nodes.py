@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from lab import delivered, disks, firmware, network, nodeimage, packages, sshkey, vm
+from lab import delivered, disks, firmware, network, nodeimage, packages, sshkey, vm, vmimage
 from lab.debian import SUITES
 from lab.errors import LabError
 from lab.network import LABEL
@@ -91,15 +91,17 @@ def _blanks(settings: Settings, nodes: Sequence[LabNode], suite: str, vms: Colle
     """Build or reuse what each node is created from, and the network."""
     if vms:
         vm.check_supported(settings, [settings.node(name) for name in vms], suite)
-    template = vm.template(settings) if vms else None
+    if suite == vmimage.SELINUX and len(vms) < len(nodes):
+        raise LabError(f"--suite {suite} needs a kernel of its own.", "Add --vm")
+    template = vm.template(settings, suite) if vms else None
     image = nodeimage.ensure(settings, suite) if len(vms) < len(nodes) else ""
     repository = packages.repository(settings, suite) if settings.monitored else None
     sshkey.ensure(settings)
     (settings.cache / "bundles").mkdir(parents=True, exist_ok=True)
     blank = Blank(image, network.ensure(settings), repository)
     network.keep_inside(settings, blank.network)
-    if template and template.accelerator == vm.EMULATED:
-        say("KVM is not available, so VMs are emulated. They boot in minutes, and are too slow for control planes.")
+    if template and template.hypervisor == vmimage.UML:
+        say("KVM is not available, so VMs use User-Mode Linux. Each has one CPU, and a control plane keeps it busy.")
     return {node.name: blank._replace(template=template if node.name in vms else None) for node in nodes}
 
 
@@ -122,7 +124,7 @@ def _wait_until_booted(settings: Settings, nodes: Sequence[LabNode], blanks: Map
 
 
 def wait_for_vm(settings: Settings, name: str) -> None:
-    """Wait until a VM runs commands. Fails at once if QEMU has exited."""
+    """Wait until a VM runs commands. Fails at once if its container has stopped."""
     console = f"Read its console: podman logs {settings.container(name)}"
 
     def booted() -> bool:
@@ -133,7 +135,7 @@ def wait_for_vm(settings: Settings, name: str) -> None:
         return _listens(container.node) and run(exec_argv(settings, name, ["true"]), check=False).returncode == 0
 
     try:
-        wait_for(f"The VM {name}", booted, vm.BOOT_TIMEOUT, pause=3)
+        wait_for(f"The VM {name}", booted, vm.BOOT_TIMEOUT, pause=1)
     except LabError as exc:
         raise LabError(str(exc), console) from exc
 
@@ -212,7 +214,7 @@ def _create(settings: Settings, node: LabNode, blank: Blank) -> None:
         MACHINES_LABEL: settings.machines,
         MONITORED_LABEL: "yes" if settings.monitored else "",
         FAMILY_LABEL: settings.family,
-        VM_LABEL: blank.template.accelerator if blank.template else "",
+        VM_LABEL: blank.template.hypervisor if blank.template else "",
     }
     command = [*RUN, "--detach", "--name", settings.container(node.name), "--hostname", node.name]
     command += [word for name, value in labels.items() if value for word in ("--label", f"{name}={value}")]

@@ -20,6 +20,8 @@ MONITORED_LABEL = "quorum.monitored"
 FAMILY_LABEL = "quorum.family"
 VM_LABEL = "quorum.vm"
 VM_CONNECT_SECONDS = 60
+# VMs refuse root. This user runs the lab's commands, and needs no password for sudo.
+VM_USER = "lab"
 # These limits also work when this machine itself does not have CAP_SYS_RESOURCE.
 LIMITS = ("nofile=20000:20000", "nproc=32768:32768")
 RUN = ("podman", "run", "--runtime", "runc", *(word for limit in LIMITS for word in ("--ulimit", limit)))
@@ -38,7 +40,7 @@ class Container:
     machines: str = ""
     monitored: bool = False
     family: str = ""
-    # For a VM, how it runs: "kvm" or "emulated". Empty for a plain container.
+    # For a VM, how it runs: "kvm" or "uml". Empty for a plain container.
     vm: str = ""
 
     @property
@@ -78,9 +80,9 @@ def like_existing(settings: Settings) -> Settings:
 def exec_argv(settings: Settings, node: str, command: list[str], interactive: bool = False) -> list[str]:
     """Return the command line that runs a command in a node."""
     if settings.is_vm(node):
-        target = f"root@{settings.node(node).address}"
+        target = f"{VM_USER}@{settings.node(node).address}"
         options = sshkey.options(settings, connect_seconds=VM_CONNECT_SECONDS)
-        return ["ssh", "-t" if interactive else "-n", *options, target, shlex.join(command)]
+        return ["ssh", "-t" if interactive else "-n", *options, target, shlex.join(["sudo", *command])]
     return ["podman", "exec", *(["-it"] if interactive else []), settings.container(node), *command]
 
 

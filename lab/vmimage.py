@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The two images that a VM needs: the guest's disk, and a container image with QEMU. Both are built on first use."""
+"""The two images that a VM needs: the guest's disk and kernel, and a container image that runs them."""
 
 from __future__ import annotations
 
@@ -11,56 +11,80 @@ from pathlib import Path
 from lab import nodeimage
 from lab.cache import cached, content_key, lock
 from lab.debian import SUITES, debootstrap
-from lab.podman import RUN
+from lab.delivered import PASSWORD, USER
+from lab.podman import RUN, VM_USER
 from lab.settings import LAB_DIR, Settings
 from lab.shell import run
 
+KVM, UML = "kvm", "uml"
 SUITE = SUITES[0]
+SELINUX = f"{SUITE}-selinux"
+SYSTEMS = (SUITE, SELINUX)
+# The kernel of Debian 13 lacks UML's seccomp mode, without which system calls are too slow for a control plane.
+UML_SUITE = "forky"
 FILES = LAB_DIR / "vm-files"
-REPOSITORY = "localhost/quorum-lab-qemu"
-QEMU_PACKAGES = ("qemu-system-x86", "qemu-utils", "virtiofsd", "iproute2", "e2fsprogs")
-GUEST_PACKAGES = (
-    *nodeimage.PACKAGES,
-    "linux-image-cloud-amd64", "initramfs-tools", "udev", "apparmor", "systemd-resolved", "e2fsprogs",
-)  # fmt: skip
-SSHD_CONFIG = nodeimage.NODE_FILES / "etc/ssh/sshd_config.d/10-lab.conf"
+REPOSITORY = "localhost/quorum-lab-vm"
+RUNNER_PACKAGES = {
+    KVM: ("iproute2", "e2fsprogs", "qemu-system-x86", "qemu-utils", "virtiofsd"),
+    UML: ("iproute2", "e2fsprogs"),
+}
+GUEST_PACKAGES = (*nodeimage.PACKAGES, "udev", "libpam-systemd", "systemd-resolved", "e2fsprogs")
+KERNEL_PACKAGES = {KVM: ("linux-image-cloud-amd64", "initramfs-tools"), UML: ()}
+SECURITY_PACKAGES = {SUITE: ("apparmor",), SELINUX: ("selinux-policy-default", "auditd")}
 DISK_SIZE = "24G"
 NO_DOCS = tuple(f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "man", "locale"))
 
 
-def qemu(settings: Settings) -> str:
-    """Build or reuse the container image with QEMU, and return its name."""
-    key = content_key(SUITE, QEMU_PACKAGES, FILES / "qemu")
+def runner(settings: Settings, hypervisor: str) -> str:
+    """Build or reuse the container image in which a guest runs, and return its name."""
+    packages = RUNNER_PACKAGES[hypervisor]
+    key = content_key(SUITE, packages, FILES / "runner")
     name = f"{REPOSITORY}:{key}"
 
     def make(work: Path) -> None:
-        hook = f"--customize-hook=sync-in {FILES / 'qemu'} /"
-        debootstrap(SUITE, "essential", QEMU_PACKAGES, work / "root.tar", (hook, *NO_DOCS))
+        hook = f"--customize-hook=sync-in {FILES / 'runner'} /"
+        debootstrap(SUITE, "essential", packages, work / "root.tar", (hook, *NO_DOCS))
 
-    with lock(settings.cache / "locks" / f"podman-qemu-{key}.lock", "QEMU image"):
+    with lock(settings.cache / "locks" / f"podman-vm-{key}.lock", "VM runner image"):
         if run(["podman", "image", "exists", name], check=False).returncode != 0:
-            run(["podman", "import", cached(settings.cache, "vmimage", "qemu", key, make) / "root.tar", name])
+            run(["podman", "import", cached(settings.cache, "vmimage", "runner", key, make) / "root.tar", name])
     return name
 
 
-def guest(settings: Settings) -> Path:
-    """Build or reuse the guest image: a directory with disk.raw, vmlinuz and initrd.img."""
-    key = content_key(SUITE, GUEST_PACKAGES, DISK_SIZE, FILES / "guest", SSHD_CONFIG)
-    return cached(settings.cache, "vmimage", SUITE, key, lambda work: _make_guest(settings, work))
+def guest(settings: Settings, hypervisor: str, suite: str = SUITE) -> Path:
+    """Build or reuse the guest image: a directory with disk.raw and the kernel."""
+    packages = (*GUEST_PACKAGES, *KERNEL_PACKAGES[hypervisor], *SECURITY_PACKAGES[suite])
+    setup = (hypervisor, VM_USER, USER, PASSWORD)
+
+    def make_root(work: Path) -> None:
+        debootstrap(SUITE, "minbase", packages, work / "root", NO_DOCS)
+        if hypervisor == UML:
+            _add_uml(work)
+        else:
+            for name in ("vmlinuz", "initrd.img"):
+                (source,) = (work / "root" / "boot").glob(f"{name}-*")
+                shutil.copy(source, work / name)
+
+    def make(work: Path) -> None:
+        base = cached(settings.cache, "vmimage", "packages", content_key(SUITE, UML_SUITE, packages), make_root)
+        root = work / "root"
+        run(["cp", "-a", f"{base}/.", work])
+        run(["cp", "-r", "--preserve=mode", f"{FILES / 'guest'}/.", root])
+        run(["chroot", root, nodeimage.SETUP, *setup])
+        mkfs = ["/usr/sbin/mkfs.ext4", "-q", "-L", "root", "-d", "/image/root", "/image/disk.raw", DISK_SIZE]
+        run([*RUN, "--rm", "--network", "none", "--volume", f"{work}:/image", runner(settings, hypervisor), *mkfs])
+        shutil.rmtree(root)
+
+    key = content_key(SUITE, UML_SUITE, packages, setup, DISK_SIZE, FILES / "guest")
+    return cached(settings.cache, "vmimage", f"{hypervisor}-{suite}", key, make)
 
 
-def _make_guest(settings: Settings, work: Path) -> None:
-    root = work / "root"
-    hooks = (
-        f"--customize-hook=sync-in {FILES / 'guest'} /",
-        f"--customize-hook=copy-in {SSHD_CONFIG} /etc/ssh/sshd_config.d",
-        f'--customize-hook=chroot "$1" {nodeimage.SETUP}',
-        f'--customize-hook=rm -f "$1{nodeimage.SETUP}"',
-    )
-    debootstrap(SUITE, "minbase", GUEST_PACKAGES, root, (*hooks, *NO_DOCS))
-    for name in ("vmlinuz", "initrd.img"):
-        (source,) = (root / "boot").glob(f"{name}-*")
-        shutil.copy(source, work / name)
-    mkfs = ["/usr/sbin/mkfs.ext4", "-q", "-d", "/image/root", "/image/disk.raw", DISK_SIZE]
-    run([*RUN, "--rm", "--network", "none", "--volume", f"{work}:/image", qemu(settings), *mkfs])
-    shutil.rmtree(root)
+def _add_uml(work: Path) -> None:
+    """Put the kernel next to the guest's root directory, and its modules into it."""
+    package = work / "package"
+    debootstrap(UML_SUITE, "extract", ("user-mode-linux",), package)
+    shutil.copy(package / "usr/bin/linux.uml", work)
+    (modules,) = (package / "usr/lib/uml/modules").iterdir()
+    shutil.copytree(modules, work / "root/usr/lib/modules" / modules.name, symlinks=True)
+    run(["chroot", work / "root", "/usr/sbin/depmod", modules.name])
+    shutil.rmtree(package)

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from lab.delivered import PASSWORD, USER
 from lab.podman import Container
-from lab.vm import EMULATED
+from lab.vmimage import UML
 
+LOGIN: dict[str, object] = {"ansible_user": USER, "ansible_become": True, "ansible_become_password": PASSWORD}
 # The collection's defaults. Host variables take precedence over the lab's group variables.
 PER_HOST: dict[str, object] = {
     "kube_ignore_preflight_errors": [],
@@ -37,17 +39,19 @@ KUBELET_FLAGS = (
     "imagefs.available<15%,imagefs.inodesFree<5%",
     "--image-gc-high-threshold=85",
 )
-# Emulation is about ten times slower than the host. The timeouts have some margin already.
-EMULATED_LAB: dict[str, object] = {"kube_timeout_factor": 5, "ansible_ssh_timeout": 60}
+# Debian builds User-Mode Linux for one CPU, and so without the cpuset controller.
+ONE_CPU: dict[str, object] = {
+    "kube_preflight_min_cpus_control_plane": 1,
+    "kube_ignore_preflight_errors": ["NumCPU", "SystemVerification"],
+}
 
 
 def host_variables(machines: Collection[Container]) -> dict[str, dict[str, object]]:
     """Return the extra variables for each VM, by name."""
-    only_vms = all(machine.vm for machine in machines)
+    only_vms = all(machine.vm for machine in machines if machine.node.group)
     rest = CLUSTER_WIDE if only_vms else {"kubelet_extra_args": list(KUBELET_FLAGS)}
-    return {machine.node.name: {**PER_HOST, **rest} for machine in machines if machine.vm}
-
-
-def lab_variables(machines: Collection[Container]) -> dict[str, object]:
-    """Return the extra variables for all hosts."""
-    return dict(EMULATED_LAB) if any(machine.vm == EMULATED for machine in machines) else {}
+    return {
+        machine.node.name: {**LOGIN, **PER_HOST, **rest, **(ONE_CPU if machine.vm == UML else {})}
+        for machine in machines
+        if machine.vm
+    }

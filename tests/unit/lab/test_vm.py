@@ -13,13 +13,13 @@ from typing import Any
 import pytest
 import yaml
 
-from lab import inventory, nodes, podman, settings, vm, vmvars
+from lab import inventory, nodes, podman, qemu, settings, uml, vm, vmimage, vmvars
 from lab.errors import LabError
 from lab.network import VM_MAC_PREFIX
 from lab.podman import Container
 from lab.settings import CHECKOUT, Settings
 
-TEMPLATE = vm.Template("qemu", Path("/image"), vm.EMULATED, "KEY")
+TEMPLATE = vm.Template("runner", Path("/image"), vmimage.UML, "KEY")
 # These variables describe the lab as a whole. They are not workarounds for containers.
 NOT_OVERRIDES = {"ansible_ssh_common_args", "kube_source"}
 
@@ -46,7 +46,7 @@ def commands(monkeypatch: pytest.MonkeyPatch) -> list[list[str]]:
     monkeypatch.setattr(nodes.sshkey, "ensure", lambda *_: Path("/key"))
     monkeypatch.setattr(nodes.network, "ensure", lambda *_: "net")
     monkeypatch.setattr(nodes.network, "keep_inside", lambda *_: None)
-    monkeypatch.setattr(vm, "template", lambda _settings: TEMPLATE)
+    monkeypatch.setattr(vm, "template", lambda *_: TEMPLATE)
     return asked
 
 
@@ -56,29 +56,41 @@ def machine(lab: Settings, name: str, kind: str = "") -> Container:
 
 @pytest.mark.parametrize(
     ("flags", "ioctl_works", "expected"),
-    [("fpu vmx sse", True, vm.KVM), ("fpu svm", True, vm.KVM), ("fpu svm_lock", True, vm.EMULATED),
-     ("fpu vmx", False, vm.EMULATED)],
-)  # fmt: skip
+    [("fpu vmx sse", True, True), ("fpu svm", True, True), ("fpu svm_lock", True, False), ("fpu vmx", False, False)],
+)
 def test_kvm_needs_the_cpu_flag_and_a_working_device(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, flags: str, ioctl_works: bool, expected: str
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, flags: str, ioctl_works: bool, expected: bool
 ) -> None:
     (tmp_path / "cpuinfo").write_text(f"model\t: 1\nflags\t\t: {flags}\n")
     (tmp_path / "kvm").touch()
     if ioctl_works:
-        monkeypatch.setattr(vm.fcntl, "ioctl", lambda device, *_: vm.os.dup(device.fileno()))
-    assert vm.accelerator(tmp_path / "kvm", tmp_path / "cpuinfo") == expected
+        monkeypatch.setattr(qemu.fcntl, "ioctl", lambda device, *_: qemu.os.dup(device.fileno()))
+    assert qemu.has_kvm(tmp_path / "kvm", tmp_path / "cpuinfo") == expected
 
 
-def test_a_vm_has_the_mac_prefix_that_the_firewall_confines(lab: Settings) -> None:
-    assert f"virtio-net-pci,netdev=lab,mac={VM_MAC_PREFIX}:c7:00:2b,romfile=" in vm.qemu_arguments(
-        lab, lab.node("w3"), TEMPLATE
-    )
+@pytest.mark.parametrize("hypervisor", [vmimage.KVM, vmimage.UML])
+def test_a_vm_has_the_mac_prefix_that_the_firewall_confines(lab: Settings, hypervisor: str) -> None:
+    words = vm.container_arguments(lab, lab.node("w3"), replace(TEMPLATE, hypervisor=hypervisor))
+    assert f",mac={VM_MAC_PREFIX}:c7:00:2b" in " ".join(words)
+    assert ("/dev/kvm" in words) == (hypervisor == vmimage.KVM)
+
+
+def test_the_first_control_plane_and_worker_do_not_share_a_cpu(lab: Settings) -> None:
+    assert [uml.host_cpu(lab.node(name), {4, 6}) for name in ("cp1", "w1")] == [4, 6]
+    assert uml.host_cpu(lab.node("w3"), {2}) == 2
+
+
+def test_selinux_needs_a_vm(lab: Settings, commands: list[list[str]]) -> None:
+    with pytest.raises(LabError, match="needs a kernel of its own"):
+        nodes.up(lab, ["w1"], vmimage.SELINUX)
+    assert commands == []
+    assert "lsm=yama,selinux" in vm.kernel_arguments(lab, lab.node("w1"), replace(TEMPLATE, suite=vmimage.SELINUX))
 
 
 def test_a_lab_without_vms_builds_nothing_for_them(
     lab: Settings, commands: list[list[str]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(vm, "template", lambda _settings: pytest.fail("QEMU is only needed for VMs"))
+    monkeypatch.setattr(vm, "template", lambda *_: pytest.fail("only VMs need these images"))
     nodes.up(lab, ["w1"])
     assert commands[-1][-1] == "image"
 
@@ -89,10 +101,10 @@ def test_a_vm_stays_a_vm_until_it_is_removed(lab: Settings, commands: list[list[
     commands.clear()
     nodes.recreate(lab, ["w1", "w3"])
     started = {command[command.index("--hostname") + 1]: command for command in commands if "--detach" in command}
-    assert [name for name, command in started.items() if "quorum.vm=emulated" in command] == ["w3"]
+    assert [name for name, command in started.items() if "quorum.vm=uml" in command] == ["w3"]
     assert not list(lab.vm_directory("w3").iterdir())
     argv = podman.exec_argv(lab, "w3", ["echo", "a b"])
-    assert (argv[0], *argv[-2:]) == ("ssh", "root@10.199.0.43", "echo 'a b'")
+    assert (argv[0], *argv[-2:]) == ("ssh", "lab@10.199.0.43", "sudo echo 'a b'")
     nodes.remove(lab, ["w3"])
     assert podman.exec_argv(lab, "w3", ["true"])[0] == "podman"
 
@@ -130,18 +142,16 @@ def rendered(lab: Settings, *machines: Container) -> dict[str, Any]:
 
 
 def test_beside_containers_only_the_vm_gets_the_defaults(lab: Settings) -> None:
-    found = rendered(lab, machine(lab, "w1"), machine(lab, "w3", vm.EMULATED))
+    found = rendered(lab, machine(lab, "w1"), machine(lab, "w3", vmimage.UML))
     hosts = found["children"]["kube_node"]["hosts"]
-    assert vmvars.PER_HOST.items() <= hosts["w3"].items()
+    assert (vmvars.LOGIN | vmvars.PER_HOST | vmvars.ONE_CPU).items() <= hosts["w3"].items()
     assert "--fail-swap-on=true" in hosts["w3"]["kubelet_extra_args"]
     assert not set(vmvars.CLUSTER_WIDE) & set(hosts["w3"])
     assert not set(vmvars.PER_HOST) & set(hosts["w1"])
-    assert found["vars"]["kube_timeout_factor"] > 1
 
 
 def test_a_lab_of_kvm_machines_has_no_override_at_all(lab: Settings) -> None:
-    found = rendered(lab, machine(lab, "cp1", vm.KVM))
+    found = rendered(lab, machine(lab, "cp1", vmimage.KVM), machine(lab, "pub1"))
     host = found["children"]["kube_control_plane"]["hosts"]["cp1"]
     assert (vmvars.PER_HOST | vmvars.CLUSTER_WIDE).items() <= host.items()
     assert "kubelet_extra_args" not in host
-    assert "kube_timeout_factor" not in found["vars"]
