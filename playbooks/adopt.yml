@@ -123,7 +123,9 @@
     - name: Prepare | Save the files, and hold the packages that would overwrite binaries
       quorum.kubeadm.adopt_node:
         state: started
-        packages: "{{ ['containerd', 'containerd.io', 'runc'] + (['kubeadm', 'kubectl', 'kubelet'] if kube_source == 'bundle' else []) }}"
+        packages: >-
+          {{ ['containerd', 'containerd.io', 'runc']
+             + (['kubeadm', 'kubectl', 'kubelet'] if kube_source == 'bundle' or not kube_source_packages | bool else []) }}
 
     - name: Prepare | Copy the software
       ansible.builtin.import_tasks: tasks/software/fetch.yml

@@ -125,6 +125,7 @@ GUIDES = {
     "sources.md#http-proxy": "kube_source_proxy kube_source_no_proxy",
     "sources.md#mirror": "kube_source_repository",
     "sources.md#registry-mirrors": "containerd_registry_mirrors",
+    "sources.md#release-binaries": "kube_source_packages",
     "sources.md#sign-a-bundle": "kube_bundle_key",
     "topologies.md": "kube_vip",
     "topologies.md#colocated-load-balancers": "kube_api_port",

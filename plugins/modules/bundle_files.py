@@ -16,6 +16,7 @@ description:
   - Verifies the SHA-256 sums of all files and image archives for the host's roles before it installs the first file.
   - Files are replaced atomically. Running processes are not restarted.
   - A node that has joined a cluster keeps its containerd and runc versions, unless they are listed in O(only).
+  - For a release that M(quorum.kubeadm.release_files) has downloaded, keeps the binaries that packages provide.
   - If O(only) lists runc, other copies that precede it in systemd's C(PATH) are replaced with links to it.
   - Caches checksums and versions in C(/var/lib/quorum-kubeadm/bundle.json), so a second run does not have to read
     unchanged files.

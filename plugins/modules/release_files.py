@@ -17,6 +17,7 @@ description:
     M(quorum.kubeadm.bundle_files) can install them as if they came from a bundle.
   - Only files with the expected SHA-256 checksum are accepted. Interrupted downloads are resumed, even across runs. On
     failure, the error lists the problem with each URL. Nothing is installed and no service is changed.
+  - Skips Kubernetes binaries and CNI plugins that installed packages provide for O(kube_version).
 options:
   dest:
     description: Absolute path of the target directory on the host.

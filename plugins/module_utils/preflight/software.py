@@ -75,7 +75,12 @@ def checksums(context: PreflightContext) -> Iterator[Finding]:
             row
             for family in sorted(family for machine, family in machines if machine == arch)
             for row in files_of(
-                str(version), arch, ("control_plane",), packaged=True, checksums=source.checksums, family=family
+                str(version),
+                arch,
+                ("control_plane",),
+                packaged=source.packages,
+                checksums=source.checksums,
+                family=family,
             )
         ]
         unknown = list(dict.fromkeys(row["path"].rsplit("/", 1)[-1] for row in rows if not row["sha256"]))
@@ -88,7 +93,7 @@ def checksums(context: PreflightContext) -> Iterator[Finding]:
 
 def packages(context: PreflightContext) -> Iterator[Finding]:
     """Find packages whose next update would overwrite the binaries that this collection installs."""
-    replaced = RUNTIME_PACKAGES if context.inputs.source.kind != "bundle" else (*RUNTIME_PACKAGES, *PACKAGES)
+    replaced = RUNTIME_PACKAGES if context.inputs.source.uses_packages else (*RUNTIME_PACKAGES, *PACKAGES)
     for host, node in context.kubernetes_hosts():
         # A host whose join was interrupted may already be running containers.
         if context.is_joined(host.name) or node.kubernetes.marker:

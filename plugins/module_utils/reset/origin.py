@@ -11,9 +11,11 @@ from typing import Any
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
 from ..host.software_origin import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
+from ..host.source_files import APT_PREFERENCES
 from . import owned
 
-HELD_PACKAGES = [*RUNTIME_PACKAGES, "kubeadm", "kubelet", "kubectl"]
+KUBERNETES_PACKAGES = ("kubeadm", "kubelet", "kubectl")
+HELD_PACKAGES = [*RUNTIME_PACKAGES, *KUBERNETES_PACKAGES]
 PACKAGED_UNITS = ("/usr/lib/systemd/system/containerd.service", "/usr/lib/systemd/system/kubelet.service")
 NODE_NAME = re.compile(r"system:node:([A-Za-z0-9.-]+)")
 ETCD_NAME = re.compile(r'^ETCD_NAME="?([A-Za-z0-9.-]+)"?\s*$', re.MULTILINE)
@@ -46,7 +48,9 @@ def read_held(host: Host) -> list[str]:
     """The containerd and Kubernetes packages that are on hold. The long dpkg list is read only if there may be any."""
     if not any(host.exists(path) for path in PACKAGED_UNITS):
         return []
-    return read_held_packages(host, HELD_PACKAGES) or read_version_locks(host, HELD_PACKAGES)
+    held = read_held_packages(host, HELD_PACKAGES) or read_version_locks(host, HELD_PACKAGES)
+    # The collection's preference holds them too. It stays when a node stops using the repository.
+    return sorted({*held, *KUBERNETES_PACKAGES}) if host.exists(APT_PREFERENCES) else held
 
 
 def read_origin(host: Host) -> dict[str, Any]:

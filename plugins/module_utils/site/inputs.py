@@ -81,12 +81,18 @@ class SoftwareSource:
     files: str = ""
     # SHA-256 by upstream URL.
     checksums: Mapping[str, str] = field(default_factory=dict)
+    packages: bool = True
+
+    @property
+    def uses_packages(self) -> bool:
+        """Whether nodes get Kubernetes from packages instead of binaries."""
+        return self.packages and self.kind != "bundle"
 
     @property
     def required(self) -> dict[str, str]:
         """The variables that this kind of source requires, and their values."""
-        mirror = {"kube_source_repository": self.repository, "kube_source_files": self.files}
-        return mirror if self.kind == "mirror" else {}
+        repository = {"kube_source_repository": self.repository} if self.packages else {}
+        return {**repository, "kube_source_files": self.files} if self.kind == "mirror" else {}
 
 
 @dataclass(frozen=True)
@@ -146,6 +152,7 @@ CLUSTER: dict[str, tuple[read.Reader, Any]] = {
     "kube_cni": (read.choice("flannel", "cilium", "calico", "manifest", "none"), "flannel"),
     "kube_kubeconfig": (read.local_path, ""),
     "kube_source": (read.choice("public", "mirror", "bundle"), "public"),
+    "kube_source_packages": (read.truth, True),
     "kube_source_repository": (read.optional(read.url), ""),
     "kube_source_files": (read.optional(read.url), ""),
     "kube_source_checksums": (read.checksums, {}),
@@ -300,6 +307,7 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
             repository=cluster["kube_source_repository"],
             files=cluster["kube_source_files"],
             checksums=cluster["kube_source_checksums"],
+            packages=cluster["kube_source_packages"],
         ),
         monitors=tuple(raw.get("monitors") or ()),
         stored=parse_settings(raw.get("settings") or {}),

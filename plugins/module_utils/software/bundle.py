@@ -68,6 +68,8 @@ class Bundle:
     files: tuple[BundleFile, ...]
     images: tuple[ImageArchive, ...]
     addon_files: tuple[AddonPart, ...] = ()
+    # True for a release that the host has downloaded. It does not replace what packages provide.
+    keeps_packages: bool = False
 
     def files_for(self, roles: list[str], only: list[str] | None) -> list[BundleFile]:
         """The binaries that a host with these roles needs. only: restricts the result to these names."""
@@ -114,6 +116,7 @@ def parse_bundle(text: str | None, where: str) -> Bundle:
                 AddonPart(_match(RELATIVE, row["path"]), _match(SHA256, row["sha256"]))
                 for row in raw.get("addon_files", ())
             ),
+            keeps_packages=raw.get("keeps_packages") is True,
         )
     except (ValueError, KeyError, TypeError, AttributeError) as exc:
         found = f"{type(exc).__name__}: {exc}"[:300]

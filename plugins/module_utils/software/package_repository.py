@@ -18,7 +18,18 @@ from ..common.proxies import Proxy
 from ..common.user_text import pem
 from ..errors import InputError
 from ..host.file_specs import FileSpec
-from ..host.source_files import APT_AUTH, APT_KEY, APT_SETTINGS, APT_SOURCE, CA_PATH, DNF_KEY, DNF_SOURCE, KEPT, NAME
+from ..host.source_files import (
+    APT_AUTH,
+    APT_KEY,
+    APT_PREFERENCES,
+    APT_SETTINGS,
+    APT_SOURCE,
+    CA_PATH,
+    DNF_KEY,
+    DNF_SOURCE,
+    KEPT,
+    NAME,
+)
 from ..releases.download_sources import PACKAGES
 
 PACKAGE = re.compile(r"[a-z0-9][a-z0-9+.-]+")
@@ -110,6 +121,8 @@ class PackageManager(Protocol):
 
     def install(self, repository: Repository, *, download_only: bool) -> list[str]: ...
 
+    def reinstall(self, repository: Repository) -> list[str]: ...
+
     def staged_file(self, name: str, version: str) -> str: ...
 
     def install_staged(self, repository: Repository) -> list[str]: ...
@@ -141,7 +154,7 @@ class Apt:
         entries = [
             _text(self.key_path, [repository.key.strip()]),
             _text(self.source, lines),
-            _text(f"/etc/apt/preferences.d/{NAME}", [f"# {KEPT}", *installed, "", *release]),
+            _text(APT_PREFERENCES, [f"# {KEPT}", *installed, "", *release]),
         ]
         logins, settings = [], []
         if repository.login:
@@ -171,6 +184,10 @@ class Apt:
         flags = ["--download-only"] if download_only else ["-o", "Dpkg::Options::=--force-confold"]
         allowed = ["--allow-downgrades", "--allow-change-held-packages"]
         return ["apt-get", "install", "--yes", "--no-install-recommends", *allowed, *flags, *specs]
+
+    def reinstall(self, repository: Repository) -> list[str]:
+        """Restore the files of packages that are installed in this version."""
+        return [*self.install(repository, download_only=False), "--reinstall"]
 
     def staged_file(self, name: str, version: str) -> str:
         """A pattern for the path of a downloaded package."""
@@ -243,6 +260,10 @@ class Dnf:
         flags = ["--downloadonly"] if download_only else []
         return ["dnf", "--assumeyes", self.required, self.keep, f"--disableexcludes={NAME}", *flags, "install", *specs]
 
+    def reinstall(self, repository: Repository) -> list[str]:
+        """Restore the files of packages that are installed in this version."""
+        return ["reinstall" if word == "install" else word for word in self.install(repository, download_only=False)]
+
     def staged_file(self, name: str, version: str) -> str:
         """A pattern for the path of a downloaded package."""
         return f"{self.cache}/{name}-{version}-*.rpm"
@@ -254,8 +275,3 @@ class Dnf:
 
 
 MANAGERS: dict[str, PackageManager] = {"apt": Apt(), "dnf": Dnf()}
-
-
-def installed_version(text: str | None) -> str:
-    """The version without the package's revision: 1.36.3 for 1.36.3-1.1; "" when it is not installed."""
-    return (text or "").split("-")[0]

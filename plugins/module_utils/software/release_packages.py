@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..common.next_steps import THEN_RERUN, NextStep
+from ..common.next_steps import OR, THEN_RERUN, NextStep
 from ..common.proxies import Proxy
 from ..errors import CommandError
 from ..host.facts import read_packages
@@ -23,11 +23,18 @@ from ..host.host import Host, Result
 from ..host.package_manager import INSTALL_SECONDS, WAIT_STEP, is_locked, last_lines, refresh_lists, run_unlocked
 from .http_fetch import Opener
 from .other_sources import hold, read_held, switched_off
-from .package_repository import MANAGERS, Repository, installed_version, parse_repository
-from .repository_key import KEY_LIMIT, KeyCopy, KeySource, find_key
+from .package_repository import MANAGERS, Repository, parse_repository
+from .packaged_files import installed_version, overwritten_packages
+from .repository_key import KEY_LIMIT, USE_BINARIES, KeyCopy, KeySource, find_key
 from .rpm_keys import outdated_keys, replace_keys
 
 REFRESH_SECONDS = 180.0
+# What apt and dnf print if they cannot verify an index or a package.
+UNVERIFIED_MESSAGES = (
+    "is not signed", "NO_PUBKEY", "EXPKEYSIG", "BADSIG", "signature verification", "Clearsigned file isn't valid",
+    "Hash Sum mismatch", "GPG check FAILED", "Public key for",
+)  # fmt: skip
+CORRECT = NextStep("Correct the repository or its key (kube_source_*), ", THEN_RERUN)
 
 
 @dataclass(frozen=True)
@@ -87,7 +94,9 @@ class PackageStore:
     def missing(self, repository: Repository) -> tuple[str, ...]:
         """The packages that are not installed in the repository's version."""
         installed = read_packages(self.host, list(repository.packages))
-        return tuple(name for name in repository.packages if installed_version(installed[name]) != repository.version)
+        versions = {name: installed_version(installed[name]) for name in repository.packages}
+        overwritten = overwritten_packages(self.host, repository.packages, repository.version)
+        return tuple(name for name, version in versions.items() if version != repository.version or name in overwritten)
 
     def write(self, plan: PackagePlan) -> None:
         self.files.apply(plan.files)
@@ -98,20 +107,28 @@ class PackageStore:
         """Update the repository's index and download the packages. No service is changed."""
         refresh = self.manager.refresh()
         answer = run_unlocked(self.host, refresh, REFRESH_SECONDS, self.sleep)
-        _require(answer, refresh, repository, "The package repository cannot be used. No service was changed")
+        _require_download(answer, refresh, repository, "The package repository cannot be used")
         command = self.manager.install(repository, download_only=True)
         answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
         if answer.code and not is_locked(answer):
             # Dependencies come from the distribution, whose package index is empty on a fresh machine.
             refresh_lists(self.host, self.kind, self.sleep)
             answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
-        _require(answer, command, repository, "The packages cannot be downloaded. No service was changed")
+        _require_download(answer, command, repository, "The packages cannot be downloaded")
 
     def install(self, repository: Repository) -> None:
         """Install the downloaded packages."""
         command = self.manager.install(repository, download_only=False)
         answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
         _require(answer, command, repository, "The packages cannot be installed")
+
+    def restore_overwritten(self, repository: Repository) -> None:
+        """Reinstall the packages that already had this version, but the binary of another release."""
+        names = overwritten_packages(self.host, repository.packages, repository.version)
+        if names:
+            command = self.manager.reinstall(replace(repository, packages=names))
+            answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
+            _require(answer, command, repository, "The packages cannot be installed")
 
     def _find(self, pattern: str) -> list[str]:
         return glob.glob(glob.escape(self.host.root) + pattern)
@@ -139,15 +156,22 @@ class PackageStore:
                     os.unlink(path)
 
 
-def _require(answer: Result, command: list[str], repository: Repository, what: str) -> None:
+def _require(answer: Result, command: list[str], repository: Repository, what: str, step: str = CORRECT) -> None:
     if answer.code:
-        correct = NextStep("Correct the repository or its key (kube_source_*), ", THEN_RERUN)
         raise CommandError(
             what,
             where=repository.url,
             found=f"`{command[0]} {command[1]}` failed with exit status {answer.code}: {last_lines(answer)}",
-            next_step=WAIT_STEP if is_locked(answer) else correct,
+            next_step=WAIT_STEP if is_locked(answer) else step,
         )
+
+
+def _require_download(answer: Result, command: list[str], repository: Repository, what: str) -> None:
+    if any(words in answer.text for words in UNVERIFIED_MESSAGES):
+        what, step = "The packages cannot be verified", NextStep(USE_BINARIES, OR, ". To keep the packages: ", CORRECT)
+    else:
+        step = NextStep(CORRECT, OR, ". ", USE_BINARIES)
+    _require(answer, command, repository, f"{what}. No service was changed", step)
 
 
 def _install(store: PackageStore, repository: Repository, names: tuple[str, ...]) -> None:
@@ -156,6 +180,7 @@ def _install(store: PackageStore, repository: Repository, names: tuple[str, ...]
         if not store.install_staged(repository, names):
             store.download(repository)
             store.install(repository)
+        store.restore_overwritten(repository)
     finally:
         # apt releases the user's holds, even if the installation then fails.
         hold(store.host, held)

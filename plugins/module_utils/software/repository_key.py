@@ -29,6 +29,13 @@ OK, NOT_FOUND = 200, 404
 RENEW_BEFORE_SECONDS = 30 * 86400.0
 GIVEN = "kube_source_key"
 RENEWED_KEY = repository_of(newest_version(), "deb")["key_urls"][0]
+# No node does this automatically: a signature that fails may be an attack, and some checksums come from the server.
+USE_BINARIES = NextStep(
+    "To install Kubernetes from its release binaries instead, which are verified with SHA-256 checksums, ",
+    SetVariable("kube_source_packages", False).saying("set `kube_source_packages: false` in the inventory"),
+    ", ",
+    THEN_RERUN,
+)
 
 
 @dataclass(frozen=True)
@@ -90,6 +97,18 @@ def needs_download(source: KeySource, now: float) -> bool:
 
 def find_key(source: KeySource, opener: Opener | None, now: float) -> KeyFile:
     """Merge the trusted copies, latest expiry first. Without an opener, nothing is downloaded."""
+    try:
+        return _find_key(source, opener, now)
+    except InputError as exc:
+        exc.next_step = _or_binaries(exc.next_step)
+        raise
+
+
+def _or_binaries(step: str) -> NextStep:
+    return NextStep(step, OR, ". ", USE_BINARIES)
+
+
+def _find_key(source: KeySource, opener: Opener | None, now: float) -> KeyFile:
     if source.given:
         select_keys(source.given, GIVEN, source.fingerprint)
     found = _download(source, opener, now) if opener and needs_download(source, now) else KeyDownloads()
@@ -127,20 +146,19 @@ def _checked(text: str, key: OpenPgpKey, source: KeySource, found: KeyDownloads,
 def _renewal_step(source: KeySource) -> str:
     renewed = f"Once upstream has renewed its key, it is at {RENEWED_KEY} or in the repository of a newer release"
     if source.given:
-        return NextStep(SetVariable(GIVEN), f" to the renewed key. {renewed}")
+        return _or_binaries(NextStep(SetVariable(GIVEN), f" to the renewed key. {renewed}"))
     if source.urls and urlsplit(source.urls[0]).netloc == urlsplit(REPOSITORY).netloc:
         return NextStep(
             "No renewed key was found upstream. ",
-            Wait("the Kubernetes project has published one"),
+            USE_BINARIES,
+            OR,
+            ". To keep the packages, ",
+            Wait("the Kubernetes project has published a key"),
             ", ",
             THEN_RERUN,
-            OR,
-            ". To install without the key, create a bundle (docs/sources.md) and ",
-            SetVariable("kube_source", "bundle").saying("set kube_source: bundle"),
         )
-    return NextStep(
-        "Append the renewed key to the key file on your mirror", OR, ", or ", SetVariable(GIVEN), f" to it. {renewed}"
-    )
+    append = "Append the renewed key to the key file on your mirror"
+    return _or_binaries(NextStep(append, OR, ", or ", SetVariable(GIVEN), f" to it. {renewed}"))
 
 
 def _trusted(source: KeySource, downloaded: Sequence[KeyCopy]) -> list[OpenPgpKey]:
@@ -195,9 +213,10 @@ def _download(source: KeySource, opener: Opener, now: float) -> KeyDownloads:
 
 
 def _unreachable(source: KeySource, found: KeyDownloads) -> UnreachableError:
+    step = NextStep("Correct kube_source_repository", OR, ", or ", SetVariable(GIVEN), " to the key's text")
     return UnreachableError(
         "The package repository's key cannot be downloaded. No service was changed",
         where=os.path.dirname(source.urls[0]) if source.urls else "",
         found=" | ".join(found.problems),
-        next_step=NextStep("Correct kube_source_repository", OR, ", or ", SetVariable(GIVEN), " to the key's text"),
+        next_step=_or_binaries(step),
     )

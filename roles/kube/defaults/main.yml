@@ -23,6 +23,7 @@ kube_cni: flannel
 kube_proxy: "{{ kube_cni != 'cilium' }}"
 kube_addons: []
 kube_source: public
+kube_source_packages: true
 kube_source_repository: ""
 kube_source_key: ""
 kube_source_key_fingerprint: DE15B14486CD377B9E876E1A234654DA9A296436

@@ -47,6 +47,9 @@ argument_specs:
         description: Shared variable. See the C(kube_inputs) role.
         type: str
         choices: [public, mirror, bundle]
+      kube_source_packages:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: bool
       kube_source_checksums:
         description: Shared variable. See the C(kube_inputs) role.
         type: dict

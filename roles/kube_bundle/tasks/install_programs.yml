@@ -1,11 +1,11 @@
 ---
-- name: install_programs | Install from the bundle
+- name: install_programs | Install from the bundle or the downloaded release
   quorum.kubeadm.bundle_files:
     source: "{{ kube_bundle_dir }}"
     kube_version: "{{ kube_version }}"
     roles: "{{ kube_bundle_roles }}"
     only: "{{ kube_bundle_programs }}"
-  when: kube_source == 'bundle'
+  when: kube_source == 'bundle' or not kube_source_packages | bool
 
 - name: install_programs | Install the packages
   quorum.kubeadm.release_packages:
@@ -19,4 +19,4 @@
     ca_pem: "{{ kube_source_ca }}"
     logins: "{{ kube_source_logins | quorum.kubeadm.release_logins }}"
     proxy: "{{ __kube_bundle_proxy }}"
-  when: kube_source != 'bundle'
+  when: kube_source != 'bundle' and kube_source_packages | bool

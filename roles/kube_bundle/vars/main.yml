@@ -4,8 +4,8 @@ __kube_bundle_repository: >-
   {{ kube_version
      | quorum.kubeadm.release_repository(__kube_bundle_os.kube_bundle_repository_kind, kube_source_repository) }}
 __kube_bundle_downloads: >-
-  {{ kube_version | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list, packaged=true,
-                                                     base=kube_source_files,
+  {{ kube_version | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list,
+                                                     packaged=kube_source_packages | bool, base=kube_source_files,
                                                      checksums=kube_source_checksums | quorum.kubeadm.as_dict,
                                                      family=kube_bundle_os_family, containerd=kube_bundle_containerd_version) }}
 __kube_bundle_proxy: >-
@@ -13,5 +13,6 @@ __kube_bundle_proxy: >-
         'urls': [kube_source_files, kube_source_repository],
         'own': kube_source_no_proxy | quorum.kubeadm.as_list})).option }}
 # Hosts with only external etcd get kubeadm and etcd as files, and no packages.
-__kube_bundle_takes_packages: "{{ kube_bundle_roles | quorum.kubeadm.as_list | intersect(['control_plane', 'worker']) | length > 0 }}"
+__kube_bundle_takes_packages: >-
+  {{ kube_source_packages | bool and kube_bundle_roles | quorum.kubeadm.as_list | intersect(['control_plane', 'worker']) | length > 0 }}
 __kube_bundle_share_unit: quorum-kubeadm-bundle.service

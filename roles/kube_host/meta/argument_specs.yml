@@ -61,6 +61,9 @@ argument_specs:
         description: Shared variable. See the C(kube_inputs) role.
         type: str
         choices: [public, mirror, bundle]
+      kube_source_packages:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: bool
   firewall:
     short_description: (Internal) Open the cluster's ports in the host firewall
     description: Uses the firewall that is active on the host, and preserves its other rules.

@@ -22,6 +22,6 @@
     create_parents: true
     # Earlier releases used this file name.
     absent: [/etc/sysctl.d/99-quorum-kubeadm.conf]
-    # After a switch to a bundle, no task maintains the repository's key and login.
-    prune: "{{ ['package_repository'] if kube_source == 'bundle' else [] }}"
+    # After a switch to a bundle or to the release binaries, no task maintains the repository's key and login.
+    prune: "{{ ['package_repository'] if kube_source == 'bundle' or not kube_source_packages | bool else [] }}"
   register: __kube_host_config

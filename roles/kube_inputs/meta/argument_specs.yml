@@ -160,10 +160,17 @@ argument_specs:
         type: str
         default: public
         choices: [public, mirror, bundle]
+      kube_source_packages:
+        description:
+          - Whether V(public) and V(mirror) install kubeadm, kubelet, kubectl and the CNI plugins from packages. V(false) uses the
+            release binaries, which are verified with checksums and need no repository key. A node that has the packages keeps
+            them until its next upgrade.
+        type: bool
+        default: true
       kube_source_repository:
         description:
           - URL of a mirror of the Kubernetes package repositories. C({series}) stands for the minor version, such as V(1.36), and
-            C({kind}) for V(deb) or V(rpm). Required for V(mirror).
+            C({kind}) for V(deb) or V(rpm). Required for V(mirror) with packages.
         type: str
         default: ""
       kube_source_key:

@@ -19,6 +19,7 @@
         kube_proxy: "{{ kube_proxy }}"
         kube_kubeconfig: "{{ kube_kubeconfig }}"
         kube_source: "{{ kube_source }}"
+        kube_source_packages: "{{ kube_source_packages }}"
         kube_source_repository: "{{ kube_source_repository }}"
         kube_source_files: "{{ kube_source_files }}"
         kube_source_checksums: "{{ kube_source_checksums }}"

@@ -156,8 +156,3 @@ def test_inputs_that_are_refused(change: dict[str, Any]) -> None:
 def test_a_login_that_a_file_cannot_hold(login: tuple[str, str]) -> None:
     with pytest.raises(InputError):
         subject.parse_repository(PARAMS, KEY, login)
-
-
-def test_versions_of_packages() -> None:
-    assert subject.installed_version("1.36.3-1.1") == "1.36.3"
-    assert subject.installed_version(None) == ""

@@ -8,6 +8,11 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    Rerun,
+    SetVariable,
+    alternatives_of,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import repository_key as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
@@ -141,14 +146,14 @@ def test_fault_10_a_mirror_that_carries_the_old_file(server: FileServer) -> None
     assert "https://pkgs.k8s.io/core:/stable:/v" in error.next_step
 
 
-def test_without_a_renewal_upstream_the_advice_is_a_bundle(server: FileServer) -> None:
+def test_without_a_renewal_upstream_the_advice_is_the_release_binaries(server: FileServer) -> None:
     class StandIn:
         def open(self, url: str, offset: int) -> Any:
             return HttpOpener().open(server.url("/v1.34"), offset)
 
     error = subject.find_key(source_of(server, urls=[subject.RENEWED_KEY]), StandIn(), OLD_ENDS + DAY).error
     assert error
-    assert "kube_source: bundle" in error.next_step
+    assert alternatives_of(error.next_step)[0] == (SetVariable("kube_source_packages", False), Rerun())
     assert "mirror" not in error.next_step
     assert subject.RENEWED_KEY not in error.next_step
 
