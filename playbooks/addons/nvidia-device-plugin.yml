@@ -50,7 +50,7 @@ health:
 
 removable:
   - name: No pod uses the RuntimeClass nvidia
-    path: /api/v1/pods?fieldSelector=metadata.namespace!=nvidia-device-plugin
+    path: /api/v1/pods?fieldSelector=metadata.namespace!=nvidia-device-plugin,status.phase!=Succeeded,status.phase!=Failed
     expect: "!(items[?spec.runtimeClassName == 'nvidia'])"
     show: "items[?spec.runtimeClassName == 'nvidia'].join('/', [metadata.namespace, metadata.name])"
     hint: Delete these pods and the workloads that own them

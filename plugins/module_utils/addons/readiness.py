@@ -12,6 +12,7 @@ from ..common.next_steps import Manual, NextStep, Playbook, Shell
 from ..kube.client import KubeApi
 from ..kube.label_selectors import selects
 from ..kube.manifest import group_kind, title
+from ..kube.node import is_finished
 from ..kube.pod_templates import field_at, label_selector
 from .live import kubectl
 from .record import ObjectRef
@@ -120,6 +121,9 @@ def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
     if not state:
         return None
     unready: list[Object] = [pod for pod in pods_of(api, workload) if not _holds(pod, "Ready")]
+    if workload["kind"] == "Deployment":
+        # Other controllers delete their finished pods, and those of a Job explain its failure.
+        unready = [pod for pod in unready if not is_finished(pod)]
     if group_kind(workload) == DAEMON_SET and (absent := _on_silent_nodes(api, unready)):
         unready = [pod for pod in unready if pod not in absent]
         if not unready and not rollout(workload, len(absent))[0]:

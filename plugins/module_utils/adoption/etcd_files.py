@@ -115,7 +115,7 @@ def read_member(host: Host) -> Document:
         "is_other_user": owner.st_uid != 0 and host.run(["id", "-u", "etcd"]).out.strip() != str(owner.st_uid),
         "overrides": [path for path in shown.split() if OVERRIDE.search(host.read_text(path) or "")],
         "has_swap": bool(read_hardware(host)["swap"]),
-        "other_pods": [name for name in host.names(MANIFESTS) if kind == POD and name != "etcd.yaml"],
+        "other_pods": [name for name in host.visible_names(MANIFESTS) if kind == POD and name != "etcd.yaml"],
         "cas": [_fingerprint(host, settings.get(name, "")) for name in CA_FLAGS],
         "ca_key": _ca_key(host, settings.get("trusted-ca-file", "")),
         "names": sorted(names_of(host.read_text(settings.get("cert-file", "")) or "")),

@@ -39,8 +39,8 @@ def is_written_by_collection(host: Host, path: str) -> bool:
     return owned.is_marked(head) or head.startswith(MOVED)
 
 
-def _contents(host: Host, folder: str) -> list[str]:
-    return [host.read_text(f"{folder}/{name}") or "" for name in host.names(folder)]
+def _contents(host: Host, folder: str, names: list[str]) -> list[str]:
+    return [host.read_text(f"{folder}/{name}") or "" for name in names]
 
 
 def _is_referenced(path: str, manifest: str) -> bool:
@@ -54,7 +54,8 @@ def _is_referenced(path: str, manifest: str) -> bool:
 
 def in_use(host: Host, added: Collection[str]) -> set[str]:
     """The added files that a static pod or the pod network has come to depend on since the adoption."""
-    manifests, networks = _contents(host, MANIFESTS), _contents(host, CNI_CONFIGS)
+    manifests = _contents(host, MANIFESTS, host.visible_names(MANIFESTS))
+    networks = _contents(host, CNI_CONFIGS, host.names(CNI_CONFIGS))
     used = {path for path in added if any(_is_referenced(path, manifest) for manifest in manifests)}
     plugins = STANDARD_PLUGINS.intersection(added)
     # One plugin can call others that the network's configuration does not name.

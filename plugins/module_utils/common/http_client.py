@@ -21,6 +21,8 @@ from .urls import host_port
 
 # Host and port, or the path of a Unix socket.
 Address = Union["tuple[str, int]", str]
+# OpenSSL's X509_V_FLAG_PARTIAL_CHAIN. Python 3.9 accepts the flag, but has no name for it.
+PARTIAL_CHAIN = getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0x80000)
 
 
 def client_context(ca_pem: str = "", ca_file: str = "", *, system: bool = False) -> ssl.SSLContext:
@@ -28,8 +30,8 @@ def client_context(ca_pem: str = "", ca_file: str = "", *, system: bool = False)
     # Since Python 3.13, create_default_context rejects CA certificates that kubectl, apt and containerd accept.
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
-    # Trust the given certificates even if another CA has signed them, as kubectl does. Python 3.9 lacks the constant.
-    context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
+    # Trust the given certificates even if another CA has signed them, as kubectl does.
+    context.verify_flags |= PARTIAL_CHAIN
     if system:
         context.load_default_certs()
     if ca_pem or ca_file:

@@ -100,7 +100,7 @@ def read_unmanaged(host: Host) -> list[str]:
     """Files that the kubelet or its service reads, but that neither kubeadm nor this collection has written."""
     own = {f"{name}.yaml" for name in COMPONENTS}
     # The kubelet reads every file here that is not hidden, including backup copies.
-    paths = [f"{MANIFESTS}/{name}" for name in host.names(MANIFESTS) if name not in own and not name.startswith(".")]
+    paths = [f"{MANIFESTS}/{name}" for name in host.visible_names(MANIFESTS) if name not in own]
     drop_ins = [f"{UNIT_DROP_INS}/{name}" for name in host.names(UNIT_DROP_INS) if name.endswith(".conf")]
     listed = {file.get("path") for file in rows(read_receipt(host, "kube_host").get("files"))}
     drop_ins = [path for path in drop_ins if path not in listed]

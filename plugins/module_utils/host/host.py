@@ -74,6 +74,14 @@ class Host:
         except OSError:
             return []
 
+    def visible_names(self, path: str) -> list[str]:
+        """Without hidden files, which the kubelet ignores. Its package puts .kubelet-keep among the manifests."""
+        return [name for name in self.names(path) if not name.startswith(".")]
+
+    def resolve(self, path: str) -> str:
+        """The path without symbolic links, which is how the kernel names mount points."""
+        return os.path.realpath(self.real(path)).removeprefix(os.path.realpath(self.root) if self.root else "") or "/"
+
     def identity(self, path: str) -> list[int] | None:
         """Size, mtime and inode. While these are unchanged, so is the content."""
         try:

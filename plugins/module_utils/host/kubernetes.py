@@ -170,7 +170,7 @@ def read_ca_rotation(host: Host) -> dict[str, Any] | None:
 
 
 def _second_manifests(host: Host) -> dict[str, Any]:
-    if not host.names(paths.STATIC_PODS):
+    if not host.visible_names(paths.STATIC_PODS):
         return {"second_manifests": []}
     from .second_manifests import report_second_manifests  # noqa: PLC0415 - most hosts have no static pods
 

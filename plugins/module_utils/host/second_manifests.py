@@ -87,9 +87,9 @@ def pod_of(manifest: str) -> str:
 def read_pods(host: Host) -> dict[str, str]:
     """The pod that each manifest defines, by path. Like the kubelet, this follows links and skips directories."""
     pods = {}
-    for name in host.names(STATIC_PODS):
+    for name in host.visible_names(STATIC_PODS):
         path = f"{STATIC_PODS}/{name}"
-        if not name.startswith(".") and os.path.isfile(host.real(path)):
+        if os.path.isfile(host.real(path)):
             content = host.read_bytes(path, MAX_BYTES) or b""
             is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
             pods[path] = pod_of(content.decode("utf-16" if is_wide else "utf-8", "replace"))

@@ -62,7 +62,7 @@ class StoppedPods:
 
 
 def _components(host: Host, folder: str) -> set[str]:
-    return {name.removesuffix(".yaml") for name in host.names(folder) if name.endswith(".yaml")}
+    return {name.removesuffix(".yaml") for name in host.visible_names(folder) if name.endswith(".yaml")}
 
 
 def _cause(host: Host, saved: set[str], restarts: list[str], unfinished: Mapping[str, str]) -> str:

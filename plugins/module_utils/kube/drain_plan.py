@@ -14,7 +14,7 @@ from ..common.report_rows import counted
 from ..errors import KubeadmError
 from .drain_policy import BUDGET, Action, decide
 from .label_selectors import selects
-from .node import is_ready
+from .node import FINISHED_PHASES, is_ready
 
 # This marks nodes that this collection cordoned. A node that an administrator cordoned stays cordoned.
 CORDON_ANNOTATION = "quorum.kubeadm/cordoned"
@@ -24,7 +24,6 @@ UNSCHEDULABLE_TAINT = "node.kubernetes.io/unschedulable"
 MIRROR_ANNOTATION = "kubernetes.io/config.mirror"
 DEFAULT_GRACE = 30.0
 PODS_SHOWN = 10
-FINISHED_PHASES = ("Succeeded", "Failed")
 
 
 @dataclass(frozen=True)

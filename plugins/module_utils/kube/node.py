@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from .workloads import LABEL
 
+FINISHED_PHASES = ("Succeeded", "Failed")
 UNINITIALIZED = "node.cloudprovider.kubernetes.io/uninitialized"
 ZONE_LABEL = "topology.kubernetes.io/zone"
 # This marks nodes that a drain has excluded from load balancers. A label that anyone else has set stays.
@@ -69,3 +70,13 @@ def condition(raw: Mapping[str, Any], kind: str) -> Mapping[str, Any]:
 
 def is_ready(raw: Mapping[str, Any]) -> bool:
     return condition(raw, "Ready").get("status") == "True"
+
+
+def is_finished(pod: Mapping[str, Any]) -> bool:
+    """A graceful node shutdown leaves a Deployment's pods in one of these phases, next to their replacements."""
+    return (pod.get("status") or {}).get("phase") in FINISHED_PHASES
+
+
+def replicas(pods: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """The pods that their controller counts: neither terminating nor finished."""
+    return [pod for pod in pods if not (is_finished(pod) or (pod.get("metadata") or {}).get("deletionTimestamp"))]

@@ -15,9 +15,9 @@ from typing import Any
 
 from ..common import polling
 from .client import KubeApi, node_path
-from .drain_plan import FINISHED_PHASES, Pod
+from .drain_plan import Pod
 from .eviction import evict_pod
-from .node import Node, read_node
+from .node import Node, read_node, replicas
 from .pod_templates import label_selector
 
 Object = Mapping[str, Any]
@@ -39,12 +39,6 @@ def half(pods: Sequence[Object]) -> list[Pod]:
     """Pick at most half of the pods, so that the rest keep serving."""
     running = sorted((Pod.parse(pod) for pod in replicas(pods)), key=lambda pod: pod.name)
     return running[: len(running) // 2]
-
-
-def replicas(pods: Sequence[Object]) -> list[Object]:
-    """Leave out terminating pods, and the finished ones that a graceful node shutdown leaves behind."""
-    remaining = (pod for pod in pods if not pod["metadata"].get("deletionTimestamp"))
-    return [pod for pod in remaining if (pod.get("status") or {}).get("phase") not in FINISHED_PHASES]
 
 
 def spread(

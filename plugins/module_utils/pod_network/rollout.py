@@ -15,7 +15,7 @@ from ..common import polling
 from ..common.next_steps import CONTROLLER, THEN_RERUN, NextStep, Shell
 from ..common.times import parse_time
 from ..errors import RefusedError
-from ..kube.node import condition, is_ready
+from ..kube.node import condition, is_finished, is_ready
 from ..kube.pod_templates import label_selector
 
 Object = dict[str, Any]
@@ -83,7 +83,7 @@ def late_pod(pods: Iterable[Mapping[str, Any]], now: datetime) -> str:
     """Describe the first pod that is overdue for becoming ready, or return "" if there is none."""
     for pod in pods:
         since = parse_time(pod["metadata"]["creationTimestamp"])
-        if not is_ready(pod) and (now - since).total_seconds() > LATE_SECONDS:
+        if not (is_ready(pod) or is_finished(pod)) and (now - since).total_seconds() > LATE_SECONDS:
             reason = condition(pod, "Ready").get("message") or "its containers have not started"
             return f"{pod['metadata']['name']} on {pod['spec'].get('nodeName') or 'no node'}: {reason}"
     return ""

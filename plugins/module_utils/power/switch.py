@@ -49,7 +49,8 @@ def _run_later(host: Host, unit: str, seconds: int, command: list[str]) -> None:
 
 
 def _is_manifest_hidden(host: Host) -> bool:
-    return f" {API_MANIFEST} " in (host.read_text("/proc/self/mountinfo") or "")
+    mount_point = host.resolve(API_MANIFEST).replace(" ", r"\040")
+    return f" {mount_point} " in (host.read_text("/proc/self/mountinfo") or "")
 
 
 def _hide_manifest(host: Host) -> bool:

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.report_rows import Row, names
-from ..kube.node import UNINITIALIZED, Node
+from ..kube.node import UNINITIALIZED, Node, replicas
 from .checks import SHORT_PATIENCE_SECONDS
 
 CLOUD_CHECK = "cloud provider"
@@ -25,7 +25,7 @@ STEP = NextStep(
 
 def blocks_dns(nodes: Sequence[Node], dns_pods: Sequence[Mapping[str, Any]]) -> bool:
     """Whether the taint is why no CoreDNS pod has a node."""
-    is_scheduled = any((pod.get("spec") or {}).get("nodeName") for pod in dns_pods)
+    is_scheduled = any((pod.get("spec") or {}).get("nodeName") for pod in replicas(dns_pods))
     return any(node.uninitialized for node in nodes) and not is_scheduled
 
 

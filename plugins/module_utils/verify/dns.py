@@ -12,8 +12,8 @@ from typing import Any
 from ..common.log_lines import last_errors
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
 from ..common.report_rows import Row, names
-from ..kube.node import Node
-from ..kube.spread import has_other, replicas, single_node
+from ..kube.node import Node, replicas
+from ..kube.spread import has_other, single_node
 from .repairs import RESTART_DNS
 
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"

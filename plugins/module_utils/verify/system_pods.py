@@ -11,7 +11,7 @@ from typing import Any
 from ..common.log_lines import last_errors, shortened
 from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.report_rows import Row
-from ..kube.node import Node, condition, is_ready
+from ..kube.node import Node, condition, is_finished, is_ready, replicas
 from .causes import hint
 from .checks import PATIENCE_SECONDS, SITE, ExpectedCluster
 from .known_errors import LogSource, repair_for
@@ -34,7 +34,7 @@ def is_complete(daemon_set: Object, node_count: int) -> bool:
 def _runs(pod: Object) -> bool:
     """The Ready condition can lag behind after a node was unreachable, so the containers decide."""
     containers = (pod.get("status") or {}).get("containerStatuses") or ()
-    return bool(containers) and all(container.get("ready") for container in containers)
+    return bool(containers) and not is_finished(pod) and all(container.get("ready") for container in containers)
 
 
 def _state(pod: Object) -> str:
@@ -50,7 +50,7 @@ def _state(pod: Object) -> str:
 def check_agent(agent: str, pods: Sequence[Object], nodes: Sequence[Node], read_log: ReadLog) -> Iterator[Row]:
     """The pods of a node whose kubelet is down are left out, because their status says nothing."""
     ready = {pod["spec"].get("nodeName") for pod in pods if _runs(pod)}
-    by_node = {pod["spec"].get("nodeName"): pod for pod in pods}
+    by_node = {pod["spec"].get("nodeName"): pod for pod in (*pods, *replicas(pods))}
     failing = [node.name for node in nodes if node.name not in ready and (node.ready or lacks_network(node.reason))]
     for number, node in enumerate(failing):
         if pod := by_node.get(node):
@@ -92,7 +92,8 @@ def check_dns_objects(deployment: Object | None, service: Object | None, expecte
 
 
 def check_coredns(deployment: Object, pods: Sequence[Object], read_log: ReadLog) -> Iterator[Row]:
-    current = [pod for pod in pods if not pod["metadata"].get("deletionTimestamp")]
+    """Finished pods count only if nothing has replaced them."""
+    current = replicas(pods) or [pod for pod in pods if not pod["metadata"].get("deletionTimestamp")]
     failing = [pod for pod in current if not is_ready(pod)]
     if deployment["spec"].get("replicas") == 0:
         scale = Shell("kubectl -n kube-system scale deployment coredns --replicas=2", CONTROLLER)

@@ -16,9 +16,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import http_client as subject
+from tests.company_ca import issued
 from tests.integration.certificates import Authority, Pair
 
 
@@ -81,6 +83,23 @@ def test_what_is_given_is_trusted_whoever_has_signed_it(server: tuple[int, Autho
     port, _authority, pair = server
     context = subject.client_context(pair.cert_pem)
     assert posted(subject.Connection(("127.0.0.1", port), 5, context), b"hello") == b"hello"
+
+
+def test_an_intermediate_ca_is_trusted_without_its_root(tmp_path: Path) -> None:
+    """Only Python 3.9 needs help with this, so the lane `pythons` is where it can fail."""
+    root = issued("root")
+    intermediate = issued("intermediate", root)
+    leaf = issued("server", intermediate, extensions=[x509.SubjectAlternativeName([x509.DNSName("server")])])
+    (tmp_path / "server.pem").write_text(leaf.cert + leaf.key)
+    listener = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "server.pem")
+    listener.socket = context.wrap_socket(listener.socket, server_side=True)
+    with serving(listener):
+        address = ("127.0.0.1", listener.server_port)
+        subject.connect(address, 5, subject.client_context(intermediate.cert), "server").close()
+        with pytest.raises(ssl.SSLCertVerificationError):
+            subject.connect(address, 5, subject.client_context(issued("sibling", root).cert), "server")
 
 
 def test_another_ca_and_another_name_are_refused(server: tuple[int, Authority, Pair], tmp_path: Path) -> None:
