@@ -6,19 +6,41 @@
 from __future__ import annotations
 
 import errno
+import io
 import os
 import re
 import shutil
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
-from typing import BinaryIO, Callable
+from typing import Any, BinaryIO, Callable
 
 # The writer's PID is appended, so that two processes never write the same file and leftovers can be identified.
 TEMPORARY = ".{}.quorum-new-"
 KEEP = -1
 # Some file systems cannot sync a directory, and a directory that cannot be listed cannot be opened.
 NO_DIRECTORY_SYNC = (errno.EINVAL, errno.EACCES)
+# etcd's own syncs queue behind whatever is being flushed, so a large file is flushed in steps of this size.
+FLUSH_BYTES = 8 << 20
+
+
+class _FlushingFile(io.FileIO):
+    """A file that never has more than FLUSH_BYTES waiting for the disk."""
+
+    pending = 0
+
+    def write(self, data: Any, /) -> int:
+        written = super().write(memoryview(data)[: FLUSH_BYTES - self.pending])
+        self.pending += written
+        if self.pending == FLUSH_BYTES:
+            os.fsync(self.fileno())
+            self.pending = 0
+        return written
+
+
+def flushing_stream(descriptor: int) -> BinaryIO:
+    """Like os.fdopen for writing, but a large file reaches the disk in steps. The caller syncs the rest."""
+    return io.BufferedWriter(_FlushingFile(descriptor, "wb"))
 
 
 def leftovers(path: str, folder: str = "") -> list[str]:
@@ -70,7 +92,7 @@ def new_file(
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW
     descriptor = os.open(temporary, flags, 0o666 if mode is None else 0o600)
     try:
-        with os.fdopen(descriptor, "wb") as stream:
+        with flushing_stream(descriptor) if sync else os.fdopen(descriptor, "wb") as stream:
             yield stream
             stream.flush()
             if owner != (KEEP, KEEP):
@@ -108,9 +130,27 @@ def copy_file(source: str, path: str) -> None:
 
 
 def move(source: str, path: str) -> None:
-    """Rename a file or directory, and wait until the new name is on disk."""
+    """Rename a file or directory, and wait until both directories are on disk."""
     os.rename(source, path)
-    sync_path(os.path.dirname(path) or ".")
+    for folder in dict.fromkeys((os.path.dirname(path), os.path.dirname(source))):
+        sync_path(folder or ".")
+
+
+def remove_file(path: str) -> None:
+    """Remove a file or link if it exists, and wait until its absence is on disk."""
+    with suppress(FileNotFoundError):
+        os.unlink(path)
+        sync_path(os.path.dirname(path) or ".")
+
+
+def make_directories(path: str, mode: int = 0o755) -> None:
+    """Like os.makedirs with exist_ok, and wait until the new names are on disk."""
+    missing, folder = [], os.path.abspath(path)
+    while not os.path.lexists(folder):
+        missing.append(folder)
+        folder = os.path.dirname(folder)
+    os.makedirs(path, mode=mode, exist_ok=True)
+    sync_files(missing)
 
 
 def sync_path(path: str) -> None:
@@ -145,8 +185,19 @@ def sync_trees(*paths: str) -> None:
             sync_path(os.path.dirname(os.path.abspath(path)))
 
 
+def sync_files(paths: Iterable[str]) -> None:
+    """Like sync_trees for a list of names: it does not descend into directories, and syncs each parent once."""
+    folders = set()
+    for path in paths:
+        _sync_if_regular(path)
+        folders.add(os.path.dirname(os.path.abspath(path)))
+    for folder in sorted(filter(os.path.isdir, folders), reverse=True):
+        with suppress(FileNotFoundError):
+            sync_path(folder)
+
+
 def _sync_if_regular(path: str) -> None:
-    with suppress(FileNotFoundError):
+    with suppress(FileNotFoundError, NotADirectoryError):
         if stat.S_ISREG(os.lstat(path).st_mode):
             # Read-only, because a running program cannot be opened for writing, and a writer would trigger inotify.
             descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW)

@@ -19,6 +19,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import atomic_write as subject
+from tests.unit.doubles.syncs import record_syncs
 from tests.unit.plugins.module_utils.fake_host import tree
 
 # No process can have this ID.
@@ -95,14 +96,14 @@ def no_room(*_given: object) -> None:
 
 @pytest.mark.parametrize(
     ("name", "broken"),
-    [("fdopen", FullDisk), ("fsync", no_room), ("rename", no_room)],
+    [("flushing_stream", FullDisk), ("fsync", no_room), ("rename", no_room)],
 )
 def test_on_a_full_disk_the_old_file_stays_and_nothing_beside_it(
     target: Path, monkeypatch: pytest.MonkeyPatch, name: str, broken: Callable[..., object]
 ) -> None:
     before = tree(target.parent)
     with monkeypatch.context() as patched:
-        patched.setattr(subject.os, name, broken)
+        patched.setattr(os if hasattr(os, name) else subject, name, broken)
         with pytest.raises(OSError, match="No space left"):
             subject.write_file(str(target), "a new secret")
     assert tree(target.parent) == before
@@ -254,3 +255,52 @@ def test_a_directory_that_cannot_be_synced_is_no_error_and_one_that_is_broken_is
     (tmp_path / "file").touch()
     with pytest.raises(OSError, match=os.strerror(code)):
         subject.sync_path(str(tmp_path / "file"))
+
+
+def test_a_large_file_is_flushed_in_steps(target: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    sizes: list[int] = []
+    monkeypatch.setattr(subject, "FLUSH_BYTES", 10_000)
+    monkeypatch.setattr(os, "fsync", lambda descriptor: sizes.append(os.fstat(descriptor).st_size))
+    content = os.urandom(35_000)
+    subject.write_file(str(target), content)
+    assert target.read_bytes() == content
+    assert sizes[:4] == [10_000, 20_000, 30_000, 35_000]
+
+
+def test_a_tree_is_synced_with_its_name_but_not_through_links(target: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    root = target.parent.parent
+    (root / "tree/below").mkdir(parents=True)
+    (root / "tree/below/file").write_text("content")
+    (root / "tree/link").symlink_to(target)
+    (root / "tree/folder-link").symlink_to(target.parent)
+    os.mkfifo(root / "tree/pipe")
+    synced = record_syncs(monkeypatch)
+    subject.sync_trees(str(root / "tree"), str(root / "missing/file"))
+    assert synced == [root / "tree/below/file", root / "tree/below", root / "tree", root]
+    synced.clear()
+    subject.sync_trees(str(root / "tree/link"))
+    assert synced == [target, root / "tree"]
+
+
+def test_a_list_of_files_is_synced_without_descending(target: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    other, unlisted = target.with_name("other"), target.with_name("unlisted")
+    other.touch()
+    unlisted.touch()
+    synced = record_syncs(monkeypatch)
+    subject.sync_files(map(str, [target.parent, target, other, target / "below-a-file"]))
+    assert synced == [target, other, target.parent, target.parent.parent]
+
+
+def test_new_folders_and_removals_are_synced(target: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    synced = record_syncs(monkeypatch)
+    for _again in range(2):
+        subject.make_directories(str(target.parent / "a/b"))
+        subject.remove_file(str(target))
+    assert synced == [target.parent / "a", target.parent, target.parent]
+    assert not target.exists()
+
+
+def test_a_move_syncs_the_new_directory_and_then_the_old_one(target: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    synced = record_syncs(monkeypatch)
+    subject.move(str(target), str(target.parent.parent / "key"))
+    assert synced == [target.parent.parent, target.parent]
