@@ -28,16 +28,16 @@ def application_data(host: Host) -> list[str]:
     return [
         *([f"{LOCAL_PATH}: the data of {counted(len(volumes), 'local-path volume')}"] if volumes else []),
         *(f"{path}: {content}" for path, content in DIRECTORIES.items() if host.names(path)),
-        *local_volumes(host.read_text("/proc/self/mountinfo") or ""),
+        *local_volumes(host.read_text("/proc/self/mountinfo") or "", host.resolve(owned.KUBELET_DIR)),
         *(f"{disk}: a Ceph OSD. Rook reuses a disk only after it is wiped" for disk in ceph_disks(host.run(LSBLK).out)),
     ]
 
 
-def local_volumes(mountinfo: str) -> list[str]:
+def local_volumes(mountinfo: str, kubelet_dir: str = owned.KUBELET_DIR) -> list[str]:
     """The volumes of type `local` that pods have mounted from other directories or disks."""
     found = {}
     for row in map(str.split, mountinfo.splitlines()):
-        if len(row) > 4 and row[4].startswith(owned.KUBELET_DIR) and LOCAL_VOLUME in row[4] and "-" in row:
+        if len(row) > 4 and net.unescaped(row[4]).startswith(kubelet_dir) and LOCAL_VOLUME in row[4] and "-" in row:
             root, device = net.unescaped(row[3]), row[row.index("-") + 2]
             if f"{LOCAL_PATH}/" not in root:
                 found[f"{root} on {device}"] = row[4].rpartition("/")[2]

@@ -17,6 +17,7 @@ from . import network as net
 from . import owned
 from .datapath import read_datapath
 from .facts import ResetFacts, ServiceFacts
+from .links import pod_mounts
 from .scan import MEMBER, iptables_saves, pod_processes, read_identity, shim_processes
 from .services import owned_accounts
 
@@ -131,7 +132,7 @@ def _listeners(host: Host, before: ResetFacts, ports: Sequence[int]) -> list[str
 
 
 def _mounted(host: Host) -> list[str]:
-    return _row("mount", net.pod_mounts(host.read_text("/proc/self/mountinfo") or ""))
+    return _row("mount", pod_mounts(host))
 
 
 def _files(host: Host, before: ResetFacts) -> list[str]:

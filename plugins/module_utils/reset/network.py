@@ -161,6 +161,6 @@ def unescaped(path: str) -> str:
     return OCTAL.sub(lambda found: chr(int(found.group(1), 8)), path)
 
 
-def pod_mounts(text: str) -> list[str]:
+def pod_mounts(text: str, roots: tuple[str, ...] = owned.POD_MOUNTS) -> list[str]:
     """The mount points of pod volumes and containers."""
-    return [path for path in mounted(text) if owned.is_mount(path)]
+    return [path for path in mounted(text) if owned.is_mount(path, roots)]

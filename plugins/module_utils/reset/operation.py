@@ -15,6 +15,7 @@ from .checks import check_membership, check_name, check_node, check_owner, read_
 from .cluster import ResetDependencies
 from .facts import ResetFacts
 from .leftovers import leftovers, service_leftovers
+from .links import check_links
 from .plan import apply, plan
 from .run import ResetRunner
 from .scan import archived_etcd, read_facts, read_monitor_facts
@@ -29,6 +30,7 @@ def check_host(host: Host, params: Mapping[str, Any], dependencies: ResetDepende
         return read_monitor_facts(host)
     facts = read_facts(host, params["vip"], params["cni_files"])
     check_owner(name, facts)
+    check_links(name, host)
     if not params["force"]:
         if not params["leaving"]:
             check_node(name, facts, lambda node: dependencies.has_node(params["api_endpoints"], node))

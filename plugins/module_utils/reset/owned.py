@@ -235,10 +235,10 @@ def is_shim(cmdline: str) -> bool:
     return words[0].rpartition("/")[2].startswith("containerd-shim") and ("-namespace", NAMESPACE) in pairs
 
 
-def is_mount(path: str) -> bool:
-    """Whether this is the mount point of a pod's volume or container."""
+def is_mount(path: str, roots: tuple[str, ...] = POD_MOUNTS) -> bool:
+    """Whether this is the mount point of a pod's volume or container. roots: POD_MOUNTS, with links resolved."""
     return (
-        path.startswith(POD_MOUNTS)
+        path.startswith(roots)
         or path in CGROUP_MOUNTS
         or bool(path.startswith(f"{NETNS_DIR}/") and NETNS.fullmatch(path[len(NETNS_DIR) + 1 :]))
     )

@@ -21,6 +21,7 @@ from ..host.host import Host
 from ..host.systemd import DesiredUnit, apply_units, plan_units, read_units
 from . import network as net
 from . import owned, services
+from .links import FOLLOWED, is_link
 from .plan import ResetStep
 from .scan import iptables_saves, pod_processes, shim_processes
 from .sensitive import NOTED_DIRS
@@ -204,9 +205,12 @@ class ResetRunner:
 
     def _remove(self, path: str) -> None:
         """Remove a directory recursively. Refuses if something is mounted in it: that may be the user's data."""
-        below = [
-            at for at in net.mounted(self._host.read_text("/proc/self/mountinfo") or "") if at.startswith(f"{path}/")
-        ]
+        if is_link(self._host, path) and path not in FOLLOWED:
+            self._files([path])
+            return
+        target = self._host.resolve(path)
+        mounts = net.mounted(self._host.read_text("/proc/self/mountinfo") or "")
+        below = [at for at in mounts if at.startswith(f"{target}/")]
         if below:
             raise CommandError(
                 "Cannot remove a directory, because something is mounted in it",
@@ -214,8 +218,8 @@ class ResetRunner:
                 found=", ".join(below[:5]),
                 next_step=NextStep(f"Unmount {below[0]}, ", THEN_RERUN, ": it resumes where it stopped"),
             )
-        real = self._host.real(path)
-        if not os.path.isdir(real) or os.path.islink(real):
+        real = self._host.real(target)
+        if not os.path.isdir(real):
             self._files([path])
             return
         for name in os.listdir(real):
@@ -227,7 +231,7 @@ class ResetRunner:
         self._empty_dirs([path])
 
     def _empty_dirs(self, paths: Sequence[str]) -> None:
-        """rmdir fails on mount points and on non-empty directories, so those are kept."""
+        """rmdir fails on links, mount points and non-empty directories, so those are kept."""
         for path in paths:
             with contextlib.suppress(OSError):
                 os.rmdir(self._host.real(path))

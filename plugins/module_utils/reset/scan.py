@@ -20,6 +20,7 @@ from . import owned, sensitive, services
 from .application_data import application_data
 from .datapath import read_datapath, read_evidence
 from .facts import DiskFacts, HostIdentity, NetworkFacts, ResetFacts, RuntimeFacts, ServiceFacts
+from .links import kept_targets, pod_mounts
 from .origin import read_marked_files, read_names
 
 MEMBER = f"{owned.ETCD_DIR}/member"
@@ -43,7 +44,7 @@ def read_facts(host: Host, vip: str = "", cni_files: Sequence[str] = ()) -> Rese
         runtime,
         network,
         DiskFacts(
-            mounts=tuple(net.pod_mounts(host.read_text("/proc/self/mountinfo") or "")),
+            mounts=tuple(pod_mounts(host)),
             etcd_data=MEMBER if host.exists(MEMBER) and _is_owned_etcd(host, identity) else "",
             archived_etcd=archived_etcd(host),
             kubeconfigs=kubeconfigs,
@@ -91,6 +92,7 @@ def _sensitive(host: Host, runtime: RuntimeFacts, shared_kubeconfigs: Sequence[s
     return (
         *sensitive.backups(host),
         *sensitive.unknown_files(host),
+        *kept_targets(host),
         *application_data(host),
         *(f"{path}: a kubeconfig with credentials for this cluster and others" for path in shared_kubeconfigs),
         *sensitive.runtime_logins(filter(host.exists, logins) if runtime.other_namespaces else ()),

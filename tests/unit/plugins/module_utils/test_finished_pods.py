@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.system_pods 
 from tests.unit.doubles.api import START, FakeApi
 
 Object = dict[str, Any]
-ENDED = [{"ready": False, "state": {"terminated": {"reason": "Completed"}}}]
+ENDED = [{"name": "a", "ready": False, "state": {"terminated": {"reason": "Completed"}}}]
 LEFT_BEHIND = {
     "exited": {"phase": "Succeeded", "containerStatuses": ENDED},
     "killed": {"phase": "Failed", "reason": "Terminated", "containerStatuses": ENDED},
@@ -28,7 +28,8 @@ LEFT_BEHIND = {
     "stale containers": {"phase": "Failed", "reason": "Terminated", "containerStatuses": [{"ready": True}]},
 }
 READY = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
-CRASHING = {"phase": "Running", "containerStatuses": [{"state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}
+WAITING = [{"name": "a", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]
+CRASHING = {"phase": "Running", "containerStatuses": WAITING}
 COREDNS = {"spec": {"replicas": 2}}
 
 
