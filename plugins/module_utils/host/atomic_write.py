@@ -136,14 +136,14 @@ def move(source: str, path: str) -> None:
         sync_path(folder or ".")
 
 
-def remove_file(path: str) -> None:
+def remove(path: str) -> None:
     """Remove a file or link if it exists, and wait until its absence is on disk."""
     with suppress(FileNotFoundError):
         os.unlink(path)
         sync_path(os.path.dirname(path) or ".")
 
 
-def make_directories(path: str, mode: int = 0o755) -> None:
+def make_folders(path: str, mode: int = 0o755) -> None:
     """Like os.makedirs with exist_ok, and wait until the new names are on disk."""
     missing, folder = [], os.path.abspath(path)
     while not os.path.lexists(folder):

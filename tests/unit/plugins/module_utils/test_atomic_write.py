@@ -96,7 +96,7 @@ def no_room(*_given: object) -> None:
 
 @pytest.mark.parametrize(
     ("name", "broken"),
-    [("flushing_stream", FullDisk), ("fsync", no_room), ("rename", no_room)],
+    [("flushing_stream", lambda descriptor: FullDisk(descriptor, "wb")), ("fsync", no_room), ("rename", no_room)],
 )
 def test_on_a_full_disk_the_old_file_stays_and_nothing_beside_it(
     target: Path, monkeypatch: pytest.MonkeyPatch, name: str, broken: Callable[..., object]
@@ -294,8 +294,8 @@ def test_a_list_of_files_is_synced_without_descending(target: Path, monkeypatch:
 def test_new_folders_and_removals_are_synced(target: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     synced = record_syncs(monkeypatch)
     for _again in range(2):
-        subject.make_directories(str(target.parent / "a/b"))
-        subject.remove_file(str(target))
+        subject.make_folders(str(target.parent / "a/b"))
+        subject.remove(str(target))
     assert synced == [target.parent / "a", target.parent, target.parent]
     assert not target.exists()
 
