@@ -179,6 +179,7 @@ def blank(root: Path) -> ResetHost:
     )
     host.write("/etc/passwd", "root:x:0:0:root:/rt:/bin/sh\nann:x:1000:1000:,,,:/people/ann:/bin/sh\n")
     host.write("/etc/cni/net.d/87-podman.conflist", '{"name": "podman"}')
+    host.write("/etc/cni/net.d/.kubernetes-cni-keep", "")
     host.write("/var/lib/cni/networks/podman/10.88.0.5", "x")
     host.write("/etc/sysctl.d/99-mine.conf", "vm.swappiness = 1\n")
     host.write("/etc/haproxy/errors/400.http", "x")

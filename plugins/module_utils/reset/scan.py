@@ -183,7 +183,7 @@ def iptables_saves(host: Host) -> dict[str, str]:
 def _cni_configs(host: Host, known: set[str]) -> tuple[tuple[str, ...], list[str], tuple[str, ...]]:
     """The CNI configurations to remove, those that stay, and the names of the cluster's pod networks."""
     configs, foreign, networks = [], [], list(owned.NETWORKS)
-    for name in host.names(owned.CNI_DIR):
+    for name in host.visible_names(owned.CNI_DIR):
         path = f"{owned.CNI_DIR}/{name}"
         if name not in known:
             foreign.append(f"{path} is not from a known pod network")
