@@ -48,7 +48,7 @@ LABELS = {"etcd": "The group `etcd`", ENCRYPTION: f"`{ENCRYPTION}`, from `true` 
 MACHINES = {ports.MACHINES: "every machine", ports.MEMBERS: "etcd members"}
 FEATURES = {
     ports.DIRECT_API: "The API, if `kube_lb` is empty. An external load balancer counts as a client",
-    ports.VXLAN: "flannel or Cilium with `vxlan`, the default",
+    ports.VXLAN: "flannel or Cilium with `vxlan`, the default. Only flannel's port can be set",
     ports.WIREGUARD: "flannel with `wireguard`",
     ports.CILIUM_POOL: "Cilium with `kube_cni_cilium_pod_cidr`, instead of 8472",
     ports.CILIUM: "Cilium health checks",

@@ -10,8 +10,8 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network import flannel
 
 
-def flannel_settings(pod_cidr: str, backend: str) -> dict[str, Any]:
-    return {"network": flannel.network_config(pod_cidr, backend), "args": flannel.arguments(pod_cidr)}
+def flannel_settings(pod_cidr: str, backend: str, port: int | str = flannel.DEFAULT_PORT) -> dict[str, Any]:
+    return {"network": flannel.network_config(pod_cidr, backend, int(port)), "args": flannel.arguments(pod_cidr)}
 
 
 class FilterModule:

@@ -10,7 +10,7 @@ DOCUMENTATION:
   short_description: (Internal) Build the flannel configuration
   description:
     - Supports IPv4, IPv6-only and dual-stack clusters.
-  positional: backend
+  positional: backend, port
   options:
     _input:
       description: The pod CIDR, or two for dual-stack, as in C(kube_pod_cidr).
@@ -20,6 +20,10 @@ DOCUMENTATION:
       description: The flannel backend, as in C(kube_cni_flannel_backend).
       type: str
       required: true
+    port:
+      description: The VXLAN port, as in C(kube_cni_flannel_port).
+      type: int
+      default: 8472
 
 EXAMPLES: |
   - name: flannel | Show its configuration

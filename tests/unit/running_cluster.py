@@ -50,6 +50,7 @@ OTHERS = {
     "external_etcd": False,
     "pod_network": ["flannel", "vxlan"],
     "pod_pool": "",
+    "flannel_port": "",
 }
 
 

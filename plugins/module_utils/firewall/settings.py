@@ -16,12 +16,13 @@ from .rules import network
 
 CHECK, MANAGE, IGNORE = "check", "manage", "ignore"
 _PORTS = ("etcd_backup_ssh_port", "kube_bundle_share_port")
+_FLANNEL_PORT = "kube_cni_flannel_port"
 # The variables that are read here.
 NAMES = (
     "kube_host_firewall", "kube_host_firewall_clients", "kube_cni", "kube_cni_flannel_backend",
     "kube_cni_cilium_routing", "kube_cni_cilium_pod_cidr", "kube_cni_calico_backend", "etcd_backup_enabled",
     "etcd_backup_peers", "kube_bundle_file", "kube_bundle_share", "kube_monitor_thanos", "kube_cni_cilium_values",
-    "kube_cni_cilium_l7", "kube_proxy", *_PORTS,
+    "kube_cni_cilium_l7", "kube_proxy", *_PORTS, _FLANNEL_PORT,
 )  # fmt: skip
 # By pod network: the variable that selects its backend, and the features that each backend needs.
 # Cilium's features depend on its Helm values.
@@ -123,7 +124,9 @@ def _clients(value: Any) -> list[str]:
 def parse_settings(values: Mapping[str, Any]) -> FirewallSettings:
     """values: the host's inventory variables that are listed in NAMES."""
     clients = _clients(values.get("kube_host_firewall_clients"))
-    given = {name: _value(values, name, read.port, 0) for name in _PORTS if name in values}
+    # Cilium's tunnel shares its row of the table with flannel's, but does not follow this variable.
+    variables = (*_PORTS, _FLANNEL_PORT) if _provider(values) == "flannel" else _PORTS
+    given = {name: _value(values, name, read.port, 0) for name in variables if name in values}
     chart = _chart_values(values)
     return FirewallSettings(
         mode=_value(values, "kube_host_firewall", read.choice(CHECK, MANAGE, IGNORE), CHECK),

@@ -12,15 +12,18 @@ from ..common.addresses import split
 
 # The manifest template explains why --iface is set.
 ARGUMENTS = ("--ip-masq", "--kube-subnet-mgr", "--iface=$(NODE_ADDRESS)")
+# flannel leaves the port to the kernel unless its configuration names one.
+DEFAULT_PORT = 8472
 
 
-def network_config(pod_cidr: str, backend: str) -> str:
-    """The text of net-conf.json."""
+def network_config(pod_cidr: str, backend: str, port: int = DEFAULT_PORT) -> str:
+    """The text of net-conf.json. It omits the default port, so that running clusters keep their configuration."""
     networks = {"IPv6Network" if ":" in one else "Network": one for one in split(pod_cidr)}
     config: dict[str, Any] = {}
     if "IPv6Network" in networks:
         config |= {"EnableIPv4": "Network" in networks, "EnableIPv6": True}
-    return json.dumps({**config, **networks, "EnableNFTables": False, "Backend": {"Type": backend}})
+    custom = {"Port": port} if backend == "vxlan" and port != DEFAULT_PORT else {}
+    return json.dumps({**config, **networks, "EnableNFTables": False, "Backend": {"Type": backend, **custom}})
 
 
 def arguments(pod_cidr: str) -> list[str]:

@@ -30,6 +30,7 @@ def _mapping(value: Any) -> dict[str, Any]:
 OWN: dict[str, tuple[read.Reader, Any]] = {
     "kube_cni_manifest": (str, ""),
     "kube_cni_release_file": (str, ""),
+    "kube_cni_flannel_port": (str, 8472),
     "kube_cni_cilium_routing": (read.choice(VXLAN, NATIVE), VXLAN),
     "kube_cni_cilium_hubble": (read.truth, False),
     "kube_cni_cilium_l7": (read.truth, False),
@@ -81,6 +82,8 @@ class PodNetwork:
     backend: str = VXLAN
     # Calico's MTU as given, because an invalid one must be refused. "0" leaves it to Calico.
     mtu: str = "0"
+    # flannel's VXLAN port, also as given.
+    flannel_port: str = "8472"
 
     @property
     def version(self) -> str:
@@ -121,6 +124,7 @@ def parse_pod_network(values: Mapping[str, Any]) -> PodNetwork:
         is_second=value("kube_cni_is_second"),
         backend=value("kube_cni_calico_backend"),
         mtu=str(value("kube_cni_calico_mtu")),
+        flannel_port=str(value("kube_cni_flannel_port")),
     )
 
 

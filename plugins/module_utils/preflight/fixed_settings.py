@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.text_tables import aligned
+from ..pod_network.flannel import DEFAULT_PORT
 from ..pod_network.settings import FLANNEL, parse_pod_network
 from ..site.etcd_plan import EXTERNAL
 from ..site.input_differences import ON_CONTROL_PLANES, ON_MACHINES
@@ -37,9 +38,11 @@ def describe_fixed_settings(context: PreflightContext, variables: Mapping[str, A
     if network.provider == FLANNEL:
         backend = variables.get("kube_cni_flannel_backend", "vxlan")
         provider += f" ({backend}): enforces no NetworkPolicy, and can be migrated only to Cilium"
+    has_custom_port = network.provider == FLANNEL and network.flannel_port != str(DEFAULT_PORT)
     is_external = context.plan.etcd.topology == EXTERNAL or variables.get("kube_control_plane_etcd_external")
     settings = {
         "kube_cni": provider,
+        "kube_cni_flannel_port": network.flannel_port if has_custom_port else "",
         "kube_proxy": str(network.kube_proxy).lower(),
         "kube_pod_cidr": _pod_cidr(context),
         "kube_cni_cilium_pod_cidr": network.pool,

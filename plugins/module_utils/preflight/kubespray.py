@@ -61,6 +61,7 @@ OTHERS = {
     "etcd_deployment_type": Equivalent(default="kubeadm", advice="For dedicated machines, use the etcd group"),
     "event_ttl_duration": Equivalent(API_ARGS, "event-ttl", default="1h0m0s"),
     "flannel_backend_type": Equivalent("kube_cni_flannel_backend", default="vxlan"),
+    "flannel_vxlan_port": Equivalent("kube_cni_flannel_port", default="8472"),
     "gateway_api_enabled": Equivalent("kube_addons", "gateway-api"),
     "http_proxy": Equivalent("kube_source_proxy"),
     "https_proxy": Equivalent("kube_source_proxy"),

@@ -18,6 +18,7 @@ from ..common.x509 import comparable_name
 from ..kubeadm.components import OWNED_VOLUMES
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.tolerations import is_inherited
+from ..pod_network.flannel import DEFAULT_PORT
 from . import setting_values as values
 from .foreign import OWN_FLAG
 from .running_settings import API, MANAGER, SECTIONS, ControlPlaneSettings, extra_args, has_volume
@@ -226,6 +227,12 @@ def pod_network(settings: ControlPlaneSettings) -> Iterator[str]:
     elif provider != "none" and (running == "flannel" or provider in TRANSPORTS) and not _can_migrate(settings):
         # A custom manifest may install any provider, and an adopted cluster keeps its own.
         yield from _differs("kube_cni", provider, running)
+
+
+def flannel_port(settings: ControlPlaneSettings) -> Iterator[str]:
+    if settings.running.pod_network == settings.desired.pod_network == ("flannel", "vxlan"):
+        desired, running = (one.flannel_port or str(DEFAULT_PORT) for one in (settings.desired, settings.running))
+        yield from _differs("kube_cni_flannel_port", desired, running)
 
 
 def kube_proxy_runs(settings: ControlPlaneSettings) -> Iterator[str]:

@@ -40,6 +40,7 @@ class LiveInput:
 
 
 _NO_MOVE = "Running pods and Services have addresses from it"
+_NO_ROUTE = "Pods on different nodes could no longer reach each other"
 INPUTS = (
     LiveInput(("kube_pod_cidr",), differences.pod_cidr, instead=_NO_MOVE, fixed=True),
     LiveInput(("kube_service_cidr",), differences.service_cidr, instead=_NO_MOVE, fixed=True),
@@ -83,9 +84,10 @@ INPUTS = (
     LiveInput(
         ("kube_cni", *differences.TRANSPORTS.values()),
         differences.pod_network,
-        instead="Pods on different nodes could no longer reach each other",
+        instead=_NO_ROUTE,
         fixed=True,
     ),
+    LiveInput(("kube_cni_flannel_port",), differences.flannel_port, instead=_NO_ROUTE, fixed=True),
     LiveInput(("kube_cni",), differences.migration, (MIGRATE,), stops_others=True),
     LiveInput(("kube_cni_cilium_pod_cidr",), differences.pod_pool, instead=_NO_MOVE, fixed=True),
     LiveInput(("kube_proxy",), differences.kube_proxy_runs, instead="Services would stop working", fixed=True),

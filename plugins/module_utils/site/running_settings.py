@@ -50,6 +50,8 @@ class DesiredSettings:
     pod_network: tuple[str, str] = ("", "")
     # Cilium's separate pod CIDR.
     pod_pool: str = ""
+    # flannel's VXLAN port, empty for the default.
+    flannel_port: str = ""
     # Why the settings could not be derived.
     problem: str = ""
     problems: tuple[SettingProblem, ...] = ()
@@ -73,6 +75,7 @@ class RunningSettings:
     # The running provider and its transport, empty for an unknown provider.
     pod_network: tuple[str, str] = ("", "")
     pod_pool: str = ""
+    flannel_port: str = ""
     # How each file of the components differs from the inventory, by path.
     file_changes: Mapping[str, str] = field(default_factory=dict)
     # Host paths of the inventory's volumes that do not exist.
@@ -149,6 +152,12 @@ def _running_pool(cilium: Document) -> str:
     return str(cilium.get("cluster-pool-ipv4-cidr") or "") if cilium.get("ipam") == "cluster-pool" else ""
 
 
+def _running_port(flannel: Document) -> str:
+    """flannel ignores the case of keys, which matters if the port was added by hand."""
+    backend = {str(key).lower(): value for key, value in mapping(flannel.get("Backend")).items()}
+    return str(backend.get("port") or "")
+
+
 def _parse_desired(raw: Document) -> DesiredSettings:
     documents = {str(mapping(one).get("kind")): mapping(one) for one in raw.get("documents") or ()}
     return DesiredSettings(
@@ -161,6 +170,7 @@ def _parse_desired(raw: Document) -> DesiredSettings:
         external_etcd=raw.get("external_etcd") is True,
         pod_network=_pair(raw.get("pod_network")),
         pod_pool=str(raw.get("pod_pool") or ""),
+        flannel_port=str(raw.get("flannel_port") or ""),
         problem=str(raw.get("problem") or ""),
         problems=tuple(SettingProblem(**one) for one in rows(raw.get("problems"))),
     )
@@ -181,6 +191,7 @@ def _parse_running(node: Document) -> RunningSettings:
         kube_proxy_server=str(stored.get("kube_proxy_server") or ""),
         pod_network=_running_network(stored),
         pod_pool=_running_pool(mapping(stored.get("cilium"))),
+        flannel_port=_running_port(mapping(stored.get("flannel"))),
         file_changes=mapping(files.get("changes")),
         missing_paths=tuple(items(files.get("missing"))),
         copied_paths=tuple(items(files.get("copied"))),

@@ -173,7 +173,8 @@ def _rotated(items: list[Item], turn: int) -> list[Item]:
 
 def _no_route(ends: str) -> str:
     return (
-        f"Check the firewalls between {ends} (flannel: UDP 8472), and restart the pod network's agent on each. "
+        f"Check the firewalls between {ends} (flannel: UDP 8472 by default), and restart the pod network's agent on "
+        "each. On VMware, NSX can drop that port, and vmxnet3's checksum offload can corrupt VXLAN packets. "
         f"See {DOCS}#pods-cannot-reach-each-other"
     )
 

@@ -34,6 +34,7 @@ def _pod_network(variables: Mapping[str, Any], template: Callable[[Any], Any]) -
     return {
         "pod_network": [name, transport],
         "pod_pool": plain(template(variables.get("kube_cni_cilium_pod_cidr", ""))),
+        "flannel_port": plain(template(variables.get("kube_cni_flannel_port", ""))),
     }
 
 

@@ -26,6 +26,10 @@ argument_specs:
         type: str
         default: vxlan
         choices: [vxlan, host-gw, wireguard]
+      kube_cni_flannel_port:
+        description: The UDP port of flannel's C(vxlan) backend. Choose another one if VMware NSX drops the default.
+        type: int
+        default: 8472
       kube_cni_release_file:
         description:
           - Path of the upstream Cilium chart or Calico manifest on the controller, if the controller cannot download it. Its

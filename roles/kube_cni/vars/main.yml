@@ -14,6 +14,7 @@ __kube_cni_variables:
   kube_source_logins: "{{ kube_source_logins | quorum.kubeadm.as_dict }}"
   kube_cni_release_file: "{{ kube_cni_release_file }}"
   kube_cni_nodes: "{{ kube_cni_nodes }}"
+  kube_cni_flannel_port: "{{ kube_cni_flannel_port }}"
   kube_cni_cilium_routing: "{{ kube_cni_cilium_routing }}"
   kube_cni_cilium_hubble: "{{ kube_cni_cilium_hubble | bool }}"
   kube_cni_cilium_l7: "{{ kube_cni_cilium_l7 | bool }}"

@@ -110,6 +110,7 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         BACK,
     ),
     "kube_cni_flannel_backend": ({"pod_network": ["flannel", "host-gw"]}, FATAL, "is host-gw, but", BACK),
+    "kube_cni_flannel_port": ({"flannel_port": 8475}, FATAL, "is 8475, but the running cluster has 8472", BACK),
     "kube_cni_cilium_routing": (
         {"change": runs("cilium", {"routing-mode": "tunnel"}), "pod_network": ["cilium", "native"]},
         FATAL,
@@ -429,3 +430,14 @@ def test_settings_that_cannot_be_made_stop_the_run() -> None:
 )
 def test_networks(one: str, other: str, same: bool) -> None:
     assert setting_values.same_networks(one, other) is same
+
+
+@pytest.mark.parametrize("key", ["Port", "port"])
+def test_a_custom_flannel_port_must_stay_in_the_inventory(key: str) -> None:
+    def change(running: dict[str, Any]) -> None:
+        running["stored"]["flannel"] = {"Backend": {"Type": "vxlan", key: 8475}}
+
+    assert find(settings(change, flannel_port=8475)) == []
+    (finding,) = find(settings(change))
+    assert "kube_cni_flannel_port is 8472, but the running cluster has 8475" in finding.found
+    assert find(settings(flannel_port=8472)) == []

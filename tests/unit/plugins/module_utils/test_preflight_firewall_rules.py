@@ -264,3 +264,8 @@ def test_nftables_must_accept_the_packets_for_ciliums_proxy() -> None:
     mark = samples._match({"&": [{"meta": {"key": "mark"}}, 3840]}, 512)
     rows = [samples.NFTABLES["nftables"][3], samples._rule(2, source, mark, samples.ACCEPT, comment=rl.OWNER)]
     assert owned_openings(nftables.Table(json.dumps({"nftables": rows})).chains(lasting=True)) == {opening: 2}
+
+
+def test_a_custom_flannel_port_replaces_the_default_only_for_flannel() -> None:
+    assert {one for one in opened(blank(), kube_cni_flannel_port=8475) if one[1] == "udp"} == {(NODES, "udp", 8475)}
+    assert (NODES, "udp", 8472) in opened(blank(), kube_cni="cilium", kube_cni_flannel_port=8475)
