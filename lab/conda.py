@@ -38,6 +38,11 @@ def install(packages: Sequence[str], prefix: Path, *options: str) -> None:
     run(["micromamba", "create", "--quiet", "--yes", *options, *channel, "--prefix", prefix, *packages])
 
 
+def install_python(version: str, prefix: Path, final: Path) -> None:
+    """Install a Python series into `prefix`, to be run from `final`. Paths such as OpenSSL's are built in."""
+    install([f"python={version}"], prefix, "--no-pyc", "--relocate-prefix", str(final))
+
+
 def _extract(packages: Sequence[str], binaries: Sequence[str], work: Path) -> None:
     """Download packages without their dependencies, and keep only these binaries."""
     prefix = work / "prefix"

@@ -3,13 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A node that looks like Rocky Linux 9: dnf, firewalld, and signed RPM packages with Rocky's names.
 
-The lab requires only a Debian mirror, so these packages contain Debian 13's binaries.
+The lab requires only a Debian mirror, so these packages contain Debian 13's binaries. /usr/bin/python3 is
+conda-forge's Python 3.9, while Debian's dnf and firewalld keep Debian's Python.
 """
 
 from __future__ import annotations
 
 from pathlib import Path
 
+from lab import conda
 from lab.rpms import Rpm, write_specs
 from lab.settings import LAB_DIR
 
@@ -18,6 +20,7 @@ SUITE = "trixie"
 EXTRA_PACKAGES = ("createrepo-c", "dnf", "firewalld", "gnupg", "openssl", "python3-dnf", "rpm")
 FILES = LAB_DIR / NAME
 SETUP = "/usr/local/sbin/lab-rocky"
+PYTHON, PYTHON_PREFIX = "3.9", "/opt/python"
 BUILDER = LAB_DIR / "upstream" / "rpms"
 # These files are part of the image's cache key.
 RECIPE = (FILES, BUILDER, Path(__file__), LAB_DIR / "rpms.py")
@@ -88,9 +91,11 @@ PACKAGES = (
 
 
 def hooks(work: Path) -> tuple[str, ...]:
-    """Return the mmdebstrap options that convert the node image to Rocky. The RPM specs are written to `work`."""
+    """Return the mmdebstrap options that convert the node image to Rocky. Their inputs are written to `work`."""
     write_specs(work / "specs", PACKAGES)
+    conda.install_python(PYTHON, work / "python", Path(PYTHON_PREFIX))
     return (
+        f'--customize-hook=cp -a {work / "python"} "$1{PYTHON_PREFIX}" && rm -r {work / "python"}',
         '--customize-hook=mkdir -p "$1/srv/specs"',
         f"--customize-hook=sync-in {work / 'specs'} /srv/specs",
         f"--customize-hook=copy-in {BUILDER} /usr/local/sbin",

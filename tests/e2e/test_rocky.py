@@ -112,6 +112,18 @@ def test_a_fresh_rocky_machine_becomes_a_verified_cluster(
         assert api.ready_nodes() == ["cp1"]
 
 
+def test_modules_and_programs_run_on_python_3_9(machine: Site, hosts: Path) -> None:
+    check = {"ansible.builtin.assert": {"that": "ansible_facts.python_version.startswith('3.9.')"}}
+    path = machine.work / "python.json"
+    path.write_text(json.dumps([{"hosts": "cp1", "gather_facts": True, "gather_subset": ["min"], "tasks": [check]}]))
+    run = machine.play(str(path), inventory=hosts)
+    assert run.status == 0, run.end()
+    # The units of all the collection's programs name this interpreter.
+    assert machine.on("cp1", "/usr/bin/python3", "-I", "--version").startswith("Python 3.9.")
+    recovered = machine.on("cp1", "/usr/bin/python3", "-I", "/usr/local/lib/quorum-kubeadm/static-pods.pyz")
+    assert recovered == "no restart was interrupted"
+
+
 def test_kubernetes_came_as_packages_that_an_upgrade_leaves_alone(machine: Site) -> None:
     names = ("kubeadm", "kubelet", "kubectl")
     assert machine.on("cp1", "rpm", "-q", "--qf", "%{VERSION} ", *names).split() == [KUBE_VERSION] * len(names)
