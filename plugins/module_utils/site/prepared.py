@@ -10,7 +10,12 @@ from .inputs import CONTROL_PLANE, LB, HostInputs
 
 # The receipts that the roles write on a prepared host.
 RECEIPTS = ("kube_host",)
-NODE_RECEIPTS = ("kube_bundle_files", "containerd", "kube_bundle_images", "kubelet")
+NODE_RECEIPTS = ("kube_bundle_files", "containerd", "kubelet")
+# A node also has one of these sets: from a bundle, or from upstream or a mirror. The inputs include the source.
+SOURCE_RECEIPTS = (
+    ("kube_bundle_images",),
+    ("kube_bundle_release_files", "kube_bundle_packages_downloaded", "kube_bundle_packages", "kube_bundle_pulls"),
+)
 CONTROL_PLANE_RECEIPTS = ("eviction_guard",)
 LB_RECEIPTS = ("kube_lb",)
 ETCD_RECEIPTS = ("kube_bundle_files", "etcd")
@@ -20,4 +25,6 @@ def is_prepared(host: HostInputs, node: NodeInfo) -> bool:
     """Whether every preparation task last ran with the inputs that it would get in this run."""
     needed = RECEIPTS + NODE_RECEIPTS * host.is_kubernetes + LB_RECEIPTS * (LB in host.groups)
     needed += ETCD_RECEIPTS * host.is_etcd_machine + CONTROL_PLANE_RECEIPTS * (CONTROL_PLANE in host.groups)
-    return bool(host.inputs) and all(node.receipts.get(name) == host.inputs for name in needed)
+    proven = {name for name, inputs in node.receipts.items() if inputs == host.inputs}
+    has_software = not host.is_kubernetes or any(proven.issuperset(names) for names in SOURCE_RECEIPTS)
+    return bool(host.inputs) and proven.issuperset(needed) and has_software

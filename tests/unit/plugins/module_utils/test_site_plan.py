@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from pathlib import Path
+
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import SitePlan, is_refused
@@ -381,6 +384,17 @@ def test_a_host_with_anything_unproven_is_not_prepared(missing: str) -> None:
     proven(world, "w1", *(name for name in NODE if name != missing))
     proven(world, "lb1", "kube_host")
     assert plan_of(world).prepared == ()
+
+
+def test_a_node_with_packages_is_prepared_when_all_receipts_of_its_source_are_proven() -> None:
+    tasks = Path(__file__).parents[4] / "roles" / "kube_bundle" / "tasks"
+    text = "".join((tasks / f"{name}.yml").read_text() for name in ("download_release", "packages", "pull_images"))
+    public = re.findall(r"receipt: \{name: (\w+)", text)
+    assert len(public) == 4
+    for missing in ("", *public):
+        world = existing()
+        proven(world, "w1", *({*NODE, *public} - {"kube_bundle_images", missing}))
+        assert plan_of(world).prepared == (() if missing else ("w1",))
 
 
 def test_a_host_that_was_prepared_from_other_inputs_or_with_secrets_is_not_prepared() -> None:
