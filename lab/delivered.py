@@ -14,7 +14,7 @@ from pathlib import Path
 
 from lab import network, publications, publishing
 from lab.errors import LabError
-from lab.podman import containers, inside
+from lab.podman import inside
 from lab.publishing import MockUpstream
 from lab.releases import DEFAULT
 from lab.settings import Settings
@@ -29,6 +29,15 @@ LOCK_SECONDS = 180
 # kubelet's package depends on iptables.
 MISSING = ("socat", "conntrack", "iptables")
 DONE = "/var/lib/lab-delivered"
+# The default of kube_bundle_dir is where the lab mounts its bundles, read-only.
+DOWNLOADS = "/srv/delivered"
+# A VM has this user already.
+SUDO_USER = f"""
+if ! id {USER} >/dev/null 2>&1; then
+    useradd --create-home --shell /bin/bash --groups sudo {USER}
+    echo '{USER}:{{password}}' | chpasswd
+fi
+"""
 
 
 @dataclass(frozen=True)
@@ -95,13 +104,7 @@ rm -rf /etc/apt/sources.list.d/* /var/lib/apt/lists/*
 echo 'deb [trusted=yes] file:/srv/repository ./' >/etc/apt/sources.list
 """,
     ),
-    "sudo-password": Burden(
-        "a user who needs a password for sudo",
-        f"""
-useradd --create-home --shell /bin/bash --groups sudo {USER}
-echo '{USER}:{PASSWORD}' | chpasswd
-""",
-    ),
+    "sudo-password": Burden("a user who needs a password for sudo", SUDO_USER.format(password=PASSWORD)),
     "first-upgrade": Burden(
         f"dpkg's lock held for {LOCK_SECONDS} s",
         f"""
@@ -143,12 +146,24 @@ def _run(settings: Settings, names: Sequence[str], scripts: Sequence[str]) -> No
     parallel(lambda name: inside(settings, name, script, timeout=120), names)
 
 
-def upstream(settings: Settings) -> MockUpstream:
-    """Return the mock upstream server for the lab's default Kubernetes version."""
-    bundle = settings.cache / "bundles" / VERSION
-    if not bundle.exists():
-        raise LabError(f"Kubernetes {VERSION} has not been built yet.", "python3 -m lab artifacts")
-    return MockUpstream(settings, publications.tree(settings, bundle))
+def use_upstream(source: MockUpstream, names: Sequence[str], password: str = PASSWORD) -> None:
+    """Give nodes the sudo user if they lack it, and point them at the mock upstream server. It is safe to repeat."""
+    _run(source.settings, names, [SUDO_USER.format(password=password)])
+    publishing.make_known(source, names)
+
+
+def upstream_variables(source: MockUpstream, password: str = PASSWORD) -> dict[str, object]:
+    """Return the variables for such nodes. They must be host variables to override the lab's group_vars."""
+    return {
+        "ansible_user": USER,
+        "ansible_become": True,
+        "ansible_become_password": password,
+        "kube_source": "public",
+        "kube_bundle_dir": DOWNLOADS + "/{{ kube_version }}",
+        # The mock has its own key and its own builds.
+        "kube_source_key_fingerprint": source.fingerprint,
+        "kube_source_checksums": source.all_checksums,
+    }
 
 
 def deliver(settings: Settings, names: Sequence[str]) -> None:
@@ -156,9 +171,7 @@ def deliver(settings: Settings, names: Sequence[str]) -> None:
     fresh = [name for name in names if not inside(settings, name, f"ls {DONE}", check=False)]
     if not fresh:
         return
-    source = upstream(settings)
-    if publishing.NODE not in containers(settings):
-        publishing.up(settings, VERSION)
+    source = publishing.ensure(settings, VERSION)
     with step(f"burdens on {' '.join(fresh)}"):
         second = network.second(settings)
         for name in fresh:
@@ -169,16 +182,12 @@ def deliver(settings: Settings, names: Sequence[str]) -> None:
 
 
 def variables(settings: Settings) -> dict[str, object]:
-    """Return the inventory variables for these nodes. They must be host variables to override the lab's group_vars."""
+    """Return the host variables for nodes with burdens."""
     swap_is_on = len(Path("/proc/swaps").read_text(encoding="ascii").splitlines()) > 1
     return {
-        "ansible_user": USER,
-        "ansible_become": True,
-        "ansible_become_password": PASSWORD,
-        "kube_source": "public",
-        # The default is where the lab mounts its bundles, read-only.
-        "kube_bundle_dir": f"/srv/delivered/{VERSION}",
-        "kube_source_key_fingerprint": upstream(settings).fingerprint,
+        **upstream_variables(MockUpstream(settings, publications.tree(settings, VERSION))),
+        # These nodes also run without kube_version in the inventory or on the command line.
+        "kube_bundle_dir": f"{DOWNLOADS}/{VERSION}",
         # swapoff in a container turns off the swap of the machine that runs the lab.
         "kube_host_swap": "keep" if swap_is_on else "off",
     }

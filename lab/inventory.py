@@ -65,7 +65,6 @@ def inventory(
                 "kube_vip": settings.vip,
                 "lab_name": settings.name,
                 **NETWORKS.get(settings.family, {}),
-                **vmvars.lab_variables(machines),
             },
             "children": children,
         }
@@ -97,17 +96,18 @@ def _lines(value: Mapping[str, object], indent: str) -> list[str]:
     return lines
 
 
-def current(settings: Settings) -> str:
-    """The inventory of all existing nodes, including those that are not running."""
+def current(settings: Settings, more: Mapping[str, object] = MappingProxyType({})) -> str:
+    """The inventory of all existing nodes, including those that are not running. more: variables for each host."""
     existing = containers(settings).values()
     nodes = [container.node for container in existing]
     if not nodes:
         raise LabError(f"The lab {settings.name!r} has no nodes.", "python3 -m lab up")
-    more = delivered.variables(settings) if any(one.machines == delivered.KIND for one in existing) else {}
+    if any(one.machines == delivered.KIND for one in existing):
+        more = {**delivered.variables(settings), **more}
     return render(inventory(like_existing(settings), nodes, sshkey.ensure(settings), more, existing))
 
 
-def write(settings: Settings, directory: Path) -> Path:
+def write(settings: Settings, directory: Path, more: Mapping[str, object] = MappingProxyType({})) -> Path:
     """Write hosts.yml, and link group_vars to those of inventories/lab. Other existing group_vars are not replaced."""
     directory.mkdir(parents=True, exist_ok=True)
     link = directory / "group_vars"
@@ -120,6 +120,6 @@ def write(settings: Settings, directory: Path) -> Path:
         fresh.replace(link)
     hosts = directory / "hosts.yml"
     fresh = directory / f".hosts.yml.{os.getpid()}"
-    fresh.write_text(current(settings))
+    fresh.write_text(current(settings, more))
     fresh.replace(hosts)
     return hosts

@@ -1,26 +1,30 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Create a release's upstream artifacts from its bundle: packages, archives, checksums and images."""
+"""Create upstream's artifacts from the bundles of one or more releases: packages, archives, checksums and images.
+
+Nothing is compressed, because that would cost more CPU time than all the rest, here and on every node.
+"""
 
 from __future__ import annotations
 
 import gzip
 import json
-import shutil
 import sys
 import tarfile
-import tempfile
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
-from lab import rpms
+from lab import debs, kube_packages, registry, rpms
 from lab.cache import cached, content_key, file_sha256, lock
 from lab.debian import debootstrap
+from lab.errors import LabError
+from lab.kube_packages import KubePackages
 from lab.podman import RUN
 from lab.settings import CHECKOUT, LAB_DIR, Settings
-from lab.shell import output, run, step
+from lab.shell import output, parallel, run, step
 
 # The file names and URLs come from the collection's download table.
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
@@ -30,29 +34,10 @@ REPOSITORY = "localhost/quorum-lab-upstream"
 SUITE = "trixie"
 PACKAGES = (
     "apt-utils", "bash", "ca-certificates", "coreutils", "createrepo-c", "curl", "docker-registry", "gnupg", "gawk",
-    "nginx-light", "openssl", "rpm", "skopeo",
+    "nginx-light", "openssl", "rpm",
 )  # fmt: skip
 RECIPE = LAB_DIR / "upstream"
-ARCH = "amd64"
-REVISION = "1.1"
-# A newer patch release in the repository. A normal upgrade of a host's packages must not install it.
-NEWER = "99"
-UNIT = """[Unit]
-Description=kubelet: The Kubernetes Node Agent
-[Service]
-ExecStart=/usr/bin/kubelet
-Restart=always
-RestartSec=10
-[Install]
-WantedBy=multi-user.target
-"""
-DROP_IN = """[Service]
-Environment="KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml"
-ExecStart=
-ExecStart=/usr/bin/kubelet $KUBELET_CONFIG_ARGS --not-an-option-of-ours
-"""
-KUBEADM_NEEDS = "kubelet (>= 1.19.0), kubectl (>= 1.19.0), kubernetes-cni (>= 1.1.1)"
-KUBELET_NEEDS = "iptables, iproute2, kubernetes-cni, mount, util-linux"
+CHECKSUMS = "checksums.json"
 
 
 def image(settings: Settings) -> str:
@@ -73,108 +58,102 @@ def _root(work: Path) -> None:
     debootstrap(SUITE, "minbase", PACKAGES, work / "root.tar", hooks)
 
 
-def tree(settings: Settings, bundle: Path) -> Path:
-    """Build or reuse all published files for this bundle's release."""
+def tree(settings: Settings, *kube_versions: str) -> Path:
+    """Build or reuse all published files for these releases."""
+    versions = sorted(set(kube_versions))
+    bundles = [(settings.cache / "bundles" / version).resolve() for version in versions]
+    for version, bundle in zip(versions, bundles, strict=True):
+        if not bundle.exists():
+            raise LabError(
+                f"Kubernetes {version} has not been built yet.", f"python3 -m lab artifacts --kube-version {version}"
+            )
     made_by = image(settings)
-    key = content_key(
-        bundle.resolve().name, made_by, Path(download_sources.__file__), Path(__file__), Path(rpms.__file__)
-    )
-    return cached(settings.cache, "publications", bundle.name, key, lambda work: _make(work, bundle.resolve(), made_by))
+    recipe = [Path(str(module.__file__)) for module in (download_sources, debs, kube_packages, registry, rpms)]
+    key = content_key([bundle.name for bundle in bundles], made_by, Path(__file__), *recipe)
+    return cached(settings.cache, "publications", "+".join(versions), key, lambda work: _make(work, bundles, made_by))
+
+
+def all_checksums(made: Path) -> dict[str, str]:
+    """Return the checksums of all release files, by URL."""
+    return dict(json.loads((made / CHECKSUMS).read_text()))
 
 
 def own_checksums(made: Path) -> dict[str, str]:
     """Return checksums for the lab's builds of files that the collection pins. Other files have a checksum file."""
-    paths = {url: made / "www" / url.partition("://")[2] for url in checksums.CHECKSUMS}
-    return {url: file_sha256(path) for url, path in paths.items() if path.is_file()}
+    return {url: checksum for url, checksum in all_checksums(made).items() if url in checksums.CHECKSUMS}
 
 
-def _make(work: Path, bundle: Path, made_by: str) -> None:
+def _make(work: Path, bundles: Sequence[Path], made_by: str) -> None:
+    stub = work / "stub"
+    stub.write_text(kube_packages.STUB)
+    stub.chmod(0o755)
+    releases = [_release(bundle, stub) for bundle in bundles]
+
+    def packages() -> None:
+        write_packages(work, releases)
+        # The specs name files by their paths on this machine.
+        volumes = [f"{work}:{work}", *(f"{bundle}:{bundle}:ro" for bundle in bundles)]
+        mounts = [word for volume in volumes for word in ("--volume", volume)]
+        run([*RUN, "--rm", "--network", "none", *mounts, made_by, "/usr/local/lib/upstream/build", work])
+
+    def images() -> None:
+        for bundle in bundles:
+            for archive in sorted(bundle.glob("images/*.tar")):
+                registry.add_archive(work / "registry", archive)
+
+    parallel(lambda build: build(), [packages, images, partial(write_files, work, releases)])
+    stub.unlink()
+
+
+def _release(bundle: Path, stub: Path) -> KubePackages:
     manifest = json.loads((bundle / "manifest.json").read_text())
-    version = str(manifest["kube_version"])
     programs = {row["install"]: bundle / row["path"] for row in manifest["files"]}
-    _files(work / "www", version, programs)
-    folder = work / "www" / "pkgs.k8s.io" / "core:" / "stable:" / f"v{'.'.join(version.split('.')[:2])}" / "deb"
-    folder.mkdir(parents=True)
-    cni = str(manifest["versions"]["cni_plugins"])
-    for package in _packages(version, cni, programs):
-        package.build(folder)
-    inside = {row["install"]: f"/bundle/{row['path']}" for row in manifest["files"]}
-    newer = f"{version.rpartition('.')[0]}.{NEWER}"
-    rpms.write_specs(work / "specs", rpms.kubernetes(version, newer, cni, inside))
-    rows = [f"{archive['path']} {ref['ref']}" for archive in manifest["images"] for ref in archive["refs"]]
-    (work / "images").write_text("\n".join(rows) + "\n")
-    mounts = ["--volume", f"{bundle}:/bundle:ro", "--volume", f"{work}:/tree"]
-    build = ["/usr/local/lib/upstream/build", "/bundle", "/tree"]
-    run([*RUN, "--rm", "--network", "none", *mounts, made_by, *build])
+    return KubePackages(manifest["kube_version"], manifest["versions"]["cni_plugins"], programs, stub)
 
 
-def _files(www: Path, version: str, programs: Mapping[str, Path]) -> None:
+def write_packages(work: Path, releases: Sequence[KubePackages]) -> None:
+    """Write the Debian packages and the RPM specs of each minor release, with a newer patch that has no binaries."""
+    by_series: dict[str, list[KubePackages]] = {}
+    for release in releases:
+        by_series.setdefault(f"v{'.'.join(release.version.split('.')[:2])}", []).append(release)
+    for series, patches in by_series.items():
+        newer = replace(patches[0], version=kube_packages.newer_than(patches[0].version), programs={})
+        # Releases share kubernetes-cni and cri-tools. The last one wins, so it must not be the one without binaries.
+        offered = (newer, *patches)
+        folder = work / "www" / "pkgs.k8s.io" / "core:" / "stable:" / series / "deb"
+        folder.mkdir(parents=True)
+        for package in {(deb.name, deb.version): deb for release in offered for deb in release.debs()}.values():
+            package.build(folder)
+        specs = {(rpm.name, rpm.version): rpm for release in offered for rpm in release.rpms()}
+        rpms.write_specs(work / "specs" / series, list(specs.values()))
+
+
+def write_files(work: Path, releases: Sequence[KubePackages]) -> None:
     """Write archives, binaries and checksums under their upstream host names and paths."""
-    families = ("", *download_sources.STATIC_FAMILIES)
     roles = (*download_sources.NODES, "etcd")
-    rows = {
-        row["path"]: row
-        for family in families
-        for row in download_sources.files_of(version, ARCH, roles, family=family)
+    files = {
+        row["urls"][0]: (row, release.programs)
+        for release in releases
+        for family in ("", *download_sources.STATIC_FAMILIES)
+        for row in download_sources.files_of(release.version, debs.ARCH, roles, family=family)
     }
-    for row in rows.values():
-        path = www / row["urls"][0].split("://", 1)[1]
+    found = {}
+    for url, (row, programs) in files.items():
+        path = work / "www" / url.partition("://")[2]
         path.parent.mkdir(parents=True, exist_ok=True)
         if row["members"]:
-            with gzip.open(path, "wb", compresslevel=1) as packed, tarfile.open(fileobj=packed, mode="w") as archive:
-                for member, install in row["members"].items():
-                    archive.add(programs[install], f"./{member}" if row["component"] == "flannel_cni" else member)
+            prefix = "./" if row["component"] == "flannel_cni" else ""
+            _pack(path, {prefix + member: programs[install] for member, install in row["members"].items()})
         else:
-            shutil.copyfile(programs[row["install"]], path)
-        sums = www / row["sums_urls"][0].split("://", 1)[1]
-        with sums.open("a") as stream:
+            path.hardlink_to(programs[row["install"]])
+        found[url] = file_sha256(path)
+        with (work / "www" / row["sums_urls"][0].partition("://")[2]).open("a") as stream:
             # dl.k8s.io publishes a bare checksum. The others publish a list with file names.
-            stream.write(file_sha256(path) + ("" if row["component"] == "kubernetes" else f"  {path.name}\n"))
+            stream.write(found[url] + ("" if row["component"] == "kubernetes" else f"  {path.name}\n"))
+    (work / CHECKSUMS).write_text(json.dumps(found))
 
 
-@dataclass(frozen=True)
-class Deb:
-    """A Debian package. `files` maps installed paths to binaries or to text content."""
-
-    name: str
-    version: str
-    depends: str
-    files: Mapping[str, Path | str]
-
-    def build(self, folder: Path) -> None:
-        with tempfile.TemporaryDirectory(dir=folder) as work:
-            root = Path(work)
-            root.chmod(0o755)
-            for place, content in self.files.items():
-                target = root / place.lstrip("/")
-                target.parent.mkdir(parents=True, exist_ok=True)
-                if isinstance(content, Path):
-                    shutil.copyfile(content, target)
-                    target.chmod(0o755)
-                else:
-                    target.write_text(content)
-            control = {
-                "Package": self.name, "Version": f"{self.version}-{REVISION}", "Architecture": ARCH,
-                "Maintainer": "lab <lab@localhost>", "Depends": self.depends, "Description": "built by the lab",
-            }  # fmt: skip
-            (root / "DEBIAN").mkdir()
-            lines = [f"{key}: {value}\n" for key, value in control.items() if value]
-            (root / "DEBIAN" / "control").write_text("".join(lines))
-            name = f"{self.name}_{self.version}-{REVISION}_{ARCH}.deb"
-            run(["dpkg-deb", "--root-owner-group", "-Zgzip", "-z1", "--build", root, folder / name])
-
-
-def _packages(version: str, cni: str, programs: Mapping[str, Path]) -> list[Deb]:
-    """Return Kubernetes' packages with the same content as upstream's, except for cri-tools."""
-    plugins = {install: path for install, path in programs.items() if install.startswith("/opt/cni/bin/")}
-    plugins.pop("/opt/cni/bin/flannel")
-    unit = {"/usr/lib/systemd/system/kubelet.service": UNIT}
-    drop_in = {"/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf": DROP_IN}
-    packages = [Deb("kubernetes-cni", cni, "", plugins)]
-    for number in (version, f"{version.rpartition('.')[0]}.{NEWER}"):
-        packages += [
-            Deb("kubelet", number, KUBELET_NEEDS, {"/usr/bin/kubelet": programs["/usr/bin/kubelet"], **unit}),
-            Deb("kubectl", number, "", {"/usr/bin/kubectl": programs["/usr/bin/kubectl"]}),
-            Deb("kubeadm", number, KUBEADM_NEEDS, {"/usr/bin/kubeadm": programs["/usr/bin/kubeadm"], **drop_in}),
-        ]
-    return packages
+def _pack(path: Path, members: Mapping[str, Path]) -> None:
+    with gzip.open(path, "wb", compresslevel=0) as packed, tarfile.open(fileobj=packed, mode="w") as archive:
+        for member, program in members.items():
+            archive.add(program, member)

@@ -14,7 +14,7 @@ from typing import Any
 
 from lab import network, publications
 from lab.network import LABEL
-from lab.podman import IMAGE_LABEL, RUN, inside, like_existing
+from lab.podman import IMAGE_LABEL, RUN, containers, inside, like_existing
 from lab.settings import Settings
 from lab.shell import parallel, run, step, wait_for
 
@@ -33,11 +33,21 @@ CA = "/usr/local/share/ca-certificates/lab-publishers.crt"
 # The default route is kept: without it the kernel has no route to Service addresses, which kube-proxy then rewrites.
 # The nodes' /etc/hosts is a mount, so it can be written, but not replaced.
 FORGET_UPSTREAM = "sed '/# lab upstream$/d' /etc/hosts >/run/hosts && cat /run/hosts >/etc/hosts"
+TRUSTED = "/etc/ssl/certs/ca-certificates.crt"
+# The files are synced, so that they survive the power cut of a VM.
 RESOLVE_UPSTREAM = f"""
-{FORGET_UPSTREAM}
-echo '{{address}} {{names}} # lab upstream' >>/etc/hosts
-cat >{{ca}} && update-ca-certificates >/dev/null 2>&1
+set -e
+if ! grep -qxF '{{entry}}' /etc/hosts; then
+    {FORGET_UPSTREAM}
+    echo '{{entry}}' >>/etc/hosts
+fi
+if ! grep -qxF '{{serial_line}}' {TRUSTED}; then
+    printf %s '{{certificate}}' >{CA}
+    update-ca-certificates >/dev/null 2>&1
+fi
+sync /etc/hosts {CA} {TRUSTED}
 """
+TRUST_TIMEOUT = 300.0
 FENCE_TABLE = "lab_fence"
 # Remove other name servers, because a resolver tries the next one after a timeout.
 FENCE = """
@@ -99,6 +109,11 @@ class MockUpstream:
         """The value for kube_source_checksums."""
         return publications.own_checksums(self.tree)
 
+    @property
+    def all_checksums(self) -> dict[str, str]:
+        """The same with the files that the collection does not pin, so that preflight does not warn about them."""
+        return publications.all_checksums(self.tree)
+
     def sign(self, seconds: int) -> str:
         """Serve the packages at RESIGNED, with a new key that expires after `seconds`. Returns its fingerprint."""
         return inside(self.settings, NODE, f"{KEYS} sign {seconds}", timeout=SIGN_TIMEOUT).strip()
@@ -143,10 +158,9 @@ class MockUpstream:
         inside(self.settings, NODE, ": >/srv/log/access.log")
 
 
-def up(settings: Settings, kube_version: str) -> MockUpstream:
-    """Start the server, or replace a running one."""
-    bundle = settings.cache / "bundles" / kube_version
-    tree = publications.tree(settings, bundle)
+def up(settings: Settings, *kube_versions: str) -> MockUpstream:
+    """Start the server with these releases, or replace a running one."""
+    tree = publications.tree(settings, *kube_versions)
     image, net = publications.image(settings), network.ensure(like_existing(settings))
     down(settings)
     command: list[str | Path] = [*RUN, "--detach", "--name", settings.container(NODE), "--hostname", NODE]
@@ -159,20 +173,30 @@ def up(settings: Settings, kube_version: str) -> MockUpstream:
     return MockUpstream(settings, tree)
 
 
+def ensure(settings: Settings, *kube_versions: str) -> MockUpstream:
+    """Start the server, unless it is already running with exactly these releases."""
+    wanted = MockUpstream(settings, publications.tree(settings, *kube_versions))
+    server = containers(settings).get(NODE)
+    if server and server.running and inside(settings, NODE, "cat /srv/publications/fingerprint") == wanted.fingerprint:
+        return wanted
+    return up(settings, *kube_versions)
+
+
 def down(settings: Settings) -> None:
     """Stop the server."""
     run(["podman", "rm", "--force", "--ignore", "--time", "0", settings.container(NODE)])
 
 
 def make_known(upstream: MockUpstream, names: Sequence[str]) -> None:
-    """Make nodes resolve the upstream host names to this server, and trust its certificates."""
-    script = RESOLVE_UPSTREAM.format(address=upstream.address, names=" ".join((*UPSTREAM_HOSTS, MIRROR)), ca=CA)
-    certificate = (upstream.tree / "tls" / "public-ca.pem").read_bytes()
+    """Make nodes resolve the upstream host names to this server, and trust its certificates. It is safe to repeat.
 
-    def configure(name: str) -> None:
-        run(["podman", "exec", "-i", upstream.settings.container(name), "sh", "-ec", script], stdin=certificate)
-
-    parallel(configure, names)
+    A container forgets the names when it starts again.
+    """
+    entry = f"{upstream.address} {' '.join((*UPSTREAM_HOSTS, MIRROR))} # lab upstream"
+    certificate = (upstream.tree / "tls" / "public-ca.pem").read_text()
+    # The first line of a certificate's content has its random serial number.
+    script = RESOLVE_UPSTREAM.format(entry=entry, certificate=certificate, serial_line=certificate.splitlines()[1])
+    parallel(lambda name: inside(upstream.settings, name, script, timeout=TRUST_TIMEOUT), names)
 
 
 def fence(settings: Settings, names: Sequence[str]) -> None:

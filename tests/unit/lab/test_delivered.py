@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import cli, delivered, inventory, settings
+from lab import cli, delivered, inventory, publishing, settings
 from lab.errors import LabError
 
 
@@ -38,6 +38,33 @@ def test_burdens_are_put_on_and_taken_off(scripts: list[tuple[str, str]]) -> Non
 def test_a_burden_is_a_script_that_a_shell_can_read(burden: str) -> None:
     for script in (delivered.BURDENS[burden].script, delivered.BURDENS[burden].undo):
         assert not subprocess.run(["sh", "-n"], input=script, text=True, check=False).returncode
+
+
+@pytest.fixture
+def upstream(tmp_path: Path) -> publishing.MockUpstream:
+    (tmp_path / "tls").mkdir()
+    (tmp_path / "tls" / "public-ca.pem").write_text("-----BEGIN CERTIFICATE-----\nSERIAL\n-----END CERTIFICATE-----\n")
+    (tmp_path / "fingerprint").write_text("ABCD\n")
+    (tmp_path / "checksums.json").write_text('{"https://dl.k8s.io/kubeadm": "12"}')
+    return publishing.MockUpstream(settings.load({}), tmp_path)
+
+
+def test_nodes_get_the_user_and_the_certificate_without_stdin(
+    upstream: publishing.MockUpstream, scripts: list[tuple[str, str]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Commands on a VM have no stdin."""
+    monkeypatch.setattr(publishing, "inside", vars(delivered)["inside"])
+    delivered.use_upstream(upstream, ["w1"], "other")
+    (_, user), (_, known) = scripts
+    assert "deploy:other" in user
+    assert "-----\nSERIAL\n-----" in known
+    assert not subprocess.run(["sh", "-n"], input=user + known, text=True, check=False).returncode
+
+
+def test_the_variables_for_upstream_survive_the_inventory_format(upstream: publishing.MockUpstream) -> None:
+    lab, more = upstream.settings, delivered.upstream_variables(upstream)
+    content = yaml.safe_load(inventory.render(inventory.inventory(lab, [lab.node("w1")], Path("/key"), more)))
+    assert content["all"]["children"]["kube_node"]["hosts"]["w1"].items() >= more.items()
 
 
 def test_the_machines_variables_beat_those_of_the_labs_group_files() -> None:
