@@ -3,12 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Most files share one cluster, and each test continues from the previous one.
 
+That cluster takes the default path: packages from upstream, which is a mock, and a sudo user with a password.
+test_small installs and upgrades from bundles, as root.
+
 test_small, test_rocky and test_repository_keys create their own labs.
 """
 
 from __future__ import annotations
 
 import os
+import secrets
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -36,8 +40,11 @@ def site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     settings = own_lab()
     upgraded = any(item.path.stem == "test_upgrade" for item in request.session.items)
     version = UPGRADE_FROM if upgraded else KUBE_VERSION
-    made = Site(settings, MACHINES, Path(tmp_path_factory.mktemp("e2e")), version)
+    made = Site(settings, MACHINES, Path(tmp_path_factory.mktemp("e2e")), version, public=True)
+    # The tests search the logs for the password, so it must not be an ordinary word.
+    made.password = f"sudo-{secrets.token_hex(8)}"
     made.cluster.recreate()
+    made.provision()
     yield made
     nodes.down(settings)
 

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,6 +23,8 @@ import yaml
 
 from bench.cluster import BenchCluster
 from bench.ssh_log import counting_environment
+from lab import delivered, publishing
+from lab import inventory as lab_inventory
 from lab import settings as lab_settings
 from lab.podman import exec_argv
 from lab.settings import CHECKOUT, Settings
@@ -98,9 +100,14 @@ def own_lab(name: str = TEST_LAB) -> Settings:
 
 
 class Site:
-    """A lab and its inventory."""
+    """A lab and its inventory.
 
-    def __init__(self, settings: Settings, names: Iterable[str], work: Path, version: str = KUBE_VERSION) -> None:
+    public: install from the mock upstream server as a sudo user, instead of from a bundle as root. See `provision`.
+    """
+
+    def __init__(
+        self, settings: Settings, names: Iterable[str], work: Path, version: str = KUBE_VERSION, *, public: bool = False
+    ) -> None:
         self.cluster = BenchCluster(settings, list(names), "e2e")
         self.version = version
         self.settings = settings
@@ -111,10 +118,24 @@ class Site:
         self.variables: dict[str, Any] = {}
         self.programs = ""
         self.minutes = MINUTES
+        self.public = public
+        # The releases that the mock upstream serves, and the password of the sudo user that `provision` creates.
+        self.releases = (version or KUBE_VERSION, KUBE_VERSION)
+        self.password = delivered.PASSWORD
 
     @property
     def inventory(self) -> Path:
         return self.cluster.work / "inventory"
+
+    def provision(self, names: Sequence[str] = ()) -> None:
+        """Prepare these nodes, or all, for the public source, and write the inventory. Does nothing for a bundle.
+
+        Call it after nodes were created, and after a container has started again. It is safe to repeat.
+        """
+        if self.public:
+            upstream = publishing.ensure(self.settings, *self.releases)
+            delivered.use_upstream(upstream, names or self.cluster.names, self.password)
+            lab_inventory.write(self.settings, self.inventory, delivered.upstream_variables(upstream, self.password))
 
     def edit(self, *changes: Callable[[dict[str, Any]], None]) -> Path:
         """Write a modified copy of the inventory to a new directory. It uses the same kubeconfig."""
@@ -179,8 +200,9 @@ def _read(path: Path) -> dict[str, Any]:
 class ProcessWatch:
     """Repeatedly scans the command line and environment of every process for secrets, including those in the nodes."""
 
-    def __init__(self) -> None:
+    def __init__(self, *known_secrets: str) -> None:
         self.seen: set[str] = set()
+        self._known_secrets = known_secrets
         self.scans = 0
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -194,19 +216,29 @@ class ProcessWatch:
         self._thread.join()
 
     def _run(self) -> None:
+        # Most processes are the same in every scan, and searching them again would take much of a core.
+        searched: set[tuple[str, str]] = set()
         while not self._stop.wait(0.1):
             self.scans += 1
             for pid in filter(str.isdigit, os.listdir("/proc")):
-                command = _words(Path("/proc", pid, "cmdline"))
+                command = _words(f"/proc/{pid}/cmdline")
                 # A process that is still starting has no command line yet. The next scan covers it.
                 if command and not CONTAINERS.search(command.partition(" ")[0]):
-                    text = f"{command} {RUNTIME_IDS.sub('', _words(Path('/proc', pid, 'environ')))}"
-                    self.seen.update(f"{command[:60]}: {found}" for found in secrets_in(text))
+                    process = command, _words(f"/proc/{pid}/environ")
+                    if process not in searched:
+                        searched.add(process)
+                        self._search(*process)
+
+    def _search(self, command: str, environment: str) -> None:
+        text = f"{command} {RUNTIME_IDS.sub('', environment)}"
+        secrets = [*secrets_in(text), *(secret for secret in self._known_secrets if secret in text)]
+        self.seen.update(f"{command[:60]}: {found}" for found in secrets)
 
 
-def _words(path: Path) -> str:
+def _words(path: str) -> str:
     try:
-        return path.read_bytes().replace(b"\0", b" ").decode("utf-8", "replace")
+        with open(path, "rb", buffering=0) as stream:
+            return stream.read().replace(b"\0", b" ").decode("utf-8", "replace")
     except OSError:  # the process has exited
         return ""
 

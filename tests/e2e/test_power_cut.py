@@ -34,6 +34,11 @@ def wait_for(what: str, condition: Callable[[], object], seconds: float = 300) -
         time.sleep(1)
 
 
+def power_on(site: Site, names: list[str]) -> None:
+    faults.start(site.settings, names)
+    site.provision(names)
+
+
 def marker_is_served(site: Site) -> bool:
     try:
         with site.api(retries=0) as api:
@@ -73,14 +78,14 @@ def test_etcd_refuses_to_restart_without_its_data(site: Site) -> None:
 def test_the_first_control_plane_serves_nothing_when_it_boots_alone(site: Site) -> None:
     site.on(FIRST, "sh", "-c", f"systemctl stop kubelet; rm -rf {DATA} {LOGS}")
     faults.kill(site.settings, [FIRST])
-    faults.start(site.settings, [FIRST])
+    power_on(site, [FIRST])
     assert_etcd_refuses(site)
     with site.api(FIRST, retries=0) as api:
         assert not api.is_ready()
 
 
 def test_the_others_return_with_the_data_and_verify_names_the_member(site: Site) -> None:
-    faults.start(site.settings, OTHERS)
+    power_on(site, OTHERS)
     wait_for("the API", lambda: marker_is_served(site))
     # HAProxy balances connections, so open more of them than it has backends.
     for _connection in range(9):
@@ -99,7 +104,7 @@ def test_the_member_returns_with_its_disk(site: Site) -> None:
     site.on(FIRST, "sh", "-c", f"rm -rf {DATA} && mv -T {DISK} {DATA}")
     # A reboot, as the documentation says. It also ends the kubelet's back-off.
     faults.kill(site.settings, [FIRST])
-    faults.start(site.settings, [FIRST])
+    power_on(site, [FIRST])
     backends = "echo 'show stat' | socat - UNIX-CONNECT:/run/haproxy/admin.sock | grep -c '^kube_api,cp.*,UP,'"
     wait_for("three API servers", lambda: shell(site, "lb1", backends) == "3")
     with site.api() as api:

@@ -15,8 +15,19 @@ import pytest
 from lab import faults, nodes
 from lab.probe_control import longest_outage
 from lab.releases import release
+from tests.e2e.holds import hold_problems
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, members, state, watched
+from tests.e2e.upgrading import (
+    E2E_RATE,
+    NO_PROBE_PODS,
+    OUTAGE_SECONDS,
+    SHUTDOWN_SECONDS,
+    TWO_AT_A_TIME,
+    Watched,
+    members,
+    state,
+    watched,
+)
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import Workload
 
@@ -41,7 +52,7 @@ def trust(site: Site, known_hosts: Path, names: Iterable[str]) -> None:
 def replace_with_host_key_checking(site: Site, known_hosts: Path) -> Run:
     """The first run must stop at the new host key. The second one follows its advice."""
     ssh = {"ansible_ssh_common_args": f"-o StrictHostKeyChecking=yes -o UserKnownHostsFile={known_hosts}"}
-    arguments = ("-e", f"nodes={LOST}", "-e", json.dumps(ssh), *GENTLY)
+    arguments = ("-e", f"nodes={LOST}", "-e", json.dumps(ssh), *TWO_AT_A_TIME)
     trusted, refused = known_hosts.read_bytes(), site.play(REPLACE, *arguments)
     forget = ["ssh-keygen", "-f", str(known_hosts), "-R", site.settings.node(LOST).address]
     assert refused.status != 0, refused.end()
@@ -61,9 +72,10 @@ def replaced(site: Site, before: dict[str, str]) -> tuple[Run, Watched, Witness]
     known_hosts = site.work / "known_hosts"
     known_hosts.unlink(missing_ok=True)
     trust(site, known_hosts, site.cluster.names)
-    with watched(site, workload, "replace", rate=3.0) as seen, witnessed(site, "replace") as witness:
+    with watched(site, workload, "replace", rate=E2E_RATE) as seen, witnessed(site, "replace") as witness:
         faults.kill(site.settings, [LOST])
         nodes.recreate(site.settings, [LOST])
+        site.provision([LOST])
         run = replace_with_host_key_checking(site, known_hosts)
     return run, seen, witness
 
@@ -90,6 +102,10 @@ def test_the_replacement_is_in_service(site: Site, replaced: tuple[Run, Watched,
     assert sorted(leases) == sorted(found["nodes"]) == ["cp1", "cp2", "cp3", "w1", "w2"]
 
 
+def test_the_packages_of_the_replacement_are_held(site: Site, replaced: tuple[Run, Watched, Witness]) -> None:
+    assert hold_problems(site, version=site.version) == []
+
+
 def test_no_write_was_lost(replaced: tuple[Run, Watched, Witness]) -> None:
     _run, seen, witness = replaced
     assert seen.api["ledger"]["acknowledged"] > 50
@@ -103,6 +119,7 @@ def test_no_write_was_lost(replaced: tuple[Run, Watched, Witness]) -> None:
 def test_site_has_nothing_to_do_afterwards(site: Site, replaced: tuple[Run, Watched, Witness]) -> None:
     """This covers the new machine and the ones that test_upgrade upgraded."""
     processes = site.cluster.processes()
-    run = site.play("site.yml")
+    run = site.play("site.yml", *NO_PROBE_PODS)
     assert run.status == 0, run.end()
     assert site.cluster.processes() == processes
+    assert hold_problems(site, version=site.version) == []

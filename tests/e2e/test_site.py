@@ -6,14 +6,18 @@
 from __future__ import annotations
 
 import json
+import re
 import stat
 from typing import Any
 
 import pytest
 
+from lab import delivered, publications
+from tests.e2e.holds import hold_problems
 from tests.e2e.support import PRIVATE, TOKEN, ProcessWatch, Run, Site, secrets_in
 
-LEFT_OVER = r"grep -rlE '{pattern}' /tmp /var/tmp ~/.ansible /run --exclude-dir=secrets --exclude-dir=k8s.io || true"
+TEMPORARY = "/tmp /var/tmp ~/.ansible /home/*/.ansible /run"
+LEFT_OVER = f"grep -rlE '{{pattern}}' {TEMPORARY} --exclude-dir=secrets --exclude-dir=k8s.io || true"
 BUDGET = {"cp": 45, "w": 25}
 NO_OP_BUDGET = {"cp": 15, "w": 10}
 
@@ -56,7 +60,7 @@ def assert_within(run: Run, budget: dict[str, int]) -> None:
 @pytest.fixture(scope="session")
 def first(site: Site) -> tuple[Run, ProcessWatch]:
     """The first run, at maximum verbosity and without w2."""
-    with ProcessWatch() as watch:
+    with ProcessWatch(site.password) as watch:
         run = site.play("site.yml", "-vvvv", inventory=site.edit(without("w2")))
     (site.work / "first.log").write_text(run.text, encoding="utf-8")
     return run, watch
@@ -84,18 +88,31 @@ def test_fresh_machines_become_a_verified_cluster(site: Site, first: tuple[Run, 
     assert stat.S_IMODE(mode) == 0o600
 
 
+def test_the_sudo_user_installed_packages_that_an_os_update_leaves_alone(
+    site: Site, first: tuple[Run, ProcessWatch]
+) -> None:
+    run, _watch = first
+    assert set(re.findall(r"SSH CONNECTION FOR USER: (\S+)", run.text)) == {delivered.USER}
+    sudo = f"runuser -u {delivered.USER} -- sudo --non-interactive --reset-timestamp true 2>&1 || true"
+    assert "a password is required" in site.on("cp1", "sh", "-c", sudo)
+    assert hold_problems(site, ("cp1", "cp2", "cp3", "w1"), site.version) == []
+
+
 def test_no_secret_is_in_the_log_or_in_a_process(site: Site, first: tuple[Run, ProcessWatch]) -> None:
     run, watch = first
     assert watch.scans > 100
     assert watch.seen == set()
     assert not TOKEN.findall(run.text)
     assert not PRIVATE.findall(run.text)
+    assert site.password not in run.text
     encryption = json.loads(site.on("cp1", "cat", "/etc/kubernetes/encryption/config.yaml"))
     secret = encryption["resources"][0]["providers"][0]["secretbox"]["keys"][0]["secret"]
     assert len(secret) > 20
     assert secret not in run.text
     # Any other string of 64 hex digits must be a known checksum.
-    public = site.on("cp1", "sh", "-c", "cat /srv/bundles/*/manifest.json /var/lib/quorum-kubeadm/receipts/*.json")
+    manifests = f"{delivered.DOWNLOADS}/*/manifest.json"
+    public = site.on("cp1", "sh", "-c", f"cat {manifests} /var/lib/quorum-kubeadm/receipts/*.json")
+    public += " ".join(publications.all_checksums(publications.tree(site.settings, *site.releases)).values())
     for node in ("cp2", "cp3", "w1", "lb1", "lb2"):
         public += site.on(node, "sh", "-c", "cat /var/lib/quorum-kubeadm/receipts/*.json")
     unknown = [found for found in secrets_in(run.text) if found not in public]
@@ -105,7 +122,7 @@ def test_no_secret_is_in_the_log_or_in_a_process(site: Site, first: tuple[Run, P
 @pytest.mark.parametrize("node", ["cp1", "cp2", "cp3", "w1", "lb1"])
 def test_no_secret_is_left_in_a_temporary_file(site: Site, node: str) -> None:
     pattern = r"PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b|LS0tLS1CRUdJTiB(FQyB|SU0Eg)?UFJJV"
-    assert site.on(node, "sh", "-c", LEFT_OVER.format(pattern=pattern)).split() == []
+    assert site.on(node, "sh", "-c", LEFT_OVER.format(pattern=f"{pattern}|{site.password}")).split() == []
     assert "/etc/kubernetes/quorum-kubeadm.json" not in site.on(node, "sh", "-c", "ls -d /etc/kubernetes/* || true")
 
 
@@ -176,6 +193,7 @@ def test_a_limited_run_joins_a_worker_and_contacts_at_most_one_control_plane(sit
     assert {name: after[name] for name in after if name != "w2"} == {
         name: before[name] for name in before if name != "w2"
     }
+    assert hold_problems(site, version=site.version) == []
 
 
 def test_verify_sees_the_whole_cluster(site: Site) -> None:

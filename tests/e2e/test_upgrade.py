@@ -11,8 +11,18 @@ import pytest
 
 from lab.probe_control import longest_outage
 from lab.releases import release
+from tests.e2e.holds import KUBEADM_INSTALLED, PACKAGES, STAGED, Holds, hold_problems, holds_during_upgrade
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, OUTAGE_SECONDS, SHUTDOWN_SECONDS, Watched, state, watched
+from tests.e2e.upgrading import (
+    E2E_RATE,
+    NO_PROBE_PODS,
+    OUTAGE_SECONDS,
+    SHUTDOWN_SECONDS,
+    TWO_AT_A_TIME,
+    Watched,
+    state,
+    watched,
+)
 from tests.e2e.witness import Witness, witnessed
 from tests.e2e.workload import NAME, Workload
 from tests.lanes import KUBE_VERSION, UPGRADE_FROM
@@ -45,12 +55,22 @@ def test_a_budget_that_blocks_is_named_before_anything_changes(site: Site, workl
 
 
 @pytest.fixture(scope="session")
-def upgraded(site: Site, workload: Workload) -> tuple[Run, Watched, Witness]:
+def midway() -> dict[str, dict[str, Holds]]:
+    """The holds in the middle of the upgrade, by step and node. `upgraded` fills them in."""
+    return {}
+
+
+@pytest.fixture(scope="session")
+def upgraded(site: Site, workload: Workload, midway: dict[str, dict[str, Holds]]) -> tuple[Run, Watched, Witness]:
     """Run the upgrade while probing the API and the workload."""
-    # The full rate of ten probes per second costs a third of a two-core host, so only the campaign uses it.
-    with watched(site, workload, "upgrade", rate=3.0) as seen, witnessed(site, "upgrade") as witness:
+    with (
+        watched(site, workload, "upgrade", rate=E2E_RATE) as seen,
+        witnessed(site, "upgrade") as witness,
+        holds_during_upgrade(site) as holds,
+    ):
         told = ("-e", f"upgrade_availability_file={seen.summary}")
-        run = site.play(UPGRADE, "-e", f"kube_version={KUBE_VERSION}", *told, *GENTLY)
+        run = site.play(UPGRADE, "-e", f"kube_version={KUBE_VERSION}", *told, *TWO_AT_A_TIME)
+    midway.update(holds)
     site.version = KUBE_VERSION
     return run, seen, witness
 
@@ -71,6 +91,17 @@ def test_the_upgraded_cluster_passes_verify(site: Site, upgraded: tuple[Run, Wat
     assert found["backends"]["lb1"] == found["backends"]["lb2"] == ["cp1,UP", "cp2,UP", "cp3,UP"]
     assert f"kube-proxy=registry.k8s.io/kube-proxy:v{KUBE_VERSION}" in found["addons"]
     assert f"coredns=registry.k8s.io/coredns/coredns:v{release(KUBE_VERSION).coredns}" in found["addons"]
+
+
+def test_the_packages_are_held_wherever_the_upgrade_could_have_stopped(
+    site: Site, upgraded: tuple[Run, Watched, Witness], midway: dict[str, dict[str, Holds]]
+) -> None:
+    problems = {name: holds.problems(UPGRADE_FROM) for name, holds in midway[STAGED].items()}
+    assert problems == {name: [] for name in ("cp1", "cp2", "cp3", "w1", "w2")}
+    versions = dict.fromkeys(PACKAGES, UPGRADE_FROM) | {"kubeadm": KUBE_VERSION}
+    found = {name: (holds.installed, holds.problems()) for name, holds in midway[KUBEADM_INSTALLED].items()}
+    assert found == {name: (versions, []) for name in ("cp1", "cp2", "cp3")}
+    assert hold_problems(site, version=KUBE_VERSION) == []
 
 
 def test_clients_saw_no_outage(upgraded: tuple[Run, Watched, Witness]) -> None:
@@ -111,7 +142,8 @@ def test_a_node_that_a_killed_run_left_out_of_service_is_brought_back(
         site.on(balancer, "sh", "-c", words)
     assert state(site) != before
     processes = site.cluster.processes()
-    run = site.play(UPGRADE)
+    run = site.play(UPGRADE, *NO_PROBE_PODS)
     assert run.status == 0, run.end()
     assert state(site) == before
     assert site.cluster.processes() == processes
+    assert hold_problems(site, version=KUBE_VERSION) == []

@@ -31,6 +31,12 @@ OUTAGE_SECONDS = 10.0
 SHUTDOWN_SECONDS = 15
 # Seven nodes share two cores, so only two of them work at a time.
 GENTLY = ("--forks", "2", "-e", "verify_pods_at_once=1")
+# End-to-end tests look for outages of OUTAGE_SECONDS, so they need neither serial probe pods nor many probes. At this
+# rate the prober sends four requests per second. The campaigns' rate costs a third of a two-core host.
+TWO_AT_A_TIME = GENTLY[:2]
+E2E_RATE = 1.0
+# For a run whose cluster has just passed verify with probe pods.
+NO_PROBE_PODS = ("-e", "verify_probe_pods=false")
 
 
 @dataclass
