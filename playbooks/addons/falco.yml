@@ -6,6 +6,8 @@ untested: true
 namespace: falco
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
 kubernetes: {oldest: "1.34"}
+# The image is based on Wolfi.
+cpu_level: 2
 
 settings:
   priority:

@@ -7,6 +7,8 @@ namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
 kubernetes: {oldest: "1.31", tested: "1.36"}
 sequential_upgrades: true
 provides: [storage]
+# Ceph's images are based on Enterprise Linux.
+cpu_level: 2
 kernel_modules:
   - {name: rbd, when: "!fuse"}
   - {name: ceph, when: "!fuse"}

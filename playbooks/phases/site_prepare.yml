@@ -239,6 +239,7 @@
     kube_receipts: "{{ __site.receipts }}"
     kube_host_os_family: &os_family "{{ __kube_preflight_node.node.os.family }}"
     kube_host_installed_packages: &packages "{{ __kube_preflight_node.node.installed_packages }}"
+    kube_host_kernel_packages: "{{ __kube_preflight_node.node.kernel.missing_packages | default([]) }}"
     kube_host_addon_modules: "{{ __addon_needs.kernel_modules if inventory_hostname in __cluster.nodes else [] }}"
     kube_lb_os_family: *os_family
     kube_lb_installed_packages: *packages

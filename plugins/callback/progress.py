@@ -210,11 +210,11 @@ class CallbackModule(DefaultCallback):
     @event
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._task_ended(result)
-        rejected_key = text.rejected_host_key(result.result)
+        problem = text.login_problem(result.result)
         if result.task.ignore_unreachable:
-            self._reporter.add(notice_for(Kind.TOLERATED, result, rejected_key))
+            self._reporter.add(notice_for(Kind.TOLERATED, result, problem))
         else:
-            self._reporter.add(notice_for(Kind.UNREACHABLE, result, rejected_key or text.error_message(result.result)))
+            self._reporter.add(notice_for(Kind.UNREACHABLE, result, problem or text.error_message(result.result)))
 
     @event
     def v2_on_file_diff(self, result: Any) -> None:

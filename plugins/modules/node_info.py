@@ -139,9 +139,10 @@ node:
     - C(hostname), C(machine_id), C(product_uuid) (null in a container), C(boot_id), C(container).
     - C(init), C(cgroup), C(python), C(delivered) (C(resolv_conf) for pods, C(nameservers) by file, C(package_lock),
       C(ca_certificates), C(kubelet_args) by file).
-    - C(os) (id, version, codename, name, family, arch, kernel), C(time) (epoch, synchronized).
+    - C(os) (id, version, codename, base_codename, like, platform, name, family, arch, kernel).
+    - C(time) (epoch, synchronized), C(cgroup_controllers), C(missing_commands) (of those that kubeadm needs).
     - C(component_files) (C(changes) against O(file_digests) by path, and the O(host_paths) that are C(missing)).
-    - C(cpu_count), C(memory_mib).
+    - C(cpu_count), C(cpu_level) (of x86-64), C(memory_mib).
     - C(swap) (devices), C(packages) by name, C(installed_packages).
     - C(release_arch) (V(amd64) or V(arm64)), C(keepalived_subsecond_checks).
     - C(disks) by path (mount, total_bytes, free_bytes, inodes_total, inodes_free, writable).
@@ -151,7 +152,8 @@ node:
     - C(origin), whose software is on the host. C(marked_files) (those of this collection), C(tools) (traces of other
       tools, by name), C(names) (of this host in Kubernetes and etcd), C(served) (by load balancers of others),
       C(cni_files), C(held_packages). C(backups) (C(unencrypted) destinations), null if none are configured.
-    - C(kernel) (features, sysctls), C(units) by name (active, enabled, main_pid, started_at).
+    - C(kernel) (features, sysctls, has_config, missing_options, missing_packages).
+    - C(units) by name (active, enabled, main_pid, started_at).
     - C(kubernetes) (versions, public certificates, server of kubelet.conf, static pods by name with their image,
       C(marker) of an unfinished operation, C(busy) while it runs, C(etcd_data), C(etcd_servers) of the API server,
       C(stopped_pods) (C(components) whose manifests are moved aside, the C(cause), and its C(operation)),
@@ -290,6 +292,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     node = {
         **facts.read_identity(host),
         **facts.read_hardware(host),
+        **facts.read_prerequisites(host),
         **network,
         "python": platform.python_version(),
         "delivered": read_delivered(host, resolved=units["systemd-resolved.service"].is_running),

@@ -74,6 +74,8 @@ SYSTEMS = {
     "debian13": debian('ID=debian\nVERSION_ID="13"\n', "0.3"),
     "ubuntu2204": debian('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="22.04"\n'),
     "ubuntu2404": debian('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n'),
+    "ubuntu2604": debian('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="26.04"\n'),
+    "rocky10": red_hat('ID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="10.1"\n'),
     "rocky9": red_hat('ID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"\n'),
     "rhel9": red_hat('ID="rhel"\nID_LIKE="fedora"\nVERSION_ID="9.6"\n'),
     "alma9": red_hat('ID="almalinux"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"\n'),

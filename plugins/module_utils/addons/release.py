@@ -62,6 +62,8 @@ class AddonRelease:
     lists_images: bool = True
     ports: Entries = ()
     kernel_modules: Entries = ()
+    # The x86-64 microarchitecture level that its images are built for.
+    cpu_level: int = 1
     # Deployments that get at least two replicas on different nodes, if there are enough nodes.
     replicated: tuple[str, ...] = ()
     # Resource requests per node, used in large clusters.
@@ -127,6 +129,7 @@ FIELDS: dict[str, read.Reader] = {
     "images": image_list,
     "ports": entries,
     "kernel_modules": fields.each(module_entry),
+    "cpu_level": read.whole(1, 3),
     "steps": fields.each(fields.mapping),
     "replicated": fields.each(read.text(read.DNS, "a list of Deployment names")),
     "requests_per_node": _requests,

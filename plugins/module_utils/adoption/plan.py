@@ -12,8 +12,8 @@ from typing import Any
 
 from ..common.addresses import first, split
 from ..common.findings import Finding, fatal
-from ..common.host_keys import host_key_step
 from ..common.input_types import as_dict, as_list
+from ..common.login_errors import login_step
 from ..common.lost_machine import leave_out
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, RemoveHost, Shell
 from ..common.version import known_version
@@ -136,7 +136,7 @@ def _unread_step(name: str) -> NextStep:
 def _check_hosts(request: AdoptionRequest) -> Iterator[Finding]:
     listed = {*request.groups.get(PLANES, ()), *request.groups.get(WORKERS, ())}
     for name, problem in request.unread.items():
-        yield fatal(name, CHECK, f"it could not be read: {problem}", host_key_step(problem) or _unread_step(name))
+        yield fatal(name, CHECK, f"it could not be read: {problem}", login_step(problem) or _unread_step(name))
     for name, survey in request.surveys.items():
         if survey.state == NOT_A_NODE and name in listed and not request.rollback:
             yield fatal(

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from .host_keys import host_key_step
+from .login_errors import login_step
 from .next_steps import OR, THEN_RERUN, AddHost, Manual, NextAction, NextStep, Playbook, RemoveHost, Rerun
 
 RERUN = Rerun()
@@ -58,4 +58,4 @@ def replace_or_remove(name: str) -> NextStep:
 def reach_or(name: str, problem: str, if_lost: str) -> NextStep:
     """problem: why the host could not be read. A machine that SSH rejects for its key is not lost."""
     reach = NextStep(Manual("Make it reachable", name), ", ", THEN_RERUN)
-    return host_key_step(problem) or NextStep(reach, OR, ". If it is lost, ", if_lost)
+    return login_step(problem) or NextStep(reach, OR, ". If it is lost, ", if_lost)

@@ -20,6 +20,16 @@ STA_UNSYNC = 0x40
 TIMEX_SIZE, TIMEX_STATUS = 256, 40
 ROOT_SETTING = re.compile(r"""^\s*root\s*=\s*["'](/[^"']*)""", re.MULTILINE)
 TOML_TABLE = re.compile(r"^\s*\[", re.MULTILINE)
+# The flags in /proc/cpuinfo that each x86-64 microarchitecture level adds, starting with level 1.
+CPU_LEVELS = (
+    {"lm", "sse2"},
+    {"cx16", "lahf_lm", "pni", "popcnt", "sse4_1", "sse4_2", "ssse3"},
+    {"abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave"},
+)
+# kubeadm's preflight requires these.
+COMMANDS = ("cp", "losetup", "mount")
+COMMAND_DIRECTORIES = ("/usr/bin", "/usr/sbin", "/bin", "/sbin", "/usr/local/bin", "/usr/local/sbin")
+CGROUP_ROOT = "/sys/fs/cgroup"
 HELD = re.compile(rb"\nStatus: hold ok installed(\n|$)")
 
 
@@ -53,6 +63,36 @@ def parse_meminfo(text: str) -> int:
     """MemTotal in MiB."""
     found = re.search(r"^MemTotal:\s+(\d+) kB", text, re.MULTILINE)
     return int(found.group(1)) // 1024 if found else 0
+
+
+def parse_cpu_level(text: str) -> int | None:
+    """The x86-64 level in /proc/cpuinfo, up to 3. None on other architectures, and if the kernel lists no flags."""
+    found = re.search(r"^flags\s*:(.*)$", text, re.MULTILINE)
+    flags = set(found[1].split()) if found else set()
+    return next((level for level, added in enumerate(CPU_LEVELS) if not added <= flags), len(CPU_LEVELS)) or None
+
+
+def read_cgroup_controllers(host: Host) -> list[str] | None:
+    """The enabled controllers, counted as kubeadm does. None if the kernel does not list them."""
+    unified = host.read_text(f"{CGROUP_ROOT}/cgroup.controllers")
+    if unified is None:
+        rows = [line.split() for line in (host.read_text("/proc/cgroups") or "").splitlines()[1:]]
+        return [row[0] for row in rows if row[3:4] == ["1"]] or None
+    # cgroup v2 lists neither devices nor freezer. Every cgroup but the root has the freezer's file.
+    scope = f"{CGROUP_ROOT}/init.scope"
+    can_freeze = host.exists(f"{scope}/cgroup.freeze") or not host.exists(scope)
+    return [*unified.split(), "devices", *(["freezer"] if can_freeze else [])]
+
+
+def read_prerequisites(host: Host) -> dict[str, Any]:
+    """What kubeadm and the images need, apart from the kernel's features."""
+    return {
+        "cgroup_controllers": read_cgroup_controllers(host),
+        "cpu_level": parse_cpu_level(host.read_text("/proc/cpuinfo") or ""),
+        "missing_commands": [
+            name for name in COMMANDS if not any(host.exists(f"{folder}/{name}") for folder in COMMAND_DIRECTORIES)
+        ],
+    }
 
 
 def _paragraphs(content: bytes, name: str) -> Iterator[bytes]:
@@ -113,13 +153,17 @@ def read_version_locks(host: Host, names: list[str]) -> list[str]:
     return [name for name in names if re.search(rf"^{re.escape(name)}-\d", text, re.MULTILINE)]
 
 
-def read_os(host: Host) -> dict[str, str]:
+def read_os(host: Host) -> dict[str, Any]:
     release = parse_os_release(host.read_text("/etc/os-release") or host.read_text("/usr/lib/os-release") or "")
     kernel = os.uname()
+    codenames = (release.get(f"{prefix}_CODENAME") for prefix in ("UBUNTU", "DEBIAN", "VERSION"))
     return {
         "id": release.get("ID", ""),
         "version": release.get("VERSION_ID", ""),
         "codename": release.get("VERSION_CODENAME", ""),
+        "base_codename": next(filter(None, codenames), ""),
+        "like": release.get("ID_LIKE", "").split(),
+        "platform": release.get("PLATFORM_ID", ""),
         "name": release.get("PRETTY_NAME", ""),
         "family": os_family(release),
         "arch": kernel.machine,
@@ -183,7 +227,7 @@ def read_identity(host: Host) -> dict[str, Any]:
         "boot_id": _line(host, "/proc/sys/kernel/random/boot_id"),
         "container": container,
         "init": "systemd" if host.exists("/run/systemd/system") else _line(host, "/proc/1/comm"),
-        "cgroup": "v2" if host.exists("/sys/fs/cgroup/cgroup.controllers") else "v1",
+        "cgroup": "v2" if host.exists(f"{CGROUP_ROOT}/cgroup.controllers") else "v1",
     }
 
 

@@ -14,13 +14,15 @@ from ..addons.compatibility import KubernetesRange
 from ..addons.ports import ANYWHERE
 from ..addons.release import VARIABLE
 from ..common.addresses import Network, overlap
-from ..common.findings import Finding, fatal, warning
+from ..common.findings import WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, read_step
 from ..firewall import ports as pt
 from ..site.facts import NodeInfo
-from ..site.inputs import SiteInputs
+from ..site.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
+from ..site.inputs import WORKER, SiteInputs
 from ..site.plan import NEW
 from .context import PreflightContext
+from .kernel import modules_step
 
 CHECK = "add-ons"
 CERTIFICATES = "kube_kubelet_serving_certificates"
@@ -61,6 +63,7 @@ def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[
         yield from _versions(one, raw.get("installed"), context)
         yield from _cautions(one)
         yield from _kernel_modules(one, context)
+        yield from _cpu_levels(one, context)
     yield from _addresses(addons, context.inputs)
     verifying = [one for one in addons if one["unless"]]
     if verifying:
@@ -112,8 +115,16 @@ def _kernel_modules(addon: Addon, context: PreflightContext) -> Iterator[Finding
     for host, node in context.kubernetes_hosts():
         missing = [name for name in addon["kernel_modules"] if node.features.get(name) is False]
         if missing:
-            step = "Install the kernel's extra modules package, or boot a kernel that has them"
+            step = modules_step(host.name, node)
             yield fatal(host.name, CHECK, f"the kernel lacks {', '.join(missing)}, which {addon['name']} needs", step)
+
+
+def _cpu_levels(addon: Addon, context: PreflightContext) -> Iterator[Finding]:
+    """A dedicated control plane may never run the add-on's pods."""
+    for host, node in context.kubernetes_hosts():
+        if found := cpu_level_problem(node.cpu_level, addon["cpu_level"], addon["name"]):
+            level = context.severity(host.name) if WORKER in host.groups else WARNING
+            yield Finding(host.name, "cpu-level", level, found, RAISE_CPU_LEVEL)
 
 
 def _in_use(inputs: SiteInputs) -> Iterator[tuple[str, Network]]:

@@ -41,6 +41,10 @@ class PreflightContext:
         """The fields of this host's KubeletConfiguration that the host checks use."""
         return merge(self.inputs.rules.kubelet_config, self.inputs.hosts[host].kubelet_config)
 
+    def ignores(self, check: str) -> bool:
+        """Whether kubeadm will ignore the errors of this preflight check."""
+        return bool({check.lower(), "all"} & {name.lower() for name in self.inputs.ignored_checks})
+
     def is_new(self, host: str) -> bool:
         """Whether this run makes the host a Kubernetes node or an etcd member."""
         return self.plan.joins(host) or self.plan.etcd.actions.get(host) in NEW_MEMBER

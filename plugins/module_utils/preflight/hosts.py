@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Per-host preflight checks: operating system, kernel, memory, disks, swap, ports and clock."""
+"""Per-host preflight checks: operating system, memory, disks, swap, ports and clock."""
 
 from __future__ import annotations
 
@@ -10,56 +10,45 @@ from collections.abc import Iterator
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable, Shell, Wait
 from ..host.facts import FAMILIES
-from ..site import host_rules
+from ..site import host_rules, systems
 from ..site.etcd_plan import EXTERNAL
 from ..site.facts import ListeningPort, NodeInfo
 from ..site.inputs import CONTROL_PLANE, LB, HostInputs
 from .context import Check, PreflightContext
 
-# Supported versions by distribution. For RHEL and its rebuilds, only the major version is compared.
-SYSTEMS = {
-    "debian": ("12", "13"),
-    "ubuntu": ("22.04", "24.04"),
-    "rhel": ("9",),
-    "rocky": ("9",),
-    "almalinux": ("9",),
-}
-SUPPORTED_SYSTEMS_TEXT = "Debian 12 or 13, Ubuntu 22.04 or 24.04, RHEL, Rocky or Alma 9"
 ARCHITECTURES = ("x86_64", "aarch64")
-FEATURES = ("overlay", "br_netfilter", "nf_conntrack", "ip_tables_or_nft")
 # Each port, with the process that may already be using it on a node or after an interrupted join.
 NODE_PORTS = {10248: "kubelet", 10250: "kubelet", 10249: "kube-proxy", 10256: "kube-proxy"}
 CONTROL_PLANE_PORTS = {10257: "kube-controller-manager", 10259: "kube-scheduler"}
 ETCD_PORTS = {2379: "etcd", 2380: "etcd", 2381: "etcd"}
 ETCD_DATA = "/var/lib/etcd"
 CONTROLLER_SKEW = 60.0
-# The first version that rejects cgroup v1 by default, and the kubeadm preflight check that does so.
-CGROUP_V1_ERROR = (1, 35)
-SYSTEM_CHECK = "SystemVerification"
+# What kubeadm's preflight requires of a control plane, whatever the thresholds of this one are.
+KUBEADM_CPUS, KUBEADM_MEMORY_MIB = 2, 1700
 MIB = 1 << 20
 
 
-def _is_supported(node: NodeInfo) -> bool:
-    versions = SYSTEMS.get(node.os_id, ())
-    return not node.os_id or node.os_version in versions or node.os_version.split(".")[0] in versions
-
-
-def _node_severity(context: PreflightContext, host: HostInputs) -> str:
-    """A node proves that Kubernetes runs on it."""
-    return WARNING if context.is_joined(host.name) else FATAL
+def _distribution(context: PreflightContext, host: str, node: NodeInfo) -> Iterator[Finding]:
+    name, allow = f"{node.os_id} {node.os_version}".strip(), SetVariable("kube_preflight_allow_unsupported_os", True)
+    if node.os_family not in FAMILIES.values():
+        found = f"{name} is not a Debian-based or Red Hat-based distribution"
+        yield fatal(host, "os", found, f"Use {systems.SUPPORTED_TEXT}")
+    elif context.inputs.rules.allow_unsupported_os or (node.os_id in systems.LINES and node.os_base.is_listed):
+        return
+    elif node.os_base.is_recent:
+        relation = "a newer release" if node.os_id in systems.LINES else "a derivative"
+        found = f"{name} is {relation} of a supported distribution, and is untested"
+        yield warning(host, "os", found, NextStep("Try it on a test cluster first. To hide this warning, ", allow))
+    else:
+        step = NextStep(f"Use {systems.SUPPORTED_TEXT}", OR, ", or ", allow)
+        # A node proves that Kubernetes runs on it.
+        yield Finding(host, "os", WARNING if context.is_joined(host) else FATAL, f"{name} is not supported", step)
 
 
 def system(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
-        if node.os_id and node.os_family not in FAMILIES.values():
-            found = f"{node.os_id} {node.os_version} is not a Debian-based or Red Hat-based distribution"
-            yield fatal(host.name, "os", found, f"Use {SUPPORTED_SYSTEMS_TEXT}")
-        elif not context.inputs.rules.allow_unsupported_os and not _is_supported(node):
-            step = NextStep(
-                f"Use {SUPPORTED_SYSTEMS_TEXT}", OR, ", or ", SetVariable("kube_preflight_allow_unsupported_os", True)
-            )
-            found = f"{node.os_id} {node.os_version} is not supported"
-            yield Finding(host.name, "os", _node_severity(context, host), found, step)
+        if node.os_id:
+            yield from _distribution(context, host.name, node)
         if node.arch and node.arch not in ARCHITECTURES:
             yield fatal(
                 host.name, "arch", f"the {node.arch} architecture is not supported", f"Use {' or '.join(ARCHITECTURES)}"
@@ -82,49 +71,42 @@ def no_running_operation(context: PreflightContext) -> Iterator[Finding]:
             )
 
 
-def _cgroup_v1_settings(context: PreflightContext, host: str) -> list[str]:
-    """The settings that a cgroup v1 host still needs. Since 1.35, the kubelet and kubeadm each reject cgroup v1."""
-    rules, version = context.inputs.rules, context.inputs.version
-    settings = [] if rules.allow_cgroup_v1 else ["kube_preflight_allow_cgroup_v1: true"]
-    if context.plan.joins(host) and version and (version.major, version.minor) >= CGROUP_V1_ERROR:
-        if context.kubelet_config(host)["failCgroupV1"]:
-            settings.append("kube_control_plane_kubelet_config: {failCgroupV1: false}")
-        if not {SYSTEM_CHECK.lower(), "all"} & {name.lower() for name in context.inputs.ignored_checks}:
-            settings.append(f"kube_ignore_preflight_errors: [{SYSTEM_CHECK}]")
-    return settings
-
-
-def kernel(context: PreflightContext) -> Iterator[Finding]:
-    required = (*FEATURES, "vxlan") if context.inputs.cni in ("flannel", "cilium", "calico") else FEATURES
+def commands(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.kubernetes_hosts():
-        missing_settings = _cgroup_v1_settings(context, host.name) if node.cgroup == "v1" else []
-        if missing_settings:
-            step = f"Boot with systemd.unified_cgroup_hierarchy=1, or set {', '.join(missing_settings)}"
-            yield Finding(
-                host.name,
-                "cgroup",
-                _node_severity(context, host),
-                "the host uses cgroup v1, on which kubelet 1.35 and newer do not start by default",
-                step,
-            )
-        missing = [name for name in required if node.features.get(name) is False]
-        if missing:
-            step = "Install a kernel with these features, or the kernel's extra modules package"
-            yield fatal(host.name, "kernel", f"the kernel lacks {', '.join(missing)}", step)
+        missing = [name for name in node.missing_commands if not context.ignores(f"FileExisting-{name}")]
+        if missing and context.plan.joins(host.name):
+            packages = "mount" if node.os_family == "Debian" else "util-linux"
+            found = f"kubeadm needs {', '.join(missing)}, which the host lacks"
+            yield fatal(host.name, "commands", found, f"Install the packages coreutils and {packages}")
+
+
+def _control_plane_size(context: PreflightContext, host: str, node: NodeInfo) -> Iterator[Finding]:
+    """kubeadm has its own minimums. Ignoring its check does not waive a threshold that was raised above them."""
+    rules = context.inputs.rules
+    for check, unit, size, least, kubeadm_check, kubeadm_least in (
+        ("memory", "MiB of memory", node.memory_mib, rules.min_memory_control_plane, "Mem", KUBEADM_MEMORY_MIB),
+        ("cpu", "CPU", node.cpu_count, rules.min_cpus_control_plane, "NumCPU", KUBEADM_CPUS),
+    ):
+        is_ignored, step = context.ignores(kubeadm_check), f"Give the machine more {unit.split()[-1]}"
+        if size is None:
+            continue
+        if size < least:
+            level = WARNING if is_ignored and least <= kubeadm_least else context.severity(host)
+            yield Finding(host, check, level, f"the host has {size} {unit}, but a control plane needs {least}", step)
+        elif size < kubeadm_least and not is_ignored and context.plan.joins(host):
+            ignore = SetVariable("kube_ignore_preflight_errors", [*context.inputs.ignored_checks, kubeadm_check])
+            found = f"the host has {size} {unit}, but kubeadm requires {kubeadm_least}"
+            yield fatal(host, check, found, NextStep(step, OR, ", or ", ignore))
 
 
 def memory(context: PreflightContext) -> Iterator[Finding]:
     rules = context.inputs.rules
     for host, node in context.kubernetes_hosts():
-        is_control_plane = CONTROL_PLANE in host.groups
-        least = rules.min_memory_control_plane if is_control_plane else rules.min_memory_worker
-        severity = context.severity(host.name)
-        if node.memory_mib is not None and node.memory_mib < least:
-            found = f"the host has {node.memory_mib} MiB of memory, but needs {least} MiB"
-            yield Finding(host.name, "memory", severity, found, "Give the machine more memory")
-        if is_control_plane and node.cpu_count is not None and node.cpu_count < rules.min_cpus_control_plane:
-            found = f"the host has {node.cpu_count} CPU, but a control plane needs {rules.min_cpus_control_plane}"
-            yield Finding(host.name, "cpu", severity, found, "Give the machine more CPUs")
+        if CONTROL_PLANE in host.groups:
+            yield from _control_plane_size(context, host.name, node)
+        elif node.memory_mib is not None and node.memory_mib < rules.min_memory_worker:
+            found = f"the host has {node.memory_mib} MiB of memory, but needs {rules.min_memory_worker} MiB"
+            yield Finding(host.name, "memory", context.severity(host.name), found, "Give the machine more memory")
     for host, node in context.etcd_machines():
         if node.memory_mib is not None and node.memory_mib < rules.min_memory_etcd:
             found = f"the host has {node.memory_mib} MiB of memory, but needs {rules.min_memory_etcd} MiB"
@@ -262,7 +244,7 @@ def unsynchronized(context: PreflightContext) -> Iterator[Finding]:
 CHECKS: tuple[Check, ...] = (
     no_running_operation,
     system,
-    kernel,
+    commands,
     memory,
     disk_space,
     disk_pressure,

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ..common.addresses import is_inside, parse_network, split
@@ -15,6 +15,8 @@ from ..kube.pod_templates import images
 from ..pod_network.cilium import added_values, missing_families
 from ..pod_network.objects import pod_networks
 from ..pod_network.settings import CALICO, CILIUM, FLANNEL, MANIFEST, PodNetwork, parse_pod_network
+from ..releases.pod_networks import RELEASES
+from ..site.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
 
 CHECK = "pod-network"
 IMAGES_SHOWN = 4
@@ -46,6 +48,16 @@ def check_pod_network(raw: Mapping[str, Any], *, new: bool) -> Iterator[Finding]
         yield fatal("", CHECK, found, read_step(problem, "next") or "Correct it")
     elif network.provider == MANIFEST and raw.get("objects"):
         yield from _custom_manifest(network, raw["objects"], FATAL if new else WARNING)
+
+
+def check_cpu_levels(
+    provider: str, levels: Mapping[str, int | None], joined: Collection[str] = ()
+) -> Iterator[Finding]:
+    """levels: the x86-64 level of each node. joined: those on which this run does not start the provider's images."""
+    release = RELEASES.get(provider)
+    for host, level in levels.items():
+        if release and (found := cpu_level_problem(level, release.cpu_level, f"{provider} {release.version}")):
+            yield Finding(host, "cpu-level", WARNING if host in joined else FATAL, found, RAISE_CPU_LEVEL)
 
 
 def _cilium_families(network: PodNetwork, level: str) -> Iterator[Finding]:

@@ -23,6 +23,7 @@ from . import etcd as preflight_etcd
 from . import families as preflight_families
 from . import firewall as preflight_firewall
 from . import hosts as preflight_hosts
+from . import kernel as preflight_kernel
 from . import network as preflight_network
 from . import proxies as preflight_proxies
 from . import running_cluster as preflight_running_cluster
@@ -30,11 +31,12 @@ from . import software as preflight_software
 from .addons import addon_ports, check_addons
 from .adoption import check_health
 from .calico import check_calico
+from .capacity import check_coredns_fits
 from .context import PreflightContext
 from .forecast import after_removal
 from .kubelet import check_cloud_provider
 from .kubespray import check_variables as check_kubespray_variables
-from .pod_network import check_pod_network
+from .pod_network import check_cpu_levels, check_pod_network
 
 CHECKS = (
     *preflight_cluster.CHECKS,
@@ -45,6 +47,7 @@ CHECKS = (
     *preflight_network.CHECKS,
     *preflight_firewall.CHECKS,
     *preflight_hosts.CHECKS,
+    *preflight_kernel.CHECKS,
     *preflight_software.CHECKS,
     *preflight_proxies.CHECKS,
     *preflight_endpoint.CHECKS,
@@ -106,7 +109,10 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     plan = plan_site(inputs, nodes)
     others += check_pod_network(raw_inputs.get("pod_network") or {}, new=plan.state == NEW)
     context, addons = PreflightContext(inputs, nodes, plan), raw_inputs.get("addons") or {}
+    levels = {host.name: node.cpu_level for host, node in context.kubernetes_hosts()}
+    others += check_cpu_levels(inputs.cni, levels, joined=set(filter(context.is_joined, levels)))
     others += check_calico(context, raw_inputs.get("pod_network") or {})
+    others += check_coredns_fits(context, {name: raw_inputs["hosts"][name].get("capacity") or {} for name in nodes})
     others += check_addons(addons, context)
     others += check_health(context) if raw_inputs.get("adopting") else ()
     if plan.state == NEW:

@@ -40,6 +40,8 @@ class ProviderRelease:
     optional: tuple[PinnedImage, ...] = ()
     # The oldest release from which upstream supports upgrading to this one.
     upgrades_from: str = ""
+    # The x86-64 microarchitecture level that its images are built for.
+    cpu_level: int = 1
 
 
 _CILIUM_CHART = (
@@ -100,6 +102,7 @@ RELEASES = {
             ),
         ),
         upgrades_from="3.15.0",
+        cpu_level=2,
     ),
 }
 

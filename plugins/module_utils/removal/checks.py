@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.host_keys import host_key_step
+from ..common.login_errors import login_step
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
@@ -38,7 +38,7 @@ def _names(request: RemovalRequest) -> Iterator[Finding]:
                 machine.name, "name", found, "No action needed: only the load balancer configuration is checked"
             )
         elif machine.state == UNCLEAR:
-            step = host_key_step(host.problem) or NextStep(f"{_how_to_clarify(host)}; ", AGAIN)
+            step = login_step(host.problem) or NextStep(f"{_how_to_clarify(host)}; ", AGAIN)
             yield fatal(machine.name, "unclear", machine.reason, step)
 
 
@@ -256,7 +256,7 @@ def _replacement(request: RemovalRequest) -> Iterator[Finding]:
             "the replacement is not in the inventory",
             AddHost(name).saying("Add it to the same groups as the old machine"),
         )
-    elif step := host_key_step(host.problem):
+    elif step := login_step(host.problem):
         yield fatal(name, "unreachable", f"Ansible cannot log in to the replacement: {host.problem}", step)
     elif host.facts is None and request.replaces_itself:
         if machine.state in (DEAD, GONE):

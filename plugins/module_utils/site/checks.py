@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..common.findings import Finding, fatal, warning
-from ..common.host_keys import host_key_step
+from ..common.login_errors import login_step
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, Shell
 from . import evidence as ev
 from .evidence import Evidence
@@ -28,9 +28,9 @@ def check_facts(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> list[Findi
         problem = host.problem or "no facts"
         if not host.unreachable:
             step = "Check ansible_user and ansible_become. The host needs Python 3.9 or newer, and root access"
-            findings.append(fatal(host.name, "facts", f"cannot read its facts: {problem}", step))
+            findings.append(fatal(host.name, "facts", f"cannot read its facts: {problem}", login_step(problem) or step))
         elif host.is_kubernetes or LB in host.groups or ETCD in host.groups:
-            step = host_key_step(problem) or NextStep(
+            step = login_step(problem) or NextStep(
                 "Nothing: this run skips it. ", Rerun().saying("Run the playbook again"), " when the host is back"
             )
             findings.append(warning(host.name, "unreachable", f"it does not respond: {problem}", step))

@@ -20,6 +20,7 @@ from ..host.software_origin import UNKNOWN, SoftwareOrigin, parse_origin
 from ..host.stopped_pods import StoppedPods
 from ..load_balancer.endpoint_change import EndpointChange, latest_change
 from .running_settings import ControlPlaneSettings, parse_settings
+from .systems import BaseRelease, base_release
 
 # HTTP statuses of /readyz without credentials. A server that forbids anonymous access returns 401 or 403.
 READY_STATUS = (200, 401, 403)
@@ -139,6 +140,16 @@ class KubernetesFacts:
 
 
 @dataclass(frozen=True)
+class KernelFacts:
+    release: str = ""
+    # Whether kubeadm can read its configuration, and the required options that are not set there.
+    has_config: bool | None = None
+    missing_options: tuple[str, ...] = ()
+    # Distribution packages with modules that it lacks. The kube_host role installs them.
+    missing_packages: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class NodeInfo:
     """The facts of one host. None, "" and empty mean unknown."""
 
@@ -150,11 +161,17 @@ class NodeInfo:
     os_id: str = ""
     os_family: str = ""
     os_version: str = ""
+    os_base: BaseRelease = field(default_factory=BaseRelease)
     arch: str = ""
     cpu_count: int | None = None
+    # The x86-64 microarchitecture level.
+    cpu_level: int | None = None
     memory_mib: int | None = None
     swap: tuple[str, ...] = ()
     cgroup: str = ""
+    cgroup_controllers: tuple[str, ...] = ()
+    # Of those that kubeadm needs.
+    missing_commands: tuple[str, ...] = ()
     init: str = ""
     # See site/delivered.py.
     delivered: Mapping[str, Any] = field(default_factory=dict)
@@ -171,6 +188,7 @@ class NodeInfo:
     packages: Mapping[str, str] = field(default_factory=dict)
     origin: SoftwareOrigin = UNKNOWN
     features: Mapping[str, bool] = field(default_factory=dict)
+    kernel: KernelFacts = KernelFacts()
     arp_address: str = ""
     arp_mac: str = ""
     vrrp: tuple[VrrpPeer, ...] = ()
@@ -297,6 +315,19 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
     )
 
 
+def _texts(values: Any) -> tuple[str, ...]:
+    return tuple(map(read.text, read.items(values)))
+
+
+def _kernel(release: Any, raw: Mapping[str, Any]) -> KernelFacts:
+    return KernelFacts(
+        read.text(release),
+        read.flag(raw.get("has_config")),
+        _texts(raw.get("missing_options")),
+        _texts(raw.get("missing_packages")),
+    )
+
+
 def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
     system, clock, arp = read.mapping(raw.get("os")), read.mapping(raw.get("time")), read.mapping(raw.get("arp"))
     return NodeInfo(
@@ -308,11 +339,16 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         os_id=read.text(system.get("id")).lower(),
         os_family=read.text(system.get("family")),
         os_version=read.text(system.get("version")),
+        os_base=base_release(system),
         arch=read.text(system.get("arch")),
+        cpu_level=read.number(raw.get("cpu_level")),
         cpu_count=read.number(raw.get("cpu_count")) or None,
         memory_mib=read.number(raw.get("memory_mib")) or None,
         swap=tuple(read.text(device) for device in read.items(raw.get("swap"))),
         cgroup=read.text(raw.get("cgroup")),
+        cgroup_controllers=_texts(raw.get("cgroup_controllers")),
+        missing_commands=_texts(raw.get("missing_commands")),
+        kernel=_kernel(system.get("kernel"), read.mapping(raw.get("kernel"))),
         init=read.text(raw.get("init")),
         delivered=read.mapping(raw.get("delivered")),
         epoch=float(clock["epoch"]) if isinstance(clock.get("epoch"), (int, float)) else None,

@@ -21,6 +21,10 @@ SIGNAL_PATHS = {"nodefs": "/var/lib/kubelet", "imagefs": "/var/lib/containerd"}
 # The kubelet ignores this threshold.
 NO_THRESHOLD = "100%"
 SYNCHRONIZE = NextStep("Run ", Shell("systemctl enable --now chrony"), " (or systemd-timesyncd)")
+RAISE_CPU_LEVEL = NextStep(
+    Manual("Give the virtual machine a newer CPU type, such as `host`, and power it off and on"),
+    ". A physical machine needs a newer CPU",
+)
 # A clock's offset from the controller's in seconds, as lower and upper bounds.
 Offset = tuple[float, float]
 
@@ -97,3 +101,10 @@ def clock_skews(offsets: Mapping[str, Offset], limit: float) -> list[ClockSkew]:
     reference = reference_clock(offsets)
     skews = (ClockSkew(name, reference, least_difference(offsets[name], offsets[reference])) for name in offsets)
     return [skew for skew in skews if abs(skew.ahead) > limit]
+
+
+def cpu_level_problem(level: int | None, needed: int, software: str) -> str:
+    """Empty unless the CPU is known to be below the x86-64 level that the software's images are built for."""
+    if level is None or level >= needed:
+        return ""
+    return f"{software} needs an x86-64-v{needed} CPU, but this one supports only x86-64-v{level}"

@@ -11,7 +11,7 @@ from typing import Any
 
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
-from ..common.host_keys import host_key_step
+from ..common.login_errors import login_step
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable
 from ..common.urls import host_port
 from ..common.x509 import same_ca
@@ -142,7 +142,7 @@ def _check_unknown_hosts(inputs: SiteInputs, evidence: Evidence) -> list[Finding
         )
         if host.in_play and not host.unreachable:
             why, step = "its facts cannot be read", "Fix that problem first"
-        step = host_key_step(host.problem) or step
+        step = login_step(host.problem) or step
         found = f"cannot check this host ({why}), so a cluster may already exist on it"
         findings.append(fatal(name, "evidence", found, step))
     return findings

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
-# Subsecond health checks need keepalived 2.3.2. Of the supported distributions, only Debian 13 and later have it.
+# Subsecond health checks need keepalived 2.3.2. Debian has it since 13. Other systems check once a second.
 FIRST_DEBIAN_WITH_SUBSECOND_CHECKS = 13
 HAPROXY_HEALTH_PORT = 8405
 

@@ -15,8 +15,8 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..common.addresses import LOOPBACKS, UNRESOLVED
-from ..common.host_keys import host_key_step
 from ..common.light_repair import START, LightRepair
+from ..common.login_errors import login_step
 from ..common.lost_machine import replace_or_remove
 from ..common.next_steps import (
     CONTROLLER,
@@ -179,9 +179,7 @@ def unreachable_row(name: str, problem: str) -> Row:
     replace = NextStep(
         Manual("start a fresh machine in its place", name), " and run ", Playbook("replace_node", nodes=name)
     )
-    return Row(
-        "hosts", name, "fail", problem, host_key_step(problem) or NextStep(check, OR, ". If it is lost, ", replace)
-    )
+    return Row("hosts", name, "fail", problem, login_step(problem) or NextStep(check, OR, ". If it is lost, ", replace))
 
 
 def check_stopped_pods(hosts: HostResults) -> list[Row]:

@@ -92,12 +92,19 @@ def check_upstream_dns(api: KubeApi) -> list[Row]:
     return check_forwarding("\n".join(_read_log(api, {pod["spec"]["nodeName"]}, pod) for pod in pods))
 
 
+def _failing_container(pod: Object) -> str:
+    """The first one that is not ready. Those after a failing init container have never started, and have no log."""
+    status = pod.get("status") or {}
+    containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
+    return str(next((one for one in containers if not one.get("ready")), pod["spec"]["containers"][0])["name"])
+
+
 def _read_log(api: KubeApi, working_nodes: set[str], pod: Object) -> str:
     """The request goes through the kubelet, so it would hang on a node that is down."""
     if pod["spec"].get("nodeName") not in working_nodes:
         return ""
     path = f"/api/v1/namespaces/{pod['metadata']['namespace']}/pods/{pod['metadata']['name']}/log"
-    query = {**LOG_QUERY, "container": pod["spec"]["containers"][0]["name"]}
+    query = {**LOG_QUERY, "container": _failing_container(pod)}
     try:
         response = api.raw("GET", path, query=query, accept="*/*", retry=False)
     except UnreachableError:

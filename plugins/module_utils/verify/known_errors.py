@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from ..common.next_steps import OR, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.paths import CONTAINERD_ROOT
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
-from ..site.host_rules import SYNCHRONIZE
+from ..site.host_rules import RAISE_CPU_LEVEL, SYNCHRONIZE
 from .repairs import AGENTS, STATELESS, free_space, restart_agent, rewrite_manifest, turn_off_swap
 
 ETCD, RUNTIME, KUBELET = ("etcd",), ("containerd",), ("kubelet",)
@@ -196,6 +196,8 @@ KNOWN_ERRORS = (
         "^(?!.*(?i:pull)).*certificate has expired|client certificate in .* is expired",
         _renew_certificates,
     ),
+    # The messages of glibc and of Go's runtime.
+    KnownError(ALL, r"CPU does not support x86-64-v|v\d microarchitecture support", lambda _source: RAISE_CPU_LEVEL),
     KnownError(ALL, "address already in use", _stop_other_process),
     KnownError(
         (*COMPONENTS, *UNITS),

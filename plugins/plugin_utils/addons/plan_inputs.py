@@ -69,6 +69,7 @@ def _summary(addon: ConfiguredAddon, rendered: RenderedAddon) -> dict[str, Any]:
         "unlisted_images": list(rendered.unpinned) if release.original_format else [],
         "address_ranges": list(addon.address_ranges()),
         "ports": [asdict(port) for port in addon.ports()],
+        "cpu_level": release.cpu_level,
         "kernel_modules": list(release.modules_for(addon.request.settings)),
     }
 

@@ -9,10 +9,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.systems import UBUNTU_22_04, base_release
 
 VARIABLE = "kube_monitor_gossip_tls"
 # The Alertmanager of this release does not start with --cluster.tls-config.
-WITHOUT_TLS = ("ubuntu", "22.04")
+WITHOUT_TLS = UBUNTU_22_04
 
 
 def check_gossip(
@@ -21,7 +22,7 @@ def check_gossip(
     """host: a monitor that runs Alertmanager. value: returns a host's variable."""
     if not value(host, VARIABLE):
         return
-    if (system.get("id"), system.get("version")) == WITHOUT_TLS:
+    if base_release(system) == WITHOUT_TLS:
         found = f"{VARIABLE} needs Alertmanager 0.24, but {system.get('name')} has 0.23"
         yield fatal(host, "monitoring", found, "Set it to false for all monitors, or use a newer distribution")
     others = [name for name in monitors if value(name, "kube_monitor_server") and not value(name, VARIABLE)]

@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_keys im
     describe_rejected_key,
     host_key_step,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import sudo_prompt_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
 
 HOSTS_SHOWN = 8
@@ -79,9 +80,12 @@ def error_message(result: Result) -> str:
     return "\n".join(lines) or "The task failed without a message. Use -v to see its full result."
 
 
-def rejected_host_key(result: Result) -> str:
-    """The next step if SSH has rejected the host's key, otherwise ""."""
-    problem = describe_rejected_key(error_message(result))
+def login_problem(result: Result) -> str:
+    """The next step if SSH has rejected the host's key or sudo has timed out, otherwise ""."""
+    message = error_message(result)
+    if step := sudo_prompt_step(message):
+        return f"Timeout waiting for sudo's password prompt.\nNext: {step}"
+    problem = describe_rejected_key(message)
     return problem and f"SSH does not connect, because {problem.partition('. ')[0]}.\nNext: {host_key_step(problem)}"
 
 

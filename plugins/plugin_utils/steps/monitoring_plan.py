@@ -24,6 +24,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.systems import UBUNTU_22_04, base_release
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS
@@ -34,14 +35,14 @@ SPEC: dict[str, Any] = {
 }
 
 # The Prometheus of this release does not know the scrape option enable_http2.
-WITHOUT_HTTP2_OPTION = ("ubuntu", "22.04")
+WITHOUT_HTTP2_OPTION = UBUNTU_22_04
 
 
 def monitor_inputs(name: str, addresses: Mapping[str, str], variables: Mapping[str, Any]) -> dict[str, Any]:
     system = result_of(variables, [MONITORING_FACTS])["node"]["os"]
     return {
         "peers": sorted(address for peer, address in addresses.items() if peer != name),
-        "http2_option": (system["id"], system["version"]) != WITHOUT_HTTP2_OPTION,
+        "http2_option": base_release(system) != WITHOUT_HTTP2_OPTION,
     }
 
 

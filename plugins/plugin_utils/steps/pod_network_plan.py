@@ -34,7 +34,7 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.migration import (
@@ -45,7 +45,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.migrati
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import parse_networks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import check_watch, parse_pod_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import check_cpu_levels
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
@@ -95,6 +98,15 @@ def migration_plan(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> 
     return OperationPlan(findings, lines, groups, values=summary)
 
 
+def cpu_findings(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> list[Finding]:
+    """A node that cannot run the new images would lose its pod network."""
+    levels = {}
+    for name in task_vars.get("ansible_play_hosts_all") or ():
+        facts = result_of(untemplated(task_vars["hostvars"], name), [PREFLIGHT_FACTS])
+        levels[name] = (facts.get("node") or {}).get("cpu_level")
+    return list(check_cpu_levels(parse_pod_network(options["variables"]).provider, levels))
+
+
 class Step(OperationStep):
     SPEC = SPEC
 
@@ -105,4 +117,6 @@ class Step(OperationStep):
         return super().plan(options, task_vars) | image
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+        if findings := cpu_findings(options, task_vars):
+            return OperationPlan(findings)
         return migration_plan(options, task_vars) if options["operation"] == "migrate" else upgrade_plan(options)

@@ -78,7 +78,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubespray
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import capacity, kubespray
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.adoption import lasting_warnings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.context import PreflightContext
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.fixed_settings import describe_fixed_settings
@@ -255,6 +255,7 @@ def read_hosts(
         # Preparing a host does not depend on the CAs, and their keys would leave it without a digest.
         values = {key: value for key, value in role_values.get(name, {}).items() if key not in CA_VARIABLES}
         host["firewall"] = {key: values[key] for key in FIREWALL_VARIABLES if key in values}
+        host["capacity"] = {key: values[key] for key in capacity.VARIABLES if key in values}
         host["unencrypted_backups"] = wanted_by_site(values)
         if values.get(ADDONS):
             values[ADDONS] = plan_inputs.host_inputs(values[ADDONS])

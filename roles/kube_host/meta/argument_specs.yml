@@ -14,6 +14,11 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_host_kernel_packages:
+        description: Packages with kernel modules that the host lacks, such as C(kernel-modules-extra) for its running kernel.
+        type: list
+        elements: str
+        default: []
       kube_host_swap:
         description: V(off) turns swap off, now and after a reboot. V(keep) does not change it.
         type: str

@@ -8,6 +8,6 @@ galaxy_info:
     - name: Debian
       versions: [bookworm, trixie]
     - name: Ubuntu
-      versions: [noble]
+      versions: [noble, resolute]
 dependencies:
   - role: quorum.kubeadm.kube

@@ -8,8 +8,8 @@ galaxy_info:
     - name: Debian
       versions: [bookworm, trixie]
     - name: Ubuntu
-      versions: [jammy, noble]
+      versions: [jammy, noble, resolute]
     - name: EL
-      versions: ["9"]
+      versions: ["9", "10"]
 dependencies:
   - role: quorum.kubeadm.kube

@@ -11,6 +11,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.pod_network_plan import (
     SPEC,
+    cpu_findings,
     migration_plan,
     upgrade_plan,
 )
@@ -53,3 +54,10 @@ def test_an_upgrade_says_both_versions() -> None:
     plan = upgrade_plan({"running": {"versions": {"cilium": "1.19.6"}}, "variables": {"kube_cni": "cilium"}})
     assert (plan.values["provider"], plan.values["running"]) == ("cilium", "1.19.6")
     assert "Cilium 1.19.6 will be upgraded to" in plan.text()
+
+
+def test_a_node_that_cannot_run_the_new_images_stops_it() -> None:
+    hostvars = {name: {"__kube_preflight_node": {"node": {"cpu_level": level}}} for name, level in (("a", 1), ("b", 2))}
+    task_vars = {"hostvars": {**hostvars, "c": {}}, "ansible_play_hosts_all": ["a", "b", "c"]}
+    (finding,) = cpu_findings({"variables": {"kube_cni": "calico"}}, task_vars)
+    assert (finding.host, finding.level) == ("a", "fatal")

@@ -190,3 +190,11 @@ def test_ufws_rule_for_all_sources_is_recognized() -> None:
     chains = ufw.parse_chains(ufw.UfwFiles("IPV6=yes", "", rules, "", rules.replace("ufw-", "ufw6-")))
     expected = [Opening("ufw", "input", source, "", "tcp", ((80, 80),)) for source in ("0.0.0.0/0", "::/0")]
     assert list(owned_openings(chains)) == expected
+
+
+def test_a_cpu_below_the_addons_level_stops_only_a_new_worker() -> None:
+    for world, level in ((blank(), "fatal"), (existing(), "warning")):
+        for name, supported in (("cp1", 1), ("w1", 1), ("w2", 2)):
+            world.nodes[name]["cpu_level"] = supported
+        findings = with_addon(world, cpu_level=2).findings("cpu-level")
+        assert {finding.host: finding.level for finding in findings} == {"cp1": "warning", "w1": level}

@@ -234,3 +234,15 @@ def test_a_missing_system_object_is_reported_only_with_its_symptom(objects: Obje
     rows.append(Row(symptom, "w1", "fail", "timeout", "the symptom's own step").result())
     (cause,) = causes.problems(causes.causes_first(rows))
     assert words in cause["next_step"]
+
+
+def test_the_log_of_a_failing_init_container_is_read() -> None:
+    ((path, agent),) = pod("kube-proxy-1", {"k8s-app": "kube-proxy"}, state={"waiting": {}}).items()
+    done, crashing = {"name": "done", "ready": True}, {"name": "install", "ready": False, **CRASHING}
+    agent["status"]["initContainerStatuses"] = [done, crashing, {"name": "later", "ready": False}]
+    daemon_set = {"/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy": {"status": {"numberReady": 1}}}
+    log = Response(200, "OK", b"Fatal glibc error: CPU does not support x86-64-v2", {})
+    api = FakeApi({**HEALTHY, **daemon_set, path: agent}).on("GET */log", log)
+    (row,) = [row for row in subject.check_cluster_health(api, EXPECTED) if row.subject == "w1" and row.evidence]
+    assert "newer CPU type" in row.next_step
+    assert [request.query["container"] for request in api.requests if request.path.endswith("/log")] == ["install"]

@@ -22,7 +22,7 @@ KEYS = {
     "memory_mib", "swap", "cgroup", "init", "disks", "addresses", "default_route", "macs", "listening", "packages",
     "ipv6_route", "origin", "firewall", "backups", "component_files",
     "kernel", "units", "kubernetes", "arp", "vrrp", "receipts", "etcd", "upgrade",
-    "running", "health", "etcd_sync_ms",
+    "cgroup_controllers", "cpu_level", "missing_commands", "running", "health", "etcd_sync_ms",
 }  # fmt: skip
 KUBERNETES = {
     "proxied_pods", "second_manifests",
