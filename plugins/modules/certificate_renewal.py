@@ -13,6 +13,7 @@ version_added: 0.1.0
 description:
   - Renews due certificates with C(kubeadm certs renew), which does not need the API. Restarts static pods that are
     still using older files, then checks that the served serial numbers match the files.
+  - kubeadm works on a private copy. Each certificate is then installed together with its key, and synced to disk.
   - A certificate is due if it has expired, expires within O(within_days), or does not match its key. A short-lived
     certificate is not due until two thirds of its lifetime have passed.
   - Replaced files are kept in C(/var/lib/quorum-kubeadm/certificates), which only root can read, until the new

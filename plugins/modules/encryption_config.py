@@ -58,6 +58,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config i
     new_configuration,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import make_folders
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 
 
@@ -74,7 +75,7 @@ def ensure(path: str, effects: bool) -> bool:
             )
         return False
     if effects:
-        os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
+        make_folders(os.path.dirname(path), 0o700)
         host.write(path, new_configuration(secrets.token_bytes), 0o600)
     return True
 

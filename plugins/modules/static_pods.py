@@ -113,7 +113,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain import append_chain, read_chain
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.private_copy import run_on_copy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, Manual, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host import take_over
@@ -126,7 +126,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import Patches
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
-    format_documents,
     read_marker,
     redact,
     remove_marker,
@@ -173,9 +172,7 @@ def require_images(plan: StaticPodPlan) -> None:
 def renew_certificates(host: KubeadmHost, kubeadm: str, documents: list[dict[str, Any]]) -> None:
     """Renew all certificates that a CA on this host can sign."""
     argv = [kubeadm, "certs", "renew", "all"]
-    code, printed = host.kubeadm(argv, format_documents(documents), KUBEADM_SECONDS)
-    # A failed command may still have replaced the API server's certificate.
-    append_chain(host)
+    code, printed = run_on_copy(host, argv, documents, KUBEADM_SECONDS)
     if code:
         raise CommandError(
             f"kubeadm could not renew the certificates (exit {code})",
@@ -206,9 +203,6 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
         require_images(plan)
         runner = StaticPodRunner(pods, params["timeout"])
         renew = params["renew_certificates"] and plan.start and host.exists(CA_KEY)
-        # An API server that keeps running would reload its certificate while the chain is missing.
-        if renew and read_chain(host):
-            renew = API in plan.start
 
         def while_stopped() -> None:
             files.apply()

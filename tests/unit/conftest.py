@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import os
 from collections.abc import Iterator
 
 import pytest
@@ -16,6 +17,12 @@ IS_KEY_PAIR = functools.cache(KubeadmHost().is_key_pair)
 class MemoizingHost(KubeadmHost):
     def is_key_pair(self, cert: str, key: str) -> bool:
         return IS_KEY_PAIR(cert, key)
+
+
+@pytest.fixture
+def no_syncs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """For tests that replace hundreds of files, and would spend most of their time waiting for the disk."""
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -22,7 +21,7 @@ from ..errors import CommandError, KubeadmError, UnreachableError
 from ..etcd.environment import DATA_DIR
 from ..etcd.health import observe
 from ..etcd.options import OPTIONS, connector
-from ..host.atomic_write import new_file, write_file
+from ..host.atomic_write import make_folders, new_file, remove, write_file
 from ..host.etcd_manifest import with_guard
 from ..host.etcd_start import MANIFEST, find_process
 from ..host.host import Host
@@ -43,12 +42,11 @@ CHANGE_OWNER = f"[Service]\nExecStartPre=+/bin/chown -R etcd:etcd {DATA_DIR}/mem
 
 def _remove(host: Host, *paths: str) -> None:
     for path in paths:
-        with suppress(FileNotFoundError):
-            os.unlink(host.real(path))
+        remove(host.real(path))
 
 
 def _write(host: Host, path: str, content: str, mode: int) -> None:
-    os.makedirs(os.path.dirname(host.real(path)), mode=0o755, exist_ok=True)
+    make_folders(os.path.dirname(host.real(path)))
     write_file(host.real(path), content, mode)
 
 

@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from ..host.atomic_write import copy_file, move, write_file
+from ..host.atomic_write import copy_file, make_folders, move, remove, write_file
 from ..host.host import Host
 from ..host.kubeadm_files import KUBELET_CONFIG
 from ..host.kubelet_files import KUBEADM_FLAGS
@@ -126,7 +126,7 @@ def _swap(host: Host, old: str, new: str) -> None:
 def write(host: Host, path: str, text: str, mode: int = 0o600) -> None:
     """An unchanged file keeps its time, so that its service does not count as outdated."""
     if host.read_text(path) != text:
-        os.makedirs(os.path.dirname(host.real(path)), exist_ok=True)
+        make_folders(os.path.dirname(host.real(path)))
         write_file(host.real(path), text, mode)
 
 
@@ -137,7 +137,7 @@ def convert(host: Host, found: Mapping[str, Any]) -> None:
     move_programs(host, PROGRAMS)
     files = kubespray.new_files(found)
     for folder in (COMPONENT_FILES, os.path.dirname(SCHEDULER_COPY)) if SCHEDULER_COPY in files else ():
-        os.makedirs(host.real(folder), mode=0o700, exist_ok=True)
+        make_folders(host.real(folder), 0o700)
     for path, text in files.items():
         write(host, path, text, 0o644 if path == kubespray.LIMITS_DROP_IN else 0o600)
     if not host.exists(DROP_IN):
@@ -147,8 +147,7 @@ def convert(host: Host, found: Mapping[str, Any]) -> None:
 def remove_unused(host: Host) -> None:
     """The new unit does not read these files, so an edit to them would have no effect."""
     for path in (KUBELET_ENV, KUBELET_FILE):
-        with suppress(FileNotFoundError):
-            os.unlink(host.real(path))
+        remove(host.real(path))
 
 
 def still_needed(host: Host) -> set[str]:

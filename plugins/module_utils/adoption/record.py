@@ -9,13 +9,12 @@ import json
 import os
 import shutil
 from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
 from ..common.next_steps import THEN_RERUN, NextStep, Wait
 from ..errors import CommandError, RefusedError
 from ..host import source_files as sources
-from ..host.atomic_write import copy_file, move, new_file, write_file
+from ..host.atomic_write import copy_file, make_folders, move, new_file, remove, sync_files, write_file
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
 from ..host.containerd_runtimes import imported_files, read_runtimes
 from ..host.containerd_settings import selected_settings
@@ -101,17 +100,13 @@ def _apt_sources(host: Host) -> list[str]:
 
 
 def _copy(source: str, target: str) -> None:
-    os.makedirs(os.path.dirname(target), exist_ok=True)
+    make_folders(os.path.dirname(target))
     if os.path.islink(source):
-        _remove(target)
+        remove(target)
         os.symlink(os.readlink(source), target)
+        sync_files([target])
     else:
         copy_file(source, target)
-
-
-def _remove(path: str) -> None:
-    with suppress(FileNotFoundError):
-        os.unlink(path)
 
 
 def _keep_containerd(host: Host) -> None:
@@ -123,7 +118,7 @@ def _keep_containerd(host: Host) -> None:
 
 def save(host: Host, found: Mapping[str, Any], packages: list[str]) -> None:
     """Copy the files, then write the record. found: what adopt_info has read. packages: those to put on hold."""
-    os.makedirs(host.real(ADOPTION), mode=0o700, exist_ok=True)
+    make_folders(host.real(ADOPTION), 0o700)
     edited = [KUBEADM_FLAGS, *(f"{kubespray.BIN}/{name}" for name in found.get("local_programs", ()))]
     edited += [file["path"] for file in found.get("host_files", ()) if file["content"] != host.read_text(file["path"])]
     paths = dict.fromkeys([*_files(found), *edited, ETCD_MANIFEST, *_apt_sources(host), *_tree_files(host)])
@@ -195,7 +190,7 @@ def mark_taken(host: Host) -> None:
 
 
 def finish(host: Host) -> None:
-    _remove(host.real(UNFINISHED_ADOPTION))
+    remove(host.real(UNFINISHED_ADOPTION))
 
 
 def missing_copies(host: Host) -> list[str]:
@@ -204,7 +199,7 @@ def missing_copies(host: Host) -> list[str]:
 
 def begin_rollback(host: Host) -> None:
     write_file(host.real(UNFINISHED_ADOPTION), "")
-    _remove(host.real(TAKEN_FILE))
+    remove(host.real(TAKEN_FILE))
 
 
 def begin_machine(host: Host) -> None:
@@ -220,7 +215,7 @@ def restore_files(host: Host, paths: Collection[str]) -> None:
         if path in saved:
             _copy(host.real(COPIES + path), host.real(path))
         else:
-            _remove(host.real(path))
+            remove(host.real(path))
 
 
 def _restore_etcd_manifest(host: Host) -> None:
@@ -268,7 +263,7 @@ def restore(host: Host) -> None:
     for path in sorted(replaced, key=lambda path: not path.startswith(kubespray.BIN)):
         _copy(host.real(COPIES + path), host.real(path))
     for path in added:
-        _remove(host.real(path))
+        remove(host.real(path))
     _set_aside_newer_dropins(host, saved)
     if found.get(kubespray.NAME):
         layout.revert(host, found)

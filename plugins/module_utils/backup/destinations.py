@@ -12,7 +12,7 @@ from contextlib import contextmanager
 
 from ..common.urls import bracketed
 from ..errors import CommandError, InputError, RefusedError
-from ..host.atomic_write import move
+from ..host.atomic_write import flushing_stream, make_folders, move, remove
 from ..host.host import Host, Result
 from .config import BackupConfig, DestinationConfig
 
@@ -112,9 +112,9 @@ class DirectoryDestination(Destination):
         self._require_mount()
         temporary = os.path.join(self.settings.path, PART + name)
         with self._disk():
-            os.makedirs(self.settings.path, mode=0o700, exist_ok=True)
+            make_folders(self.settings.path, 0o700)
             descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
-            with os.fdopen(descriptor, "wb") as target, open(path, "rb") as source:
+            with flushing_stream(descriptor) as target, open(path, "rb") as source:
                 while block := source.read(BLOCK):
                     target.write(block)
                 target.flush()
@@ -131,7 +131,7 @@ class DirectoryDestination(Destination):
     def remove(self, names: Sequence[str]) -> None:
         with self._disk():
             for name in names:
-                os.unlink(os.path.join(self.settings.path, name))
+                remove(os.path.join(self.settings.path, name))
 
 
 def quoted(path: str) -> str:
@@ -169,12 +169,15 @@ class SftpDestination(Destination):
     def store(self, path: str, name: str, sha256: str) -> None:
         temporary, downloaded = self._remote_path(PART + name), os.path.join(self._work, "back")
         folder = [f"-mkdir {self._remote_path()}"] if self.settings.path else []
-        self._run([*folder, f"put -p {quoted(path)} {temporary}", f"get {temporary} {quoted(downloaded)}"])
+        self._run([*folder, f"put -fp {quoted(path)} {temporary}", f"get {temporary} {quoted(downloaded)}"])
         found = sha256_of(downloaded)
         os.unlink(downloaded)
         if found != sha256:
             raise mismatch_error(self.settings.host, name, found, sha256)
-        self._run([f"-rm {self._remote_path(name)}", f"rename {temporary} {self._remote_path(name)}"])
+        rename = [f"-rm {self._remote_path(name)}", f"rename {temporary} {self._remote_path(name)}"]
+        # SFTP cannot sync a directory. On ext4 and XFS, syncing a new file also commits the earlier rename.
+        empty = private_file(os.path.join(self._work, "empty"), b"")
+        self._run([*rename, f"put -fp {quoted(empty)} {temporary}", f"rm {temporary}"])
 
     def names(self) -> list[str]:
         lines = self._run([f"ls -1a {self._remote_path()}"]).splitlines()

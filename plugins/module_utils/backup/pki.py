@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import CommandError, RefusedError
 from ..host.host import Host
+from ..host.key_pairs import SWITCH, is_switch_link
 from .destinations import private_file
 
 OPENSSL = "/usr/bin/openssl"
@@ -27,7 +28,7 @@ def archive(paths: Sequence[str], target: str) -> list[str]:
         with os.fdopen(descriptor, "wb") as stream, tarfile.open(fileobj=stream, mode="w:gz") as tar:
             for path in paths:
                 if os.path.lexists(path):
-                    tar.add(path, arcname=path.lstrip("/"))
+                    tar.add(path, arcname=path.lstrip("/"), filter=_without_switch)
             names = tar.getnames()
         _compare(target)
     except OSError as exc:
@@ -46,6 +47,18 @@ def archive(paths: Sequence[str], target: str) -> list[str]:
             ),
         )
     return names
+
+
+def _without_switch(member: tarfile.TarInfo) -> tarfile.TarInfo | None:
+    """An interrupted replacement of certificates leaves links, and a restore reads only regular files."""
+    if os.path.basename(member.name) == SWITCH:
+        return None
+    if member.issym() and is_switch_link(member.linkname):
+        if not os.path.exists(f"/{member.name}"):
+            return None
+        info = os.stat(f"/{member.name}")
+        member.type, member.linkname, member.size, member.mode = tarfile.REGTYPE, "", info.st_size, info.st_mode
+    return member
 
 
 def _compare(target: str) -> None:

@@ -18,7 +18,7 @@ from ..common.next_steps import NextStep, Shell
 from ..errors import CommandError, KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.options import connector
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, write_file
 from ..host.host import Host
 from ..host.lock import operation
 from ..snapshot.directory import SnapshotStore
@@ -201,7 +201,7 @@ def write_status(io: BackupIo, config: BackupConfig, status: BackupStatus) -> Ba
 
 def _write(path: str, text: str, mode: int) -> None:
     try:
-        os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
+        make_folders(os.path.dirname(path))
         write_file(path, text, mode)
     except OSError as exc:
         raise CommandError(

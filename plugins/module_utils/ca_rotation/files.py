@@ -6,19 +6,19 @@
 from __future__ import annotations
 
 import json
-import os
-import stat
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import replace
 
-from ..certificates.inventory import ROTATION_RECORD
+from ..certificates.inventory import PKI, ROTATION_RECORD
 from ..common import pem
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.paths import LEAK_RECORD
 from ..errors import CommandError, RefusedError
 from ..host import kubeconfig_text
-from ..host.atomic_write import KEEP, new_file
 from ..host.file_cache import json_object
 from ..host.host import Host
+from ..host.key_pairs import NewFile, finish_switch, replace_files
 from ..kubeadm.host import KubeadmHost
 from .record import HostRecord, parse_record
 from .slots import AUTHORITIES, KEYS, KUBECONFIG, LEAF, Slot, slots_of
@@ -44,7 +44,7 @@ class CertificateFiles:
             return {name: value for name, value in found.items() if value}
         if slot.form != LEAF:
             return {"trust": pem.joined([text])}
-        # A power loss may have come between the two files.
+        # An earlier release may have been interrupted between the two files.
         has_key = KubeadmHost().is_key_pair(pem.joined([text]), pem.private_key(self._host.read_text(slot.key)))
         return {"cert": pem.joined([text]), **({} if has_key else {"problem": "its key does not match"})}
 
@@ -121,26 +121,32 @@ class CertificateFiles:
         return {path: self._host.read_text(path) for path in paths}
 
     def write_all(self, texts: Mapping[str, str | None]) -> None:
-        for path, text in texts.items():
-            self.write(path, text)
+        """The certificates and keys of a directory change at once."""
+        with _disk_errors(", ".join(texts) or PKI):
+            for folder in (PKI, f"{PKI}/etcd"):
+                finish_switch(self._host.real(folder))
+            replace_files({self._host.real(path): self._new_file(path, text, 0o644) for path, text in texts.items()})
 
     def write(self, path: str, text: str | None, mode: int = 0o644) -> None:
         """An existing file keeps its owner and mode, and a symbolic link keeps its target. None deletes the file."""
-        real, owner = os.path.realpath(self._host.real(path)), (KEEP, KEEP)
-        try:
-            if os.path.exists(real):
-                info = os.stat(real)
-                mode, owner = stat.S_IMODE(info.st_mode), (info.st_uid, info.st_gid)
-                if text is None:
-                    os.unlink(real)
-            if text is not None:
-                os.makedirs(os.path.dirname(real), mode=0o755, exist_ok=True)
-                with new_file(real, 0o600 if pem.private_key(text) and mode & 0o007 else mode, owner=owner) as stream:
-                    stream.write(text.encode())
-        except OSError as exc:
-            raise CommandError(
-                "A file of the CA rotation cannot be written",
-                where=path,
-                found=str(exc.strerror),
-                next_step=NextStep("Check the disk's free space and mount options, ", THEN_RERUN),
-            ) from exc
+        with _disk_errors(path):
+            replace_files({self._host.real(path): self._new_file(path, text, mode)})
+
+    def _new_file(self, path: str, text: str | None, mode: int) -> NewFile | None:
+        if text is None:
+            return None
+        file = NewFile.replacing(self._host.real(path), text.encode(), mode)
+        return replace(file, mode=0o600) if pem.private_key(text) and file.mode & 0o007 else file
+
+
+@contextmanager
+def _disk_errors(where: str) -> Iterator[None]:
+    try:
+        yield
+    except OSError as exc:
+        raise CommandError(
+            "A file of the CA rotation cannot be written",
+            where=where,
+            found=str(exc.strerror),
+            next_step=NextStep("Check the disk's free space and mount options, ", THEN_RERUN),
+        ) from exc

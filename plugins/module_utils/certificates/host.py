@@ -21,8 +21,9 @@ from ..common.next_steps import NextStep, Playbook
 from ..common.paths import KUBELET_CONF
 from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
-from ..host.atomic_write import copy_file
+from ..host.atomic_write import copy_file, make_folders, remove, sync_files, sync_trees
 from ..host.host import Host
+from ..host.key_pairs import NewFile, finish_switch, replace_files
 from ..host.processes import read_containers, static_pod_containers
 from ..host.second_manifests import read_second_manifests
 from ..host.stopped_pods import is_fenced
@@ -37,7 +38,6 @@ from .chain import append_chain
 from .host_renewal_plan import MARKER_ACTION, CaStatus, InstalledCertificate, KubeletCredentials, RenewalFacts
 from .inventory import (
     CA,
-    CA_CHAIN,
     CONTROL_PLANE,
     KUBEADM,
     KUBECONFIG,
@@ -50,6 +50,7 @@ from .inventory import (
     certificate_locations,
     key_path,
 )
+from .private_copy import run_on_copy
 from .read import CLIENT_CERTIFICATES, NoCertificateError, handshake
 
 # Replaced files are kept here, readable only by root, until the new certificates are confirmed to be served.
@@ -92,7 +93,6 @@ class RenewalHost:
             marker=str((read_marker(self._host) or {}).get("action") or ""),
             kubelet=self._kubelet() if {CONTROL_PLANE, WORKER} & set(settings.roles) else None,
             backups=tuple(self.backups()),
-            has_chain=self._host.exists(CA_CHAIN),
             is_rotating=self._host.exists(ROTATION_RECORD),
             second_manifests=read_second_manifests(Host()) if pods else (),
             is_fenced=bool(pods and pods.stopped) and is_fenced(Host()),
@@ -137,6 +137,9 @@ class RenewalHost:
         embedded = "client-certificate-data:" in self._host.read(KUBELET_CONF)
         inside = _expiry(lambda: load(KUBELET_CONF).client_cert_pem) if embedded else None
         own = self.kubelet_certificate_expires()
+        if own is None and os.path.exists(KUBELET_CERTIFICATE):
+            # A power cut has left it empty, and the kubelet does not start with it.
+            return KubeletCredentials(True, embedded, False, UNREADABLE_EXPIRY, moved)
         expires = own if own and (own > self.now() or not inside) else inside
         return KubeletCredentials(True, embedded, own is not None, expires, moved)
 
@@ -156,8 +159,8 @@ class RenewalHost:
         if not self._folder:
             self._folder = f"{BACKUP_DIR}/{self.now():%Y%m%dT%H%M%S.%fZ}"
         target = f"{self._folder}{path}"
-        os.makedirs(BACKUP_DIR, mode=0o700, exist_ok=True)
-        os.makedirs(os.path.dirname(target), mode=0o700, exist_ok=True)
+        make_folders(BACKUP_DIR, 0o700)
+        make_folders(os.path.dirname(target), 0o700)
         return target
 
     def _copy(self, path: str) -> None:
@@ -168,28 +171,37 @@ class RenewalHost:
     def restore_files(self, paths: Iterable[str]) -> None:
         required = list(paths)
         folder = next((one for one in self.backups() if all(os.path.exists(f"{one}{path}") for path in required)), None)
-        for path in required if folder else ():
+        if folder:
             # Preserve the modification time, which shows which processes still use the old file.
-            os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
-            copy_file(f"{folder}{path}", path)
+            replace_files({path: NewFile.copy_of(f"{folder}{path}") for path in required})
 
     def move_away(self, pattern: str) -> None:
         for path in sorted(glob.glob(pattern)):
-            # A plain rename would fail if the kubelet directory is on a separate file system.
-            shutil.move(path, self._target(path))
+            # A rename would fail if the kubelet directory is on a separate file system.
+            target = self._target(path)
+            if os.path.islink(path):
+                os.symlink(os.readlink(path), target)
+                sync_files([target])
+            else:
+                copy_file(path, target)
+            remove(path)
 
     def backups(self) -> list[str]:
         return sorted(glob.glob(f"{BACKUP_DIR}/*"))
 
     def delete_backups(self) -> None:
         # The old keys are no longer needed, because the CA can sign new certificates at any time.
+        for folder in (PKI, f"{PKI}/etcd"):
+            finish_switch(folder)
         if os.path.isdir(BACKUP_DIR):
             shutil.rmtree(BACKUP_DIR)
+            sync_files([BACKUP_DIR])
 
     def kubeadm(self, words: Sequence[str]) -> tuple[int, str]:
-        code, printed = self._host.kubeadm(
-            [self._settings.kubeadm, *words], format_documents(self._settings.documents), KUBEADM_SECONDS
-        )
+        # kubelet.conf may be about to refer to the kubelet's own certificate, which the kubelet does not sync.
+        sync_trees(KUBELET_PKI)
+        argv = [self._settings.kubeadm, *words]
+        code, printed = run_on_copy(self._host, argv, self._settings.documents, KUBEADM_SECONDS)
         return code, redact(printed)
 
     def make_api_certificate(self, edit_names: Callable[[Iterable[str]], Iterable[str]] = list) -> tuple[int, str]:
@@ -207,8 +219,8 @@ class RenewalHost:
             command = [self._settings.kubeadm, "init", "phase", "certs", "apiserver"]
             code, printed = self._host.kubeadm(command, documents, KUBEADM_SECONDS)
             append_chain(self._host, f"{folder}/apiserver.crt")
-            for name in () if code else ("apiserver.key", "apiserver.crt"):
-                copy_file(f"{folder}/{name}", f"{PKI}/{name}")
+            issued = () if code else ("apiserver.key", "apiserver.crt")
+            replace_files({f"{PKI}/{name}": NewFile.copy_of(f"{folder}/{name}") for name in issued})
             return code, redact(printed)
         finally:
             shutil.rmtree(folder)

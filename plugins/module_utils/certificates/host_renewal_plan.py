@@ -80,7 +80,6 @@ class RenewalFacts:
     marker: str = ""
     kubelet: KubeletCredentials | None = None
     backups: tuple[str, ...] = ()  # directories of replaced files left by an interrupted run
-    has_chain: bool = False  # the API server sends the CA's chain after its certificate
     is_rotating: bool = False  # rotate_ca has not finished
     is_fenced: bool = False  # another operation has stopped the pods, whatever the marker says
     second_manifests: tuple[SecondManifest, ...] = ()

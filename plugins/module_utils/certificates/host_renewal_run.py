@@ -18,7 +18,6 @@ from ..common.paths import KUBELET_CONF
 from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
-    API_SERVER_CERTIFICATE,
     CLIENTS,
     FILES,
     JOIN,
@@ -56,7 +55,7 @@ class RenewalIo(Protocol):
     def delete_backups(self) -> None: ...
 
     def kubeadm(self, arguments: Sequence[str]) -> tuple[int, str]:
-        """Run kubeadm and return its exit status and redacted output."""
+        """Run kubeadm, and install its files if it succeeds. Returns its exit status and redacted output."""
 
     def make_api_certificate(self) -> tuple[int, str]:
         """Reissue the API server certificate with its chain and any new SANs. Returns the same as `kubeadm`."""
@@ -132,17 +131,14 @@ class RenewalRunner:
 
     def _renew(self, location: CertificateLocation, more_names: Sequence[str]) -> None:
         files = tuple(dict.fromkeys((location.path, key_path(location.path))))
-        facts = self.io.facts()
-        current = _certificate_at(facts, location)
+        current = _certificate_at(self.io.facts(), location)
         if current and not current.key_matches:
-            # An earlier run was interrupted between the two files, and kubeadm needs a readable certificate.
+            # An earlier release was interrupted between the two files, and kubeadm needs a readable certificate.
             self.io.restore_files(files)
         backup = self.io.back_up(files)
         arguments = ("certs", "renew", location.name)
-        # `kubeadm certs renew` keeps the existing SANs, so adding names requires a new certificate. It also
-        # drops the chain, and the running API server would reload the file before it is appended again.
-        reissue = bool(more_names) or (facts.has_chain and location.name == API_SERVER_CERTIFICATE)
-        code, printed = self.io.make_api_certificate() if reissue else self.io.kubeadm(arguments)
+        # `kubeadm certs renew` keeps the existing SANs, so adding names requires a new certificate.
+        code, printed = self.io.make_api_certificate() if more_names else self.io.kubeadm(arguments)
         renewed = _certificate_at(self.io.facts(), location)
         # kubeadm also succeeds when there is nothing to renew, or when the CA's key is missing.
         if code or renewed is None or not renewed.key_matches or (current and renewed.serial == current.serial):
@@ -168,6 +164,8 @@ class RenewalRunner:
         message, where = "The kubelet did not obtain its rotating client certificate", "journalctl -u kubelet"
         self._wait_until(self._certificate_problem, message, where, self.timeout)
         self._run_kubeadm("init", "phase", "kubelet-finalize", "enable-client-cert-rotation")
+        # kubeadm's own restart comes before its kubelet.conf is installed.
+        self.io.restart_kubelet()
 
     def _prepare_join(self) -> None:
         # Write the marker first, so that after an interruption the next run knows to rejoin the node.

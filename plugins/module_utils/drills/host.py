@@ -15,7 +15,7 @@ from typing import Any
 from ..common.next_steps import NextStep, Shell
 from ..common.paths import KUBELET_CONF
 from ..errors import CommandError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.systemd import ENABLED, RUNNING, read_units
 from ..kube.client import KubeApi, node_path, open_api
@@ -53,7 +53,7 @@ class DrillHost:
 
     def arm(self, drill: ArmedDrill, program: bytes) -> None:
         for path in (PROGRAM, STATE):
-            os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
+            make_folders(os.path.dirname(path))
         write_file(PROGRAM, program, 0o755)
         for path, text in unit_files(self._uptime() + drill.seconds).items():
             write_file(path, text, 0o644)
@@ -79,11 +79,11 @@ class DrillHost:
 
     def disarm(self) -> None:
         # The units do nothing without the state file, so an interruption after this line leaves only inert files.
-        _delete(STATE)
+        remove(STATE)
         for words in (("disable", SERVICE), ("stop", TIMER)):
             self._host.run(["systemctl", *words], SYSTEMCTL_SECONDS)
         for path in (*unit_files(0), PROGRAM):
-            _delete(path)
+            remove(path)
         self._host.run(["systemctl", "daemon-reload"], SYSTEMCTL_SECONDS)
 
     def stopped_services(self, services: Sequence[KilledService]) -> list[str]:
@@ -93,7 +93,7 @@ class DrillHost:
     def kill_services(self, services: Sequence[KilledService]) -> None:
         for service in services:
             path = DROP_IN.format(service.unit)
-            os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
+            make_folders(os.path.dirname(path))
             write_file(path, STAYS_STOPPED, 0o644)
         self._systemctl("daemon-reload")
         units = read_units(self._host, [service.unit for service in services])
@@ -107,7 +107,7 @@ class DrillHost:
 
     def start_services(self, services: Sequence[KilledService]) -> None:
         for service in services:
-            _delete(DROP_IN.format(service.unit))
+            remove(DROP_IN.format(service.unit))
             with suppress(OSError):
                 os.rmdir(os.path.dirname(DROP_IN.format(service.unit)))
         self._systemctl("daemon-reload")
@@ -158,11 +158,6 @@ class DrillHost:
             step = NextStep("Check the log on the machine: ", Shell("journalctl -b"))
             raise CommandError(f"systemctl {words[0]} failed", where=words[-1], found=result.text, next_step=step)
         return result.out
-
-
-def _delete(path: str) -> None:
-    with suppress(FileNotFoundError):
-        os.unlink(path)
 
 
 def read_machine(host: Host, pods: StaticPodHost) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from typing import Any, Protocol
 
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..errors import RefusedError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.kubeadm_files import ENCRYPTION_MARKER
 from ..host.manifest_flags import flag
@@ -106,7 +106,7 @@ class EnablingHost:
             )
         config = own or source or parse(load_yaml(new_configuration(secrets.token_bytes)), self.path)
         if self.effects:
-            os.makedirs(os.path.dirname(self.path), mode=0o700, exist_ok=True)
+            make_folders(os.path.dirname(self.path), 0o700)
             write_file(self.marker, f"{Playbook('enable_encryption')} has not finished.\n", 0o600)
             self._restart(config.switched(encrypts=False))
         return True
@@ -161,5 +161,5 @@ class EnablingHost:
         """Remove the marker that makes preflight report an unfinished run."""
         marked = os.path.exists(self.marker)
         if marked and self.effects:
-            os.unlink(self.marker)
+            remove(self.marker)
         return marked

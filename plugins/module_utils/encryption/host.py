@@ -16,7 +16,7 @@ import os
 from ..common.next_steps import OR, NextStep, Playbook
 from ..common.times import format_stamp
 from ..errors import InputError, RefusedError
-from ..host.atomic_write import leftovers, write_file
+from ..host.atomic_write import leftovers, make_folders, remove, sync_files, write_file
 from ..host.host import Host
 from ..host.processes import static_pod_containers
 from ..kube.kubeconfig import load_yaml
@@ -74,7 +74,7 @@ def take_over(host: Host, current: str, desired: str, *, effects: bool) -> list[
             next_step=f"Make {target} a copy of the file that the API server uses. Keep any other keys elsewhere",
         )
     if effects and existing is None:
-        os.makedirs(host.real(os.path.dirname(target)), mode=0o700, exist_ok=True)
+        make_folders(host.real(os.path.dirname(target)), 0o700)
         write_file(host.real(target), content)
     return [f"copy {source} to {target}"] if existing is None else []
 
@@ -111,10 +111,11 @@ def archive_config(path: str, now: float) -> str:
     stamp = format_stamp(now)
     copy = f"{os.path.dirname(path)}/retired-{stamp}.yaml"
     os.link(path, copy)
+    sync_files([copy])
     return copy
 
 
 def remove_leftovers(path: str) -> None:
     """Delete temporary files left by interrupted calls, because they contain keys."""
     for name in leftovers(path):
-        os.unlink(name)
+        remove(name)

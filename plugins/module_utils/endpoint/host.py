@@ -22,7 +22,7 @@ from ..common.polling import Clock, wait
 from ..common.timeouts import scaled
 from ..common.urls import split_endpoint
 from ..errors import CommandError, KubeadmError, UnreachableError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.kubeconfig_text import server_of, with_server
 from ..host.kubernetes import parse_kubeconfig, read_endpoint_change
@@ -100,11 +100,11 @@ class EndpointHost:
         if change:
             self._write(RECORD, json.dumps(change, indent=2, sort_keys=True) + "\n", 0o644)
         else:
-            os.unlink(self._host.real(RECORD))
+            remove(self._host.real(RECORD))
         return True
 
     def _write(self, path: str, text: str, mode: int) -> None:
-        os.makedirs(os.path.dirname(self._host.real(path)), mode=0o755, exist_ok=True)
+        make_folders(os.path.dirname(self._host.real(path)))
         write_file(self._host.real(path), text, mode)
 
     def _wait(self, problem: Callable[[], str]) -> str:
@@ -161,7 +161,7 @@ class EndpointHost:
         if problem := self._restart_kubelet(server):
             log = self._kubelet.recent_log()
             if not self._restart_kubelet(previous):
-                os.unlink(self._host.real(RESTART_DUE))
+                remove(self._host.real(RESTART_DUE))
             raise CommandError(
                 f"The kubelet did not work with the new endpoint, and was returned to {previous}",
                 where=server,
@@ -170,7 +170,7 @@ class EndpointHost:
                     Manual("Fix the problem in its log"), " (", Shell("journalctl -u kubelet"), "), ", THEN_RERUN
                 ),
             )
-        os.unlink(self._host.real(RESTART_DUE))
+        remove(self._host.real(RESTART_DUE))
         return True
 
     def _restart_kubelet(self, server: str) -> str:

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from ..common.next_steps import NextStep, Shell
 from ..errors import CommandError, InputError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, move, remove, write_file
 from ..host.host import Host
 from ..host.kubernetes import directory_state
 
@@ -64,7 +64,7 @@ class EtcdService:
     def write(self, text: str) -> None:
         """Write the environment file for the first start, atomically."""
         path = self._host.real(self._initial)
-        os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
+        make_folders(os.path.dirname(path))
         write_file(path, text, 0o644)
 
     def start(self) -> None:
@@ -93,7 +93,7 @@ class EtcdService:
     def remove_initial_file(self) -> None:
         """Only the first start needs the file."""
         if self.first_start_pending():
-            os.unlink(self._host.real(self._initial))
+            remove(self._host.real(self._initial))
 
     def archive_data(self, member: str) -> None:
         """Stop the service and rename its data, which would block the next join. Nothing is deleted."""
@@ -106,7 +106,7 @@ class EtcdService:
                 next_step=NextStep("Run ", Shell(f"systemctl status {self._unit}")),
             )
         if self.has_data():
-            os.rename(self._host.real(self._data), self._host.real(f"{self._data}-removed-{member}"))
+            move(self._host.real(self._data), self._host.real(f"{self._data}-removed-{member}"))
         self.remove_initial_file()
 
     def log(self) -> str:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -13,7 +12,7 @@ from typing import Any
 from ..common import paths
 from ..common.next_steps import OR, NextStep, Playbook
 from ..common.unchecked import mapping
-from .atomic_write import write_file
+from .atomic_write import make_folders, write_file
 from .etcd_start import DATA_DIR
 from .host import Host
 from .operations import OPERATIONS, RESTARTS, RESTORE, read_unfinished
@@ -101,5 +100,5 @@ def is_fenced(host: Host) -> bool:
 def record_hold(host: Host, *, temporary: bool) -> None:
     """Call this before the pods stop. A temporary hold never lifts a permanent one."""
     if not (temporary and host.exists(paths.STATIC_PODS_HOLD)):
-        os.makedirs(host.real(paths.STATIC_PODS_KEPT), mode=0o700, exist_ok=True)
+        make_folders(host.real(paths.STATIC_PODS_KEPT), 0o700)
         write_file(host.real(paths.STATIC_PODS_HOLD), RESTART if temporary else HOLD)

@@ -18,7 +18,7 @@ from typing import Any
 
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError
-from ..host.atomic_write import sync_path, write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from .mounted_files import additional_pods, copied_paths
 from .static_pods import COMPONENTS, ETCD, SAVED_MANIFESTS
@@ -98,7 +98,7 @@ class ComponentFileUpdate:
         try:
             # Keep the files that an interrupted run saved: they are known to work, and the current ones are not.
             if not self._host.exists(SAVED_FILES):
-                os.makedirs(self._host.real(SAVED_MANIFESTS), mode=0o700, exist_ok=True)
+                make_folders(self._host.real(SAVED_MANIFESTS), 0o700)
                 write_file(self._host.real(SAVED_FILES), json.dumps(encode(read_files(self._host))))
             self._write(self._desired, self._changes)
         except OSError as exc:
@@ -120,11 +120,10 @@ class ComponentFileUpdate:
             real = self._host.real(path)
             if path in files:
                 for folder in (self._host.real(ROOT), os.path.dirname(real)):
-                    os.makedirs(folder, mode=0o700, exist_ok=True)
+                    make_folders(folder, 0o700)
                 write_file(real, files[path])
             else:
-                os.unlink(real)
-                sync_path(os.path.dirname(real))
+                remove(real)
 
 
 def _not_written(error: OSError) -> CommandError:

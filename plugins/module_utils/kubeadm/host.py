@@ -14,7 +14,7 @@ import subprocess
 
 from ..common.memory_file import memory_file
 from ..common.proxies import without_proxies
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.network_probes import probe_api
 from ..host.processes import static_pod_containers
@@ -46,12 +46,11 @@ class KubeadmHost(Host):
             return handle.read()
 
     def write(self, path: str, text: str, mode: int) -> None:
-        os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
+        make_folders(os.path.dirname(path))
         write_file(path, text, mode)
 
     def remove(self, path: str) -> None:
-        if os.path.exists(path):
-            os.unlink(path)
+        remove(path)
 
     def chmod(self, path: str, mode: int) -> bool:
         changed = (os.stat(path).st_mode & 0o7777) != mode

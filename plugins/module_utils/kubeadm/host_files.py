@@ -22,7 +22,7 @@ from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.paths import KUBELET_CONF, KUBESPRAY_PKI, PKI
 from ..common.unchecked import mapping
 from ..errors import CommandError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, sync_path, write_file
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.manifest_flags import flag
@@ -124,14 +124,15 @@ def _content(host: Host, file: HostFile, own: Sequence[str]) -> bytes:
 
 def _write(host: Host, file: HostFile, content: bytes) -> None:
     real = host.real(file.path)
-    os.makedirs(os.path.dirname(real), mode=0o755, exist_ok=True)
+    make_folders(os.path.dirname(real))
     if file.content is None:
-        os.mkdir(real)
+        make_folders(real, file.mode)
         os.chmod(real, file.mode)
     else:
         write_file(os.path.realpath(real), content, file.mode)
     if os.geteuid() == 0:
         os.chown(real, *file.owner)
+        sync_path(real)
 
 
 def write_host_files(host: Host, files: Iterable[HostFile], own: Sequence[str], *, effects: bool) -> list[str]:

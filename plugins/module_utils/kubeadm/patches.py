@@ -21,7 +21,7 @@ from ..common.next_steps import SetVariable
 from ..common.secret_flags import HIDDEN
 from ..common.unchecked import items, mapping, rows
 from ..errors import InputError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
 from ..host.kubelet_files import joined_flags
@@ -143,7 +143,7 @@ class Patches:
         return text
 
     def write_to(self, folder: str) -> None:
-        os.makedirs(folder, mode=0o700, exist_ok=True)
+        make_folders(folder, 0o700)
         for name, text in self._files.items():
             write_file(f"{folder}/{name}", text)
 
@@ -152,10 +152,10 @@ class Patches:
         host = self._host
         current = {name: host.read_text(f"{DIRECTORY}/{name}") for name in host.names(DIRECTORY)}
         if effects and self._kept:
-            os.makedirs(host.real(os.path.dirname(KEPT_FILE)), exist_ok=True)
+            make_folders(host.real(os.path.dirname(KEPT_FILE)))
             write_file(host.real(KEPT_FILE), json.dumps(self._kept, sort_keys=True))
         if effects and current != self._files:
             self.write_to(host.real(DIRECTORY))
             for name in set(current) - set(self._files):
-                os.unlink(host.real(f"{DIRECTORY}/{name}"))
+                remove(host.real(f"{DIRECTORY}/{name}"))
         return current != self._files

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..common.http_client import probe
 from ..errors import CommandError
-from ..host.atomic_write import copy_file, new_file
+from ..host.atomic_write import copy_file, make_folders, move, new_file, remove
 from ..host.component_health import LOG_PATTERN, health_url
 from ..host.host import Host
 from ..host.network_probes import API_TIMEOUT
@@ -48,16 +48,15 @@ class StaticPodHost:
         return _read(SAVED_MANIFESTS)
 
     def save_manifest(self, component: str) -> None:
-        os.makedirs(SAVED_MANIFESTS, mode=0o700, exist_ok=True)
+        make_folders(SAVED_MANIFESTS, 0o700)
         source, target = _path(MANIFESTS, component), _path(SAVED_MANIFESTS, component)
         # Keep a manifest that an interrupted run saved: it is known to work, and the current one is not.
         if not os.path.exists(target):
             copy_file(source, target)
-        os.unlink(source)
+        remove(source)
 
     def remove(self, component: str) -> None:
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(_path(MANIFESTS, component))
+        remove(_path(MANIFESTS, component))
 
     def write_manifest(self, component: str, text: str) -> None:
         # Written outside the directory and renamed into it, so that the kubelet never reads an incomplete manifest.
@@ -67,7 +66,7 @@ class StaticPodHost:
     def delete_saved(self) -> None:
         # Renamed first, so that an interruption never leaves only some of the manifests for a rollback.
         with contextlib.suppress(FileNotFoundError):
-            os.rename(
+            move(
                 SAVED_MANIFESTS,
                 tempfile.mkdtemp(dir=os.path.dirname(SAVED_MANIFESTS), prefix=f"{os.path.basename(SAVED_MANIFESTS)}."),
             )

@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import os
 import socket
-import stat
 import tempfile
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
@@ -28,8 +27,9 @@ from ..etcd import operations
 from ..etcd.client import member_id
 from ..etcd.member_probe import list_members
 from ..etcd.options import OPTIONS, connector
-from ..host.atomic_write import new_file, write_file
+from ..host.atomic_write import make_folders, write_file
 from ..host.file_cache import json_object
+from ..host.key_pairs import NewFile, replace_files
 from ..host.kubernetes import yaml_scalar
 from ..host.network import read_network
 from ..kubeadm.host import KubeadmHost
@@ -82,10 +82,8 @@ class MoveHost:
     def read(self, path: str) -> str:
         return self._host.read_text(path) or ""
 
-    def write(self, path: str, text: str) -> None:
-        info = os.stat(path)
-        with new_file(path, stat.S_IMODE(info.st_mode), owner=(info.st_uid, info.st_gid)) as stream:
-            stream.write(text.encode())
+    def write(self, files: Mapping[str, str]) -> None:
+        replace_files({path: NewFile.replacing(path, text.encode(), 0o600) for path, text in files.items()})
 
     def addresses(self) -> Collection[str]:
         return canonical(str(row["address"]) for row in read_network(self._host)["addresses"])
@@ -166,7 +164,7 @@ class MoveHost:
         text = json.dumps({"addresses": [*move.old, *move.new], "pods": pods}) + "\n"
         changes = text != self.read(RECORD)
         if changes and effects:
-            os.makedirs(os.path.dirname(RECORD), mode=0o755, exist_ok=True)
+            make_folders(os.path.dirname(RECORD))
             write_file(RECORD, text, 0o644)
         return changes
 

@@ -41,8 +41,8 @@ class MoveIo(Protocol):
     def read(self, path: str) -> str:
         """The file's text, "" if it does not exist."""
 
-    def write(self, path: str, text: str) -> None:
-        """Replace the file atomically, and keep its owner and mode."""
+    def write(self, files: Mapping[str, str]) -> None:
+        """Replace the files in order, each certificate together with its key. They keep their owners and modes."""
 
     def addresses(self) -> Collection[str]:
         """The addresses on the machine's interfaces."""
@@ -115,18 +115,14 @@ class AddressSwitch:
         if restarts:
             self._restart(move, desired, files)
         else:
-            self._write(files)
+            self.io.write(files)
         if self._announce(desired, wait=True):
             steps.append("update the etcd member's peer URL")
         return steps
 
-    def _write(self, files: Mapping[str, str]) -> None:
-        for path, text in files.items():
-            self.io.write(path, text)
-
     def _install(self, files: Mapping[str, str]) -> None:
         """A kubelet that cannot reach its API server never finishes the old pods, and so never starts the new ones."""
-        self._write(files)
+        self.io.write(files)
         self.io.restart_kubelet()
 
     def _announce(self, manifests: Mapping[str, str], *, wait: bool) -> bool:

@@ -8,12 +8,11 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ..common import paths
-from ..host.atomic_write import sync_path, write_file
+from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 
 PATH = paths.POWER_RECORD
@@ -71,11 +70,9 @@ def read_record(host: Host) -> PowerRecord:
 
 
 def write_record(host: Host, record: PowerRecord) -> None:
-    os.makedirs(os.path.dirname(host.real(PATH)), mode=0o755, exist_ok=True)
+    make_folders(os.path.dirname(host.real(PATH)))
     write_file(host.real(PATH), json.dumps(asdict(record)) + "\n", 0o644)
 
 
 def delete_record(host: Host) -> None:
-    with suppress(FileNotFoundError):
-        os.unlink(host.real(PATH))
-        sync_path(os.path.dirname(host.real(PATH)))
+    remove(host.real(PATH))

@@ -18,7 +18,7 @@ from ..common import paths
 from ..common.urls import https_url
 from ..common.version import image_version
 from ..errors import KubeadmError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, sync_files, write_file
 from ..host.file_cache import json_object
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
@@ -40,12 +40,13 @@ def writer(host: Host, *, effects: bool) -> Write:
     def write(path: str, text: str | None) -> None:
         real = host.real(path)
         if text is not None:
-            os.makedirs(os.path.dirname(real), exist_ok=True)
+            make_folders(os.path.dirname(real))
             write_file(real, text)
         elif os.path.isdir(real):
             shutil.rmtree(real)
+            sync_files([real])
         else:
-            os.unlink(real)
+            remove(real)
 
     return write if effects else lambda _path, _text: None
 

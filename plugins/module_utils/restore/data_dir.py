@@ -16,7 +16,7 @@ from ..common import polling
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.times import format_stamp
 from ..errors import CommandError, RefusedError
-from ..host.atomic_write import move, new_file, sync_path
+from ..host.atomic_write import make_folders, move, new_file, remove, sync_files, sync_path
 from ..host.host import Host
 from ..host.kubernetes import KEPT_DATA
 from .data_dir_plan import MEMBER_DIR, RECORD_FILE, WORK_DIR, DataDirStatus, parse_record
@@ -163,9 +163,11 @@ class DataDir:
     def create_work_dir(self) -> None:
         """An empty directory that only root can read, on the same file system."""
         with _disk_errors(self.work_dir):
+            # Otherwise it would declare the remains of earlier data complete.
+            remove(f"{self._restored_member}/{RECORD_FILE}")
             shutil.rmtree(self.work_dir, ignore_errors=True)
             for path in (self.path, self.work_dir):
-                os.makedirs(path, mode=0o700, exist_ok=True)
+                make_folders(path, 0o700)
 
     def copy_member(self, log: WalSummary) -> None:
         """Copy the data, with every log entry marked as committed."""
@@ -192,6 +194,7 @@ class DataDir:
                 for path in [*(f"{folder}/{name}" for name in names), folder]:
                     os.chown(path, owner.st_uid, owner.st_gid)
                     sync_path(path)
+            sync_files([self._restored_member, self.restored_dir])
             with new_file(f"{self._restored_member}/{RECORD_FILE}", owner=(owner.st_uid, owner.st_gid)) as stream:
                 stream.write(record.encode())
             shutil.rmtree(self.copy_dir, ignore_errors=True)
@@ -209,3 +212,4 @@ class DataDir:
                     move(self.member_dir, f"{self.path}/{archive}")
                 move(self._restored_member, self.member_dir)
             shutil.rmtree(self.work_dir, ignore_errors=True)
+            sync_files([self.work_dir])

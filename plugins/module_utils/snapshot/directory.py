@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from ..errors import CommandError, RefusedError
-from ..host.atomic_write import move, sync_path
+from ..host.atomic_write import flushing_stream, make_folders, move, remove, sync_path
 from .file import CHECKSUM_SIZE, HEAD, SECTOR, SnapshotContents
 
 BLOCK = 1 << 20
@@ -98,7 +98,7 @@ class SnapshotStore:
     def work_directory(self) -> Iterator[str]:
         """Yield a temporary private directory on the same file system, after deleting those of interrupted runs."""
         with _disk_errors(self.directory):
-            os.makedirs(self.directory, mode=0o700, exist_ok=True)
+            make_folders(self.directory, 0o700)
             for name in self.leftovers():
                 shutil.rmtree(os.path.join(self.directory, name))
             work = os.path.join(self.directory, f"{self._work_prefix}.{os.urandom(8).hex()}")
@@ -112,7 +112,7 @@ class SnapshotStore:
         """Write blocks to a new file as they arrive."""
         with _disk_errors(path, "Check the free disk space"):
             descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
-            with os.fdopen(descriptor, "wb") as stream:
+            with flushing_stream(descriptor) as stream:
                 for block in blocks:
                     stream.write(block)
 
@@ -140,4 +140,4 @@ class SnapshotStore:
     def remove(self, names: Sequence[str]) -> None:
         for name in names:
             with _disk_errors(f"{self.directory}/{name}"):
-                os.unlink(os.path.join(self.directory, name))
+                remove(os.path.join(self.directory, name))

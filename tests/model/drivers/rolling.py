@@ -13,6 +13,7 @@ from tests.model.drivers.verify import verify
 from tests.model.inventory import VERSION
 from tests.model.machine import Machine
 from tests.model.run import Run
+from tests.unit.doubles.kubeadm_in_place import run_in_place
 
 STOPS = ("pods", "kubelet", "api_server")
 
@@ -23,7 +24,7 @@ def _static_pods(run: Run, machine: Machine, *, check_mode: bool) -> dict[str, A
     module = SimpleNamespace(params={**params, "timeout": 0}, check_mode=check_mode)
     host: Any = machine
     replaced: Any = {"StaticPodHost": lambda: host, "Host": lambda: host, "require_images": lambda _plan: None}
-    with patch.multiple(static_pods_module, **replaced):
+    with patch.multiple(static_pods_module, **replaced, run_on_copy=run_in_place):
         return static_pods_module.execute(module, host)
 
 

@@ -14,7 +14,6 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import chain
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_plan import (
-    FILES,
     RenewalRequest,
     plan_host_renewal,
 )
@@ -46,7 +45,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.facts import parse_upgrade_facts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host_checks import manual_rotation
-from ansible_collections.quorum.kubeadm.plugins.modules import component_files_info, static_pods
+from ansible_collections.quorum.kubeadm.plugins.modules import component_files_info
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.issue import KeyPair, cross_signed
 from tests.integration.certificates import Authority
 from tests.unit.fake_renewal_host import NOW, STACKED, FakeRenewalHost
@@ -122,27 +121,6 @@ def test_api_server_starts_with_the_chain(pems: Pems, action: str, documents: li
 def test_other_joins_run_one_command(files: dict[str, str], documents: list[dict[str, Any]]) -> None:
     node = FakeNode(files)
     assert len(chain.with_certificate_phases(node, plan_kubeadm(node, "join", documents), documents).commands) == 1
-
-
-def test_upgrade_appends_the_chain(pems: Pems) -> None:
-    node: Any = IssuingNode({CLUSTER_CA.path: pems.new, CA_CHAIN: pems.cross})
-    node.leaf = pems.leaf
-    static_pods.renew_certificates(node, "kubeadm", [])
-    assert node.files[chain.API_CERTIFICATE] == pems.leaf + pems.cross
-
-
-def test_renewal_never_lets_kubeadm_replace_the_served_file(monkeypatch: pytest.MonkeyPatch) -> None:
-    host, reissued = FakeRenewalHost(), []
-    facts, make = host.facts, host.make_api_certificate
-
-    def reissue() -> tuple[int, str]:
-        reissued.append("apiserver")
-        return make()
-
-    monkeypatch.setattr(host, "facts", lambda: replace(facts(), has_chain=True))
-    monkeypatch.setattr(host, "make_api_certificate", reissue)
-    host.run((FILES,), renew_all=True)
-    assert reissued == ["apiserver"]
 
 
 def test_joining_control_plane_gets_the_chain_and_the_former_cas(tmp_path: Path, pems: Pems) -> None:

@@ -34,6 +34,7 @@ class Sftp:
     def __init__(self, root: Path) -> None:
         self.root, self.spoil, self.code = root, False, 0
         self.argv: list[str] = []
+        self.verbs: list[str] = []
 
     def __call__(self, argv: list[str]) -> Result:
         self.argv = argv
@@ -51,10 +52,11 @@ class Sftp:
 
     def do(self, verb: str, *words: str) -> list[str]:
         here = [self.root / word for word in words]
+        self.verbs.append(verb)
         if verb == "-mkdir":
             here[0].mkdir()
         elif verb == "put":
-            assert words[0] == "-p"
+            assert words[0] == "-fp", "the server must sync the file"
             shutil.copy(words[1], here[2])
             if self.spoil:
                 here[2].write_bytes(b"A snapshot")
@@ -118,6 +120,11 @@ def test_credentials_are_not_written_next_to_the_backups(
     (secret,) = [path for path in work.parent.rglob("*") if path.is_file() and b"hush" in path.read_bytes()]
     assert secret.is_relative_to(work.parent / "memory")
     assert secret.stat().st_mode & 0o777 == 0o600
+
+
+def test_sftp_server_syncs_again_after_the_rename(sftp: Sftp, work: Path) -> None:
+    place(sftp, work).store(str(work.parent / "file"), "one.db", SHA256)
+    assert sftp.verbs[-3:] == ["rename", "put", "rm"]
 
 
 def test_sftp_copy_to_the_home_directory(sftp: Sftp, work: Path) -> None:

@@ -18,6 +18,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import
 from tests.unit.doubles.api import FakeApi
 from tests.unit.rotation_world import World, certificate, encoded, kubeconfig, token
 
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
 OLD, NEW, OTHER, PROXY = (certificate(name).cert for name in ("old", "new", "other", "proxy"))
 MOUNTS_CA = {"volumes": [{"projected": {"sources": [{"configMap": {"name": "kube-root-ca.crt"}}]}}]}
 

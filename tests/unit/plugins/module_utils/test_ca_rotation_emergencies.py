@@ -25,6 +25,8 @@ from tests.unit import rotation_world
 from tests.unit.lease_server import DENIED
 from tests.unit.rotation_world import KilledError, World
 
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
 THREE = {name: ["control_plane", "etcd"] for name in ("cp1", "cp2", "cp3")} | {"w1": ["worker"]}
 SMALL = {"cp1": THREE["cp1"], "w1": THREE["w1"]}
 DEAD = {"msg": "No route to host", "unreachable": True}

@@ -23,6 +23,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from tests.unit.rotation_world import EXTERNAL, STACKED, KilledError, World
 
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
 MANAGER = "kube-controller-manager"
 
 

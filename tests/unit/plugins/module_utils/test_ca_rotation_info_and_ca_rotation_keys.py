@@ -27,6 +27,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.own_ca
 from tests import company_ca
 from tests.unit.rotation_world import World, certificate, encoded, token
 
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
 
 def test_only_the_keys_scope_returns_a_private_key(tmp_path):
     world = World(tmp_path)

@@ -14,6 +14,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem, 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from tests.unit.rotation_world import World, certificate
 
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
 KUBELET_PEM = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 CREDENTIAL = {"user": "alice", "created": "2020-01-01T00:00:00Z", "expires": "2999-01-01T00:00:00Z"}
 

@@ -172,6 +172,7 @@ def test_expired_kubelet_certificate_is_replaced_in_two_steps() -> None:
     assert fake.folders, "it tells that the kubelet's part goes on"
     assert fake.plan().kubelet == "finalize"
     fake.run(["kubelet", "proof"])
+    assert fake.changes[-3:-1] == ["kubelet-finalize enable-client-cert-rotation", "restart kubelet"]
     assert fake.plan().steps() == []
     assert fake.kubelet is not None
     assert (fake.kubelet.has_conf, fake.kubelet.embedded, fake.kubelet.rotated) == (True, False, True)

@@ -97,9 +97,10 @@ class Machine:
     def read(self, path: str) -> str:
         return self.disk.get(path, "")
 
-    def write(self, path: str, text: str) -> None:
-        self._change(path)
-        self.disk[path] = text
+    def write(self, files: dict[str, str]) -> None:
+        for path, text in files.items():
+            self._change(path)
+            self.disk[path] = text
 
     def addresses(self) -> Collection[str]:
         return self.held

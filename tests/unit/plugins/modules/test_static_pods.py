@@ -21,8 +21,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     ETCD,
     StaticPodRunner,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import ContainerdImage
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.containerd import ContainerdImage
 from ansible_collections.quorum.kubeadm.plugins.modules import static_pods as subject
+from tests.unit.doubles.kubeadm_in_place import run_in_place
 from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.modules.support import run_module
 
@@ -112,6 +113,7 @@ def replace_host(monkeypatch: pytest.MonkeyPatch) -> FakeHost:
 
     monkeypatch.setattr(subject, "StaticPodHost", lambda: fake_host.pods)
     monkeypatch.setattr(subject, "KubeadmHost", fake_host.node)
+    monkeypatch.setattr(subject, "run_on_copy", run_in_place)
     monkeypatch.setattr(subject, "Containerd", have)
     monkeypatch.setattr(subject, "operation", operation)
     return fake_host
