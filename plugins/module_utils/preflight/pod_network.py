@@ -22,6 +22,9 @@ CHECK = "pod-network"
 IMAGES_SHOWN = 4
 # A manifest needs one of these kinds to run anything on the nodes.
 WORKLOAD_KINDS = ("DaemonSet", "Deployment")
+# Lower ports belong to system services, and higher ones to NodePort Services.
+FLANNEL_PORTS = range(1024, 30000)
+RESERVED_PORTS = {8473: "Cilium needs it during a migration", 9094: "Alertmanager uses it"}
 
 
 def check_pod_network(raw: Mapping[str, Any], *, new: bool) -> Iterator[Finding]:
@@ -40,6 +43,8 @@ def check_pod_network(raw: Mapping[str, Any], *, new: bool) -> Iterator[Finding]
                 UnsetVariable("kube_proxy").saying("Remove kube_proxy"), OR, ", or ", SetVariable("kube_cni", "cilium")
             ),
         )
+    if network.provider == FLANNEL:
+        yield from _flannel_port(network.flannel_port, FATAL if new else WARNING)
     if network.provider == CILIUM:
         yield from _cilium_families(network, FATAL if new else WARNING)
     problem = raw.get("problem")
@@ -58,6 +63,15 @@ def check_cpu_levels(
     for host, level in levels.items():
         if release and (found := cpu_level_problem(level, release.cpu_level, f"{provider} {release.version}")):
             yield Finding(host, "cpu-level", WARNING if host in joined else FATAL, found, RAISE_CPU_LEVEL)
+
+
+def _flannel_port(given: str, level: str) -> Iterator[Finding]:
+    port = int(given) if given.isdecimal() else 0
+    allowed = f"it must be from {FLANNEL_PORTS[0]} to {FLANNEL_PORTS[-1]}"
+    reason = RESERVED_PORTS.get(port) if port in FLANNEL_PORTS else allowed
+    if reason:
+        step = NextStep(SetVariable("kube_cni_flannel_port"), " to an unused UDP port before you create a cluster")
+        yield Finding("", CHECK, level, f"kube_cni_flannel_port is {given}, but {reason}", step)
 
 
 def _cilium_families(network: PodNetwork, level: str) -> Iterator[Finding]:
