@@ -74,6 +74,10 @@ test-cluster: venv ## System, integration, Molecule and end-to-end tests (needs 
 test-cluster-quick: venv ## The same without the slowest integration and sanity tests (LANE=e2e runs one lane)
 	@python3 -m tests.run $(or $(LANE),cluster) --quick
 
+.PHONY: test-pythons
+test-pythons: venv ## The code that runs on hosts, on Python 3.9 and 3.14 (needs micromamba)
+	@python3 -m tests.run pythons
+
 .PHONY: test-newest test-newest-plugins venv-newest
 test-newest: venv-newest ## Unit and consistency tests and rehearsals on the newest ansible-core
 	@python3 -m tests.run --only newest:all

@@ -33,7 +33,9 @@ class PlayRun:
     sent: str
 
 
-def run_tasks(folder: Path, host: str, tasks: list[dict[str, Any]], **keywords: Any) -> PlayRun:
+def run_tasks(
+    folder: Path, host: str, tasks: list[dict[str, Any]], *, python: str = sys.executable, **keywords: Any
+) -> PlayRun:
     """Run the tasks delegated to `host`, which is localhost or far. A failed task does not stop the play."""
     (folder / "blocked").mkdir(parents=True)
     (folder / "blocked" / "cryptography.py").write_text("raise ImportError('not installed on this host')\n")
@@ -50,7 +52,7 @@ def run_tasks(folder: Path, host: str, tasks: list[dict[str, Any]], **keywords: 
     steps.append({"ansible.builtin.copy": {"content": content, "dest": str(folder / "results")}, "no_log": True})
     play = {"hosts": "localhost", "gather_facts": False, **keywords, "tasks": steps}
     (folder / "play.yml").write_text(json.dumps([play]))
-    (folder / "hosts").write_text(f"far ansible_host=127.0.0.2 ansible_python_interpreter={sys.executable}\n")
+    (folder / "hosts").write_text(f"far ansible_host=127.0.0.2 ansible_python_interpreter={python}\n")
     (folder / "ansible.cfg").write_text(f"[defaults]\nremote_tmp = {folder}/tmp\n")
     environment = {
         **os.environ,

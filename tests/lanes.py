@@ -11,6 +11,8 @@ from pathlib import Path
 from lab.releases import RELINKED, label
 from lab.settings import load
 from tests import scenarios
+from tests.dependencies import HOST_PROGRAM
+from tests.pythons.host_tests import host_tests
 
 ROOT = Path(__file__).resolve().parent.parent
 # These lanes need no root, containers or Go.
@@ -19,7 +21,9 @@ LOCAL = ("rehearsals", "lint", "unit", "consistency", "docs")
 CLUSTER = ("system", "integration", "molecule", "e2e")
 # `make test-newest`: needs the environment that `.ci/venv newest` creates.
 NEWEST = "newest"
-LANES = (*LOCAL, *CLUSTER, NEWEST)
+# `make test-pythons`: needs micromamba. Enterprise Linux 9 has the first version, and Ubuntu 26.04 the second.
+PYTHONS, HOST_PYTHONS = "pythons", ("3.9", "3.14")
+LANES = (*LOCAL, *CLUSTER, NEWEST, PYTHONS)
 SETUP = "setup"
 SUITES = ("fast", "gate", "affected", "cluster", "all")
 # `make test`.
@@ -131,6 +135,7 @@ def setup() -> list[Part]:
         lab("chart", needs="artifacts", minutes=30),
         lab("image", needs="deps", minutes=15),
         Part(SETUP, NEWEST, (".ci/venv", NEWEST)),
+        Part(SETUP, PYTHONS, (sys.executable, "-m", "tests.pythons.interpreters")),
     ]
 
 
@@ -207,6 +212,26 @@ def newest() -> list[Part]:
     ]
 
 
+def host_programs() -> list[str]:
+    """Return the module_utils that playbooks and roles build into standalone programs."""
+    paths = (*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/**/*.yml"))
+    return sorted({entry for path in paths for entry in HOST_PROGRAM.findall(path.read_text())})
+
+
+def pythons() -> list[Part]:
+    """The code that runs on hosts, on the oldest and the newest Python that they have."""
+
+    def part(name: str, argv: tuple[str, ...]) -> Part:
+        return Part(PYTHONS, name, argv, needs=(f"setup:{PYTHONS}",), minutes=20, env=WIDE)
+
+    tests = [str(path.relative_to(ROOT)) for path in host_tests()]
+    options = ("-q", "-ra", "--color=no", "-m", "not system and not slow")
+    return [
+        part("payloads", pytest("tests/pythons")),
+        *(part(one, (sys.executable, "-m", "tests.pythons", one, *options, *tests)) for one in HOST_PYTHONS),
+    ]
+
+
 def molecule() -> list[Part]:
     def part(name: str) -> Part:
         argv = (sys.executable, "-m", "tests.scenario", "test", name)
@@ -258,7 +283,7 @@ def e2e() -> list[Part]:
 
 def all_parts(*, quick: bool = False) -> list[Part]:
     """Return every part, in the order in which the runner tries to start them."""
-    parts = [*setup(), *local(), *integration(), *molecule(), *system(), *e2e(), *newest()]
+    parts = [*setup(), *local(), *integration(), *molecule(), *system(), *e2e(), *newest(), *pythons()]
     return [replace(part, by_hand=LONG[part.id]) if quick and part.id in LONG else part for part in parts]
 
 
@@ -327,11 +352,15 @@ def candidates() -> list[Candidate]:
         files = tuple(path for pattern in patterns for path in sorted(ROOT.glob(pattern)) if path.is_file())
         return Candidate(replace(by_id[part], expected_minutes=minutes), files, topics)
 
+    programs = [f"plugins/module_utils/{entry.replace('.', '/')}.py" for entry in host_programs()]
+    unit_tests = [str(path.relative_to(ROOT)) for path in host_tests()]
     found = [
         *file_candidates(),
         whole("unit:model", 3, "tests/model/test_*.py"),
         whole("newest:plugins", 5, "requirements/newest.txt"),
         whole("system:sanity", 8, "tests/sanity.py"),
+        whole("pythons:payloads", 2, "tests/pythons/*.py", "plugins/modules/*.py", *programs),
+        *(whole(f"pythons:{version}", 2, "requirements/pythons.txt", *unit_tests) for version in HOST_PYTHONS),
     ]
     for part in molecule():
         roles = tuple(path.stem.removeprefix("test_") for path in ROOT.glob(f"molecule/{part.name}/tests/test_*.py"))

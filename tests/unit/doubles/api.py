@@ -13,13 +13,17 @@ from datetime import datetime, timedelta, timezone
 from email.utils import format_datetime
 from fnmatch import fnmatchcase
 from http import HTTPStatus
-from typing import Any, Self, TypeAlias
+from typing import TYPE_CHECKING, Any, Union
 from urllib.parse import parse_qsl, urlsplit
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import MERGE, KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response, SendError
 from tests.unit.doubles.api_objects import Object, is_collection, is_listed, is_selected, merged, namespace_of
 from tests.unit.doubles.clock import FakeClock
+
+# The lane `pythons` also runs this file on Python 3.9.
+if TYPE_CHECKING:
+    from typing import Self
 
 ENDPOINT = "https://192.0.2.1:6443"
 # The server's time when its clock reads 0.
@@ -58,8 +62,8 @@ class ApiRequest:
 
 
 # An object, the items of a list, a whole response, or an error to raise. None passes the request on.
-Answer: TypeAlias = Object | list[Object] | Response | BaseException | None
-Handler: TypeAlias = Answer | Callable[[ApiRequest], Answer]
+Answer = Union[Object, list[Object], Response, BaseException, None]
+Handler = Union[Answer, Callable[[ApiRequest], Answer]]
 
 
 def reply(status: int, body: Object | None = None, **headers: str) -> Response:

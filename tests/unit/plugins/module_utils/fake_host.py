@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Callable
+from typing import Callable, Union
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 
-Answer = Result | Callable[[list[str]], Result]
+Answer = Union[Result, Callable[[list[str]], Result]]
 
 
 class FakeHost(Host):

@@ -12,7 +12,7 @@ import threading
 import zipfile
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -27,7 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import evic
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import build_program
 from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
-START = datetime(2026, 1, 1, tzinfo=UTC)
+START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 # The shortest default among the supported Kubernetes versions is 50 s.
 GRACE_SECONDS = 40
 OUTAGE, ALWAYS = range(30, 330), range(10_000)
