@@ -299,3 +299,5 @@
 42:
   - tests/unit/plugins/module_utils/test_static_pods.py::test_fault_42_change_and_rollback_fail
   - tests/unit/plugins/module_utils/test_static_pods.py::test_unhealthy_components_are_rolled_back
+43:
+  - python3 -m tests.faults power-cuts

@@ -13,7 +13,7 @@ from bench.__main__ import PARTS
 from tests.consistency.repo import ROOT, load
 from tests.faults.__main__ import CAMPAIGNS
 
-COUNT = 42
+COUNT = 43
 ROW = re.compile(r"^\| (\d+) \| [^|]+ \| [^|]+ \|$", re.MULTILINE)
 CAMPAIGN, BENCH = "python3 -m tests.faults ", "python3 -m bench "
 COVERAGE: dict[int, list[str]] = load(ROOT / "tests" / "consistency" / "faults.yml")

@@ -52,8 +52,10 @@ from tests.faults import (
     ordinary,
     ordinary_cases,
     own_ca,
+    own_kernel,
     pairs,
     partition,
+    power_cuts,
     previews,
     queries,
     recover_other,
@@ -82,6 +84,7 @@ from tests.faults.interrupted import POINTS, try_point
 from tests.faults.quorum_lost import QuorumLossCampaign
 from tests.faults.sources import SourceCampaign
 from tests.faults.storing import store
+from tests.faults.vm_cluster import VmCluster
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
@@ -253,6 +256,17 @@ def virtual(settings: lab_settings.Settings, work: Path, args: argparse.Namespac
     yield from map(asdict, vm.VmCampaign(site, args.points or (), reuse=kept(settings, args)).steps())
 
 
+def on_own_kernels(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Reboot, shut down and reset VMs. A cluster kept by the `power-cuts` campaign can be reused."""
+    yield from map(asdict, own_kernel.OwnKernel(VmCluster(settings, work, own_kernel.NAME)).rows(args.points or ()))
+
+
+def power_cut(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Cut the power of VMs during and just after each operation."""
+    campaign = power_cuts.PowerCuts(VmCluster(settings, work, power_cuts.NAME), args.seed)
+    yield from map(asdict, campaign.rows(args.points or ()))
+
+
 def with_addons(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Run the add-on catalog. A lab from `make lab` can be reused, and needs `up --monitors` for the Thanos steps."""
     site = addons.AddonLab(replace(settings, monitored=True), addons.MACHINES, work)
@@ -369,6 +383,8 @@ CAMPAIGNS: dict[str, Campaign] = {
     ),
     "conformance": conformant,
     "vm": virtual,
+    "power-cuts": power_cut,
+    "own-kernel": on_own_kernels,
     "diagnosis": diagnosed,
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(
@@ -432,7 +448,7 @@ def main() -> int:
         "--seed",
         type=int,
         default=anywhere.SEED,
-        help="anywhere-*, model, soak: the random seed (default: %(default)s)",
+        help="anywhere-*, model, power-cuts, soak: the random seed (default: %(default)s)",
     )
     parser.add_argument(
         "--keep",

@@ -33,6 +33,10 @@ def running_version(site: Site) -> str:
     return str(json.loads(site.kubectl("version", "-o", "json"))["serverVersion"]["gitVersion"]).lstrip("v")
 
 
+def numbers(groups: Mapping[int, Steps]) -> list[int]:
+    return [first + offset for first, group in groups.items() for offset in range(len(group))]
+
+
 def run(site: Site, groups: Mapping[int, Steps], only: Collection[int]) -> Iterator[NumberedStep]:
     """Run the selected steps, stopping at the first failure. Each group is keyed by the number of its first step."""
     for first, group in groups.items():

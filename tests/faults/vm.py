@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A worker on a real kernel: a VM joins the lab's cluster, reboots, is restarted and is removed.
 
-Emulation is slow, so the campaign can use a running lab, and can resume at any step:
+The campaign can use a running lab, and can resume at any step:
 
     make lab
     FAULTS_LAB_NAME=lab python3 -m tests.faults vm --keep
@@ -35,14 +35,10 @@ from tests.faults.steps import StepAction, problem_of, timed
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 NODE = "w3"
 MINUTES = 60
-SWAP_ENTRY = "/swapfile none swap sw 0 0"
+# A VM has this file from its first boot on.
+SWAP_FILE = "/swap.img"
+SWAP_ENTRY = f"{SWAP_FILE} none swap sw 0 0"
 ADD_SWAP_ENTRY = f"grep -qx '{SWAP_ENTRY}' /etc/fstab || echo '{SWAP_ENTRY}' >>/etc/fstab"
-CREATE_SWAP = f"""
-set -e
-[ -e /swapfile ] || {{ fallocate -l 256M /swapfile; chmod 600 /swapfile; mkswap -q /swapfile; }}
-{ADD_SWAP_ENTRY}
-swapon -a
-"""
 # Read independently of the collection's facts. Prints one name=value per line.
 FACTS_SCRIPT = r"""
 echo "kernel=$(uname -r)"
@@ -60,7 +56,7 @@ for unit in containerd kubelet; do
     echo "$unit open files=$(awk '/^Max open files/ {print $5}' /proc/$pid/limits 2>/dev/null)"
 done
 """
-FRESH = {"cgroups": "cgroup2fs", "swap": "/swapfile", "modules": "", "forwarding": "0"}
+FRESH = {"cgroups": "cgroup2fs", "swap": SWAP_FILE, "modules": "", "forwarding": "0"}
 JOINED = {
     "cgroups": "cgroup2fs",
     "swap": "",
@@ -163,7 +159,6 @@ class VmCampaign:
     def boot(self) -> str:
         nodes.up(self.site.settings, [NODE], vms=[NODE])
         inventory.write(self.site.settings, self.site.inventory)
-        self.shell(CREATE_SWAP)
         return differences(self.facts(), FRESH)
 
     def join(self) -> str:
@@ -185,7 +180,7 @@ class VmCampaign:
             return bool(node["status"]["nodeInfo"]["bootID"] != before and is_ready(node))
 
         wait_for(f"{NODE} after its reboot", is_back, 2 * vm.BOOT_TIMEOUT, pause=10)
-        return self.play("rebooted", "verify") or differences(self.facts(), {**JOINED, "swap in fstab": "/swapfile"})
+        return self.play("rebooted", "verify") or differences(self.facts(), {**JOINED, "swap in fstab": SWAP_FILE})
 
     def restart(self) -> str:
         before = self.facts()

@@ -1,0 +1,196 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A control plane and a worker on their own kernels, which the campaigns `power-cuts` and `own-kernel` share."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import time
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+
+import yaml
+
+from lab import faults, nodes
+from lab.errors import LabError
+from lab.podman import containers, inside
+from lab.releases import RELINKED
+from lab.settings import Settings
+from lab.shell import parallel, say, wait_for
+from tests.e2e.holds import hold_problems
+from tests.e2e.support import Run, Site
+from tests.faults import logged_run, numbered_steps, report_rows
+from tests.faults.cases import LOGS
+from tests.faults.cut_points import PLANE, RACK, Awaited, CutPoint
+from tests.faults.numbered_steps import NumberedStep, Steps
+from tests.faults.steps import problem_of
+from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
+
+MINUTES = 30
+API_SECONDS, NODE_SECONDS = 300, 120
+# Pods need minutes to start after a boot. verify stops waiting as soon as they run.
+PATIENT = "verify_timeout=300"
+VERIFY_ATTEMPTS = 2
+BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
+
+
+@dataclass
+class ClusterState:
+    """What the steps have learned about the running lab.
+
+    keys: the checksums of the CAs and the service account key, from the cluster's first start or its last rotation.
+    backups: the Kubernetes version of each finished backup, oldest first.
+    restore: the options of the restore in progress.
+    """
+
+    version: str = RELINKED
+    keys: str = ""
+    backups: dict[str, str] = field(default_factory=dict)
+    restore: dict[str, str] = field(default_factory=dict)
+
+
+class VmCluster:
+    """The machines, and a campaign's logs. Each step has its own log, and all share one for the progress."""
+
+    def __init__(self, settings: Settings, work: Path, campaign: str) -> None:
+        self.site = Site(settings, RACK, work, RELINKED, public=True)
+        self.site.admin, self.site.minutes = PLANE, MINUTES
+        # Other campaigns in this lab must not find this inventory.
+        self.site.cluster.work /= "vms"
+        self.campaign, self.number = campaign, 0
+        self.directory = self.site.cluster.work / "campaign"
+        self._state_file = self.directory / "state.json"
+        known = json.loads(self._state_file.read_text("utf-8")) if self._state_file.exists() else {}
+        self.state = ClusterState(**known)
+        self.site.version = self.state.version
+
+    def save(self) -> None:
+        self.site.version = self.state.version
+        self.directory.mkdir(parents=True, exist_ok=True)
+        self._state_file.write_text(json.dumps(asdict(self.state), indent=1), encoding="utf-8")
+
+    def progress(self, text: str) -> None:
+        line = f"{time.strftime('%H:%M:%S')} step {self.number}: {' '.join(text.split())}"
+        say(line)
+        LOGS.mkdir(parents=True, exist_ok=True)
+        with (LOGS / f"{self.campaign}.log").open("a", encoding="utf-8") as stream:
+            stream.write(f"{line}\n")
+
+    def rows(self, groups: Mapping[int, Steps], only: Collection[int]) -> Iterator[NumberedStep]:
+        """Run the selected steps, stopping at the first failure."""
+        for number in [number for number in numbered_steps.numbers(groups) if not only or number in only]:
+            self.number = number
+            (row,) = numbered_steps.run(self.site, groups, [number])
+            verdict = f"FAILED: {row.problem}" if row.problem else "passed"
+            self.progress(f"{row.name}: {verdict} after {row.seconds:.0f} s. {row.note}")
+            yield row
+            if row.problem:
+                return
+
+    def forget(self, version: str) -> None:
+        """The cluster is gone. The next one gets this version."""
+        shutil.rmtree(self.directory, ignore_errors=True)
+        self.state = ClusterState(version)
+        self.save()
+
+    def remove(self) -> None:
+        nodes.down(self.site.settings)
+        shutil.rmtree(self.site.inventory, ignore_errors=True)
+        self.forget(RELINKED)
+
+    def create(self) -> str:
+        """Replace the lab with fresh machines. Without a load balancer, the endpoint is the control plane's address."""
+        self.remove()
+        nodes.up(self.site.settings, RACK, vms=RACK)
+        self.site.provision()
+        single = {"vars": {"kube_vip": self.site.settings.node(PLANE).address}, "children": {"kube_lb": {"hosts": {}}}}
+        (self.site.inventory / "single.yml").write_text(yaml.safe_dump({"all": single}), encoding="utf-8")
+        # What the lab has set up must survive the first cut.
+        self.on_each("sync")
+        return ""
+
+    def on(self, name: str, script: str) -> str:
+        return inside(self.site.settings, name, script, timeout=180)
+
+    def on_each(self, script: str) -> dict[str, str]:
+        return dict(zip(RACK, parallel(lambda name: self.on(name, script), RACK), strict=True))
+
+    def play(self, playbook: str, *options: str, point: CutPoint | None = None) -> tuple[Run, str]:
+        """See logged_run.play."""
+        began, log = time.monotonic(), LOGS / f"{self.campaign}-{self.number:02d}.log"
+        self.progress(f"{playbook} starts, see {log}")
+        run, cause = logged_run.play(self.site, playbook, options, log, point)
+        end = f"was cut at {cause}" if cause else f"ended with status {run.status}"
+        self.progress(f"{playbook} {end} after {time.monotonic() - began:.0f} s")
+        return run, cause
+
+    def stopped(self) -> list[str]:
+        existing = containers(self.site.settings)
+        if missing := [name for name in RACK if name not in existing or not existing[name].vm]:
+            raise LabError(f"The lab has no VM {' or '.join(missing)}.", "Run step 1 with --keep")
+        return [name for name in RACK if not existing[name].running]
+
+    def wait_until_off(self, names: Collection[str]) -> None:
+        wait_for("The power-off", lambda: set(names) <= set(self.stopped()), 180, pause=0.5)
+
+    def power_on(self, awaited: Awaited = Awaited.SSH) -> None:
+        """Start the machines that are off. If the cluster does not return, the next playbook has to deal with that."""
+        began = time.monotonic()
+        if stopped := self.stopped():
+            faults.start(self.site.settings, stopped)
+            self.progress(f"{' and '.join(stopped)} booted after {time.monotonic() - began:.0f} s")
+        if awaited is not Awaited.SSH:
+            is_back = _comes_true(self.is_serving, API_SECONDS)
+            is_back = is_back and (awaited is Awaited.API or _comes_true(self.has_ready_nodes, NODE_SECONDS))
+            self.progress(
+                f"{awaited.value}: {'back' if is_back else 'NOT back'} after {time.monotonic() - began:.0f} s"
+            )
+
+    def is_serving(self) -> bool:
+        with self.site.api(retries=0) as api:
+            return api.is_ready()
+
+    def has_ready_nodes(self) -> bool:
+        """A Node keeps its status through a power cut, so the status must be from this boot."""
+        boots = self.on_each(BOOT_ID)
+        with self.site.api(retries=0) as api:
+            reported = {name: node.status.node_info.boot_id for name, node in api.nodes().items()}
+            return reported == boots and set(api.ready_nodes()) == set(RACK)
+
+    def verify(self) -> str:
+        """verify reads the hosts before it waits for the pods, so it may have to be repeated after a boot."""
+        problem = ""
+        for _attempt in range(VERIFY_ATTEMPTS):
+            if not (problem := problem_of(self.play("verify", "verify_timeout=180")[0])):
+                break
+        return problem
+
+    def holds(self) -> str:
+        """The problem with the package holds, or ""."""
+        return "; ".join(hold_problems(self.site, version=self.site.version))
+
+
+def _comes_true(condition: Callable[[], bool], seconds: float) -> bool:
+    def is_true() -> bool:
+        try:
+            return condition()
+        except LabError:
+            return False
+
+    try:
+        wait_for("The cluster", is_true, seconds, pause=5)
+    except LabError:
+        return False
+    return True
+
+
+def section(title: str, setup: str, planned: Sequence[int], data: report_rows.Run) -> list[str]:
+    """A campaign's section of results/details.md, which names the steps without a result."""
+    missing = sorted(set(planned) - {row["number"] for row in data["runs"]})
+    setup += f" Not run yet: steps {', '.join(map(str, missing))}." if missing else ""
+    lines = numbered_steps.section(title, setup, data)
+    usual, own = (f"{KUBE_VERSION} (upgrades: from {version})" for version in (KUBE_VERSION_BEFORE, RELINKED))
+    return [line.replace(usual, own) for line in lines]
