@@ -13,6 +13,7 @@ version_added: 0.1.0
 description:
   - Updates the package index first, because it is often empty on fresh machines. Needs no Python package on the host.
   - Waits up to 15 minutes if the package manager is locked, for example by a fresh machine's first automatic upgrade.
+  - Repairs an installation that was interrupted, for example by a power cut.
   - If no package is missing, it does not connect to the host.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -67,9 +68,12 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.facts import read_packages
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.package_manager import install_from_distribution
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.package_transactions import (
+    PackageTransactions,
+    read_finished_packages,
+)
 
 SPEC: dict[str, Any] = {
     "names": {"type": "list", "elements": "str", "required": True},
@@ -82,11 +86,14 @@ SPEC: dict[str, Any] = {
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     host, names = Host(), [name for name in module.params["names"] if name not in module.params["installed"]]
-    missing = [name for name, version in read_packages(host, names).items() if not version]
+    missing = [name for name, version in read_finished_packages(host, names).items() if not version]
     try:
         if missing and not module.check_mode:
-            recommended = module.params["recommended"]
-            warning = install_from_distribution(host, module.params["manager"], missing, recommended=recommended)
+            manager, recommended = module.params["manager"], module.params["recommended"]
+            transactions = PackageTransactions(host, manager)
+            transactions.recover()
+            with transactions.recorded(missing):
+                warning = install_from_distribution(host, manager, missing, recommended=recommended)
             if warning:
                 module.warn(warning)
     except KubeadmError as exc:

@@ -22,7 +22,7 @@ from ..host.containerd_toml import parse_toml, toml_value
 from ..host.file_specs import FileSpec
 from ..host.host import Host
 from ..reset.owned import CERTS_D, NAMESPACE
-from ..software.bundle_images import Containerd
+from ..software.containerd import Containerd
 from ..software.release_images import pull_image
 from . import containerd_config as config
 from .containerd_config import BIN_DIR, BIN_DIRS, BY_VARIABLE, ROLE_SETTINGS, Settings

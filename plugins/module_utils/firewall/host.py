@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable
 from ..common.paths import NFTABLES_DROP_IN, NFTABLES_RULES
 from ..errors import CommandError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, remove, sync_trees, write_file
 from ..host.host import Host
 from . import rules as rl
 from .commands import Command, change_commands, nft_rule
@@ -23,6 +23,8 @@ from .read import read_chains
 
 _MARK = "# Kept by quorum.kubeadm.host_firewall. Changes are overwritten.\n"
 _LOAD = f"-/usr/sbin/nft -f {NFTABLES_RULES}"
+# firewalld and ufw do not sync the rules that they save.
+_SAVED_RULES = ("/etc/firewalld", "/etc/ufw")
 _DROP_IN_TEXT = f"{_MARK}[Service]\nExecStartPost={_LOAD}\nExecReload={_LOAD}\n"
 
 
@@ -53,9 +55,9 @@ def apply_plan(host: Host, plan: FirewallPlan) -> None:
     reload = [("systemctl", "daemon-reload")] if NFTABLES_DROP_IN in plan.files else []
     for path, text in plan.files.items():
         if text is None:
-            os.unlink(host.real(path))
+            remove(host.real(path))
         else:
-            os.makedirs(os.path.dirname(host.real(path)), exist_ok=True)
+            make_folders(os.path.dirname(host.real(path)))
             write_file(host.real(path), text, 0o644)
     for command in (*plan.commands, *reload):
         answer = host.run(list(command))
@@ -73,3 +75,5 @@ def apply_plan(host: Host, plan: FirewallPlan) -> None:
                     " and open the ports yourself",
                 ),
             )
+    if plan.commands:
+        sync_trees(*map(host.real, _SAVED_RULES))

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cache of facts about files, valid while size, mtime and inode are unchanged. Losing it only costs time."""
+"""A cache of facts about files, valid while size, mtime and inode are unchanged."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import json
 import os
 from typing import Any
 
-from .atomic_write import new_file
+from .atomic_write import make_folders, new_file, sync_files
 from .host import Host
 
 BLOCK = 1024 * 1024
@@ -67,18 +67,25 @@ class FileCache:
         return computed
 
     def save(self) -> None:
-        """Write the cache if it has changed, dropping files that no longer exist."""
+        """Write the cache if it has changed, dropping files that no longer exist.
+
+        The files are synced first, because a power cut can lose their content but keep their size and mtime. So is the
+        cache: its versions keep `site` from downgrading etcd and containerd.
+        """
         files = {path: entry for path, entry in self.files.items() if self.host.identity(path)}
         if json.dumps(files, sort_keys=True) != self._saved:
-            write_json(self.host, self.path, {"files": files})
+            saved = json.loads(self._saved)
+            hashed = [path for path, entry in files.items() if entry != saved.get(path) and "sha256" in entry]
+            sync_files(os.path.realpath(self.host.real(path)) for path in hashed)
+            write_json(self.host, self.path, {"files": files}, sync=True)
 
 
-def write_json(host: Host, path: str, value: dict[str, Any]) -> None:
+def write_json(host: Host, path: str, value: dict[str, Any], *, sync: bool = False) -> None:
     """Write a cache file. Errors are ignored, because the next run can compute the values again."""
     real = host.real(path)
     try:
-        os.makedirs(os.path.dirname(real), mode=0o755, exist_ok=True)
-        with new_file(real, 0o644, sync=False) as stream:
+        make_folders(os.path.dirname(real))
+        with new_file(real, 0o644, sync=sync) as stream:
             stream.write(json.dumps(value).encode())
     except OSError:
         return

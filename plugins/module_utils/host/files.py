@@ -15,7 +15,7 @@ import stat
 import tempfile
 
 from ..errors import CommandError, InputError, RefusedError
-from .atomic_write import KEEP, leftovers, new_file, sync_path, write_file
+from .atomic_write import KEEP, leftovers, new_file, sync_files, sync_path, write_file
 from .file_specs import FileChange, FilePlan, FileSpec, describe
 from .host import Host, Labeller
 
@@ -181,6 +181,16 @@ class Files:
         for path in plan.absent:
             real = self.host.real(path)
             (os.rmdir if os.path.isdir(real) and not os.path.islink(real) else os.unlink)(real)
+        self._sync(plan)
+
+    def _sync(self, plan: FilePlan) -> None:
+        """New content is already on disk. Directories, attributes and removals are not."""
+        others = [change.target for change in plan.files if change.kind == "attributes"]
+        others += [change.target for change in plan.directories]
+        sync_files([*others, *map(self.host.real, plan.absent)])
+        for change in plan.directories:
+            if os.path.isdir(change.target):
+                sync_path(change.target)
 
     def _write(self, change: FileChange) -> None:
         spec = change.spec

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError, InputError, RefusedError
+from .atomic_write import sync_trees
 from .facts import parse_swaps
 from .file_specs import FileSpec
 from .host import Host
@@ -142,6 +143,8 @@ def apply_settings(host: Host, settings: list[LiveSetting]) -> None:
         # -P makes the change persist across reboots.
         what = f"SELinux did not accept {', '.join(booleans)}"
         _run_or_fail(host, ["setsebool", "-P", *booleans], 120, what, "Check the output of `ausearch -m avc`")
+        # This rewrites the policy, without which the machine would not boot.
+        sync_trees(host.real("/etc/selinux"), host.real("/var/lib/selinux"))
     for setting in settings:
         if setting.kind == "sysctl":
             _write_sysctl(host, setting)

@@ -15,8 +15,13 @@ from .host import Host, Result
 
 # On a new machine, the first automatic upgrade often holds the lock for several minutes.
 LOCK_SECONDS, LOCK_PAUSE = 900.0, 5.0
-# Messages of apt-get and dnf while another process, such as unattended-upgrades, holds the lock.
-BUSY_MESSAGES = ("Could not get lock", "is another process using it", "Waiting for process")
+# Messages of apt-get, dpkg and dnf while another process, such as unattended-upgrades, holds the lock.
+BUSY_MESSAGES = (
+    "Could not get lock",
+    "is another process using it",
+    "locked by another process",
+    "Waiting for process",
+)
 WAIT_STEP = NextStep(Wait("the process that holds the lock has finished"), ", ", THEN_RERUN)
 REFRESH_SECONDS, INSTALL_SECONDS = 300.0, 900.0
 # How much of each stream an error message quotes.

@@ -16,6 +16,7 @@ from ..common import polling
 from ..common.next_steps import NextStep, Shell
 from ..common.timeouts import scaled
 from ..errors import CommandError, InputError
+from .atomic_write import sync_trees
 from .host import Host
 
 PROPERTIES = (
@@ -28,6 +29,8 @@ DISABLED = ("disabled", "static", "alias", "indirect", "generated", "masked", "m
 NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.:@\\-]{0,254}")
 EARLY = ("disable", "stop")
 LATE = ("unmask", "daemon-reload", "mask", "enable", "reset-failed", "start")
+# These verbs change links in LINKS, which systemctl does not sync.
+LINKING, LINKS = ("enable", "disable", "mask", "unmask"), "/etc/systemd/system"
 LOG_LINES = 20
 SETTLE_SECONDS = 0.3
 
@@ -232,6 +235,8 @@ def apply_units(host: Host, plan: UnitPlan, timeout: float) -> None:
         answer = host.run(["systemctl", verb, *(["--", *names] if names else [])], timeout=timeout)
         if answer.code:
             raise _failure(host, f"systemctl {verb} failed", list(names), answer.text)
+        if verb in LINKING:
+            sync_trees(host.real(LINKS))
     if plan.awaited:
         wait_active(host, list(plan.awaited), deadline)
 

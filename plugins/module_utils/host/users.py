@@ -11,6 +11,7 @@ import re
 from typing import Callable
 
 from ..errors import CommandError, InputError
+from .atomic_write import sync_files
 from .host import Host
 
 NAME = re.compile(r"[a-z_][a-z0-9_-]{0,30}", re.ASCII)
@@ -46,3 +47,4 @@ def make_users(host: Host, names: tuple[str, ...]) -> None:
             found=answer.text,
             next_step="Create the user manually, as a system user with a group of the same name",
         )
+    sync_files(host.real(f"/etc/{name}") for name in ("passwd", "group", "shadow", "gshadow"))

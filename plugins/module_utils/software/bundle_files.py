@@ -15,6 +15,7 @@ from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.paths import KUBELET_CONF
 from ..common.version import parse_version
 from ..errors import InputError, RefusedError
+from ..host.atomic_write import flushing_stream, make_folders, move
 from ..host.containerd_runtimes import runs_version_1
 from ..host.file_cache import BLOCK, FileCache
 from ..host.file_specs import check_path
@@ -22,6 +23,7 @@ from ..host.host import Host, Labeller
 from ..host.kubernetes import BUNDLE_STATE
 from ..releases.versions import CONTAINERD_OPTION
 from .bundle import Bundle, BundleFile, check_bundle, parse_bundle
+from .packaged_files import BINARIES, packaged_paths
 
 TEMPORARY = ".{}.quorum-new"
 ETCD = "/usr/bin/etcd"
@@ -105,7 +107,7 @@ def link_to_runc(host: Host, path: str) -> None:
     if os.path.lexists(temporary):
         os.unlink(temporary)
     os.symlink(RUNC, temporary)
-    os.rename(temporary, host.real(path))
+    move(temporary, host.real(path))
 
 
 def verify_sources(cache: FileCache, source: str, expected: dict[str, str]) -> None:
@@ -125,7 +127,7 @@ def verify_sources(cache: FileCache, source: str, expected: dict[str, str]) -> N
 class Installer:
     """Stages and verifies all binaries next to their targets, then renames them into place.
 
-    host/atomic_write is not used, because it would rename each file before the others were verified.
+    atomic_write.new_file is not used, because it would rename each file before the others were verified.
     """
 
     def __init__(self, host: Host, cache: FileCache, label: Labeller = None) -> None:
@@ -138,7 +140,7 @@ class Installer:
         try:
             _refuse(source, [error for file, path in ready.items() for error in self._stage(source, file, path)])
             for file, path in ready.items():
-                os.rename(path, self.host.real(file.install))
+                move(path, self.host.real(file.install))
                 self.cache.put(file.install, sha256=file.sha256, version=bundle.version_of(file.install))
         finally:
             for path in ready.values():
@@ -174,20 +176,18 @@ def _temporary(host: Host, install: str) -> str:
 
 def _copy(source: str, temporary: str, mode: int) -> str:
     """Copy and hash in one pass. Overwrites the leftovers of a killed run. Returns the checksum."""
-    os.makedirs(os.path.dirname(temporary), mode=0o755, exist_ok=True)
+    make_folders(os.path.dirname(temporary))
     if os.path.lexists(temporary):
         os.unlink(temporary)
     digest = hashlib.sha256()
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW
-    with open(source, "rb", buffering=0) as reader, os.fdopen(os.open(temporary, flags, 0o600), "wb", 0) as writer:
+    with open(source, "rb", buffering=0) as reader, flushing_stream(os.open(temporary, flags, 0o600)) as writer:
         while block := reader.read(BLOCK):
             digest.update(block)
-            view = memoryview(block)
-            while view:
-                view = view[writer.write(view) :]
-        # No fsync of about 400 MB: if a power failure truncates a file, its size does not match the cache, and the next
-        # run installs it again.
+            writer.write(block)
+        writer.flush()
         os.fchmod(writer.fileno(), mode)
+        os.fsync(writer.fileno())
     return digest.hexdigest()
 
 
@@ -219,6 +219,15 @@ def check_containerd(bundle: Bundle, source: str, planned: str | None) -> None:
         )
 
 
+def select_files(host: Host, bundle: Bundle, roles: list[str], only: list[str] | None) -> list[BundleFile]:
+    """The binaries for this host. A downloaded release omits those that packages provide, and may not list them."""
+    listed = {file.install for file in bundle.files}
+    unlisted = {BINARIES[name] for name in only or () if name in BINARIES} - listed
+    kept = packaged_paths(host, unlisted | listed if bundle.keeps_packages else unlisted, bundle.kube_version)
+    names = None if only is None else [name for name in only if BINARIES.get(name) not in kept]
+    return [file for file in bundle.files_for(roles, names) if file.install not in kept]
+
+
 def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: Labeller = None) -> dict[str, Any]:
     """Compare the binaries, verify the bundle, then install what differs."""
     source = check_path(params["source"])
@@ -226,7 +235,7 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     check_bundle(bundle, source, params["kube_version"], os.uname().machine)
     check_containerd(bundle, source, params.get("containerd"))
     cache = FileCache(host, BUNDLE_STATE)
-    files = bundle.files_for(params["roles"], params["only"])
+    files = select_files(host, bundle, params["roles"], params["only"])
     if has_newer_etcd(host, cache, bundle.version_of(ETCD)):
         # upgrade_etcd has already installed all binaries for etcd hosts, including kubeadm.
         files = [file for file in files if "etcd" not in file.roles]

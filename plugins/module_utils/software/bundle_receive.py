@@ -13,7 +13,7 @@ from typing import Any
 from ..common.next_steps import NextStep, Rerun
 from ..common.proxies import Proxy
 from ..errors import InputError, RefusedError
-from ..host.atomic_write import write_file
+from ..host.atomic_write import make_folders, move, sync_files, write_file
 from ..host.file_cache import FileCache, file_sha256
 from ..host.file_specs import check_path
 from ..host.host import Host
@@ -68,7 +68,7 @@ class BundleReceiver:
         sums = {path: sha256 for path, (sha256, _size) in self.needed(["control_plane", "worker", "etcd"]).items()}
         for path, source in incoming.items():
             target = self.host.real(f"{self.dest}/{path}")
-            os.makedirs(os.path.dirname(target), mode=0o755, exist_ok=True)
+            make_folders(os.path.dirname(target))
             temporary = os.path.join(os.path.dirname(target), f".{os.path.basename(target)}.part")
             shutil.move(source, temporary)
             actual = file_sha256(temporary)
@@ -82,8 +82,8 @@ class BundleReceiver:
                 )
             os.chmod(temporary, 0o644)
             os.chown(temporary, os.geteuid(), os.getegid())
-            # Renamed instead of copied. No fsync, as in bundle_files.
-            os.rename(temporary, target)
+            sync_files([temporary])
+            move(temporary, target)
             self.cache.put(f"{self.dest}/{path}", sha256=actual)
 
     def fetch(self, urls: Sequence[str], missing: Sequence[str], roles: list[str]) -> int:
@@ -101,9 +101,8 @@ class BundleReceiver:
     def write_manifest(self) -> None:
         """Write the manifest. This is the last step, so a bundle with a manifest is complete."""
         real = self.host.real(f"{self.dest}/{MANIFEST}")
-        os.makedirs(os.path.dirname(real), mode=0o755, exist_ok=True)
+        make_folders(os.path.dirname(real))
         write_file(real, self.text, 0o644)
-        self.cache.save()
 
     def _sha256(self, path: str) -> str:
         try:
@@ -128,4 +127,6 @@ def receive_bundle(host: Host, params: dict[str, Any], *, effects: bool) -> dict
     changed = bool(steps or params["incoming"]) or not receiver.has_manifest()
     if effects and not missing and not receiver.has_manifest():
         receiver.write_manifest()
+    if effects:
+        receiver.cache.save()
     return {"changed": changed, "missing": missing, "steps": steps, "bytes": received}

@@ -18,6 +18,7 @@ from urllib.error import HTTPError, URLError
 from ..common import polling
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import RefusedError, UnreachableError
+from ..host.atomic_write import flushing_stream, make_folders, move, sync_path
 from ..host.file_cache import file_sha256
 from .downloads import Download, UnusableAnswerError, check_answer, check_content, checksum_in, partial_path
 from .http_fetch import Opener
@@ -93,7 +94,7 @@ class Fetcher:
     def _require_space(self, missing: list[Download]) -> None:
         if not missing:
             return
-        os.makedirs(self.directory, mode=0o755, exist_ok=True)
+        make_folders(self.directory)
         info = os.statvfs(self.directory)
         free, needed = info.f_bavail * info.f_frsize, sum(item.size for item in missing) + RESERVE_BYTES
         if free < needed:
@@ -107,7 +108,7 @@ class Fetcher:
     def _fetch_file(self, item: Download) -> FetchedFile | str:
         """Download a file from the first URL that works. Otherwise returns the problem at each URL."""
         began, problems = time.monotonic(), []
-        os.makedirs(os.path.dirname(self._path(item.path)), mode=0o755, exist_ok=True)
+        make_folders(os.path.dirname(self._path(item.path)))
         try:
             known = item if item.sha256 else replace(item, sha256=published_sum(self.opener, item))
             for url in item.urls:
@@ -144,7 +145,7 @@ class Fetcher:
             if not span.start:
                 offset, digest = 0, hashlib.sha256()
             flags = os.O_WRONLY | os.O_CREAT | os.O_NOFOLLOW | (os.O_APPEND if offset else os.O_TRUNC)
-            with os.fdopen(os.open(part, flags, 0o600), "ab" if offset else "wb") as target:
+            with flushing_stream(os.open(part, flags, 0o600)) as target:
                 for block in iter(lambda: answer.read(BLOCK), b""):
                     target.write(block)
                     digest.update(block)
@@ -156,9 +157,10 @@ class Fetcher:
                     if self.progress:
                         self.progress(item, offset)
         check_content(item, span, offset, digest.hexdigest())
-        # Does not use host/atomic_write, so that a killed download can be resumed. No fsync, as in bundle_files.
+        # Does not use atomic_write.new_file, so that a killed download can be resumed.
         os.chmod(part, 0o644)
-        os.rename(part, self._path(item.path))
+        sync_path(part)
+        move(part, self._path(item.path))
 
 
 def published_sum(opener: Opener, item: Download) -> str:

@@ -14,7 +14,7 @@ from ..errors import InputError, RefusedError
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.kubernetes import read_manifests
-from .bundle_images import NAMESPACE, Containerd, ContainerdImage
+from .containerd import NAMESPACE, Containerd, ContainerdImage
 
 # An image reference. Rejects whitespace and anything that ctr would parse as an option.
 REF = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:/@+-]{0,511}", re.ASCII)

@@ -16,6 +16,7 @@ from ..host.file_cache import FileCache
 from ..host.host import Host
 from ..host.kubernetes import BUNDLE_STATE
 from ..releases.download_sources import PACKAGES, PUBLICATIONS
+from .binaries import damaged_binaries
 
 CNI_PACKAGE = "kubernetes-cni"
 BINARIES = {name: f"/usr/bin/{name}" for name in PACKAGES}
@@ -54,6 +55,11 @@ def packaged_paths(host: Host, paths: Iterable[str], kube_version: str) -> set[s
     return {path for path, name in owners.items() if name in usable}
 
 
+def damaged_packages(host: Host, names: Iterable[str]) -> tuple[str, ...]:
+    """Those of these packages and the CNI plugins' package that are installed, but have a damaged binary."""
+    owners = {OWNERS[path] for path in damaged_binaries(host, OWNERS)} & {*names, CNI_PACKAGE}
+    return tuple(name for name, version in read_packages(host, sorted(owners)).items() if version)
+
+
 def _has_content(host: Host, path: str) -> bool:
-    identity = host.identity(path)
-    return bool(identity and identity[0])
+    return host.exists(path) and not damaged_binaries(host, [path])

@@ -13,6 +13,7 @@ import time
 from typing import Any
 
 from ..host.config_plan import make_plan
+from ..host.file_specs import check_path
 from ..host.files import Files
 from ..host.host import Host
 
@@ -28,9 +29,18 @@ def bundle_files(host: Host, params: dict[str, Any]) -> list[str]:
 
 
 def bundle_images(host: Host, params: dict[str, Any]) -> list[str]:
-    from .bundle_images import import_images  # noqa: PLC0415 - see above
+    from .bundle_images import plan_import  # noqa: PLC0415 - see above
 
-    return list(import_images(host, params, effects=False)["steps"])
+    _importer, _archives, plan = plan_import(host, params, effects=False)
+    return plan.steps() + (_unsynced(host, plan.present) if params["unpack"] else [])
+
+
+def _unsynced(host: Host, digests: dict[str, str]) -> list[str]:
+    """Comparing an image with its archives takes seconds, so that is left to the module, which records the result."""
+    from .image_files import ImageRecords  # noqa: PLC0415 - see above
+
+    records = ImageRecords(host)
+    return [f"check {ref}" for ref, digest in digests.items() if not records.has(digest)]
 
 
 def release_files(host: Host, params: dict[str, Any]) -> list[str]:
@@ -53,9 +63,11 @@ def release_packages(host: Host, params: dict[str, Any]) -> list[str]:
 
 
 def release_images(host: Host, params: dict[str, Any]) -> list[str]:
-    from .release_images import pull_images  # noqa: PLC0415 - see above
+    from .containerd import Containerd  # noqa: PLC0415 - see above
+    from .release_images import digests_of, plan_pulls  # noqa: PLC0415 - see above
 
-    return list(pull_images(host, params, effects=False)["steps"])
+    images = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"]).images()
+    return plan_pulls(params["refs"], images).steps() + _unsynced(host, digests_of(params["refs"], images))
 
 
 def bundle_receive(host: Host, params: dict[str, Any]) -> list[str]:

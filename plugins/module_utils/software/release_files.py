@@ -18,7 +18,7 @@ from typing import Any
 
 from ..common.next_steps import NextStep, Rerun
 from ..errors import InputError
-from ..host.atomic_write import new_file, write_file
+from ..host.atomic_write import make_folders, new_file, write_file
 from ..host.file_cache import FileCache, json_object
 from ..host.file_specs import check_path
 from ..host.host import Host
@@ -27,6 +27,7 @@ from .bundle import FORMAT
 from .downloads import Download, parse_downloads
 from .fetch import FetchedFile, Fetcher, Progress
 from .http_fetch import Opener
+from .packaged_files import packaged_paths
 
 MANIFEST = "manifest.json"
 MODE = 0o755
@@ -168,22 +169,26 @@ def unpack(archive: str, directory: str, members: Mapping[str, str]) -> None:
 
 
 def _write(stream: Any, path: str) -> None:
-    os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
-    # No fsync, as in bundle_files: files that a power failure has damaged are downloaded again.
-    with new_file(path, MODE, sync=False) as target:
+    make_folders(os.path.dirname(path))
+    with new_file(path, MODE) as target:
         shutil.copyfileobj(stream, target, 1 << 20)
+
+
+def _without_packaged(host: Host, files: Sequence[ReleaseFile], kube_version: str) -> list[ReleaseFile]:
+    kept = packaged_paths(host, [path for file in files for path in file.programs.values()], kube_version)
+    return [file for file in files if not kept.issuperset(file.programs.values())]
 
 
 def fetch_release_files(
     host: Host, params: Mapping[str, Any], opener: Opener | None, *, effects: bool
 ) -> dict[str, Any]:
     """Download and unpack missing files, and write the manifest. Without an opener or effects, only compare."""
-    files = parse_release_files(params["files"])
+    files = _without_packaged(host, parse_release_files(params["files"]), params["kube_version"])
     store = ReleaseStore(host, params["dest"])
     missing = store.missing(files, params["kube_version"])
     fetched = store.fetch(opener, missing) if effects and missing and opener else []
     if fetched:
-        store.write(store.manifest(files, params["kube_version"], params["arch"]))
+        store.write({**store.manifest(files, params["kube_version"], params["arch"]), "keeps_packages": True})
     return {
         "changed": bool(missing),
         "steps": [f"fetch {one.download.path}" for one in missing],

@@ -18,7 +18,8 @@ from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.source_files import CERTS_D
 from .bundle import REF
-from .bundle_images import Containerd, ContainerdImage
+from .containerd import Containerd, ContainerdImage
+from .image_files import ImageKeeper, keep_images
 
 PARALLEL = 3
 CTR, PULL_SECONDS = "/usr/bin/ctr", 300.0
@@ -51,11 +52,13 @@ def plan_pulls(refs: list[str], images: dict[str, ContainerdImage]) -> PullPlan:
 def pull_images(
     host: Host, params: dict[str, Any], *, effects: bool, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, Any]:
-    """Pull missing images in parallel, then pin all. One error lists all images that cannot be pulled."""
+    """Pull missing images in parallel, then sync and pin all. One error lists all images that cannot be pulled."""
     containerd = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"], absent_is_empty=not effects)
-    plan = plan_pulls(params["refs"], containerd.images())
+    keeper, images = ImageKeeper(host, containerd), containerd.images()
+    plan = plan_pulls(params["refs"], images)
     errors: dict[str, str] = {}
-    if effects:
+    if effects and plan.pulls:
+        keeper.before_unpacking()
         with ThreadPoolExecutor(max_workers=PARALLEL) as pool:
             outcomes = list(pool.map(lambda ref: pull_image(containerd, ref, params["hosts_dir"], sleep), plan.pulls))
         errors = {ref: why for ref, why in zip(plan.pulls, outcomes) if why}
@@ -72,16 +75,30 @@ def pull_images(
                 ),
             )
         plan = PullPlan(tuple(ref for ref in plan.pulls if ref not in errors), plan.pins)
-        for ref in (*plan.pulls, *plan.pins):
-            containerd.pin(ref)
+        images = containerd.images()
+    steps = plan.steps() + keep_images(keeper, digests_of(params["refs"], images), effects=effects)
+    for ref in (*plan.pulls, *plan.pins) if effects else ():
+        containerd.pin(ref)
     pulled = list(plan.pulls) if effects else []
-    return {"changed": bool(plan.steps()), "pulled": pulled, "steps": plan.steps(), "unavailable": list(errors)}
+    return {"changed": bool(steps), "pulled": pulled, "steps": steps, "unavailable": list(errors)}
+
+
+def digests_of(refs: list[str], images: dict[str, ContainerdImage]) -> dict[str, str]:
+    """The digests of those images that exist, by reference."""
+    return {ref: images[ref].digest for ref in refs if ref in images}
 
 
 def pull_if_missing(host: Host, ref: str) -> str:
     """Give the kubelet an image that may not be part of the release. Returns the error, or ""."""
     containerd = Containerd(host, CTR, "k8s.io", PULL_SECONDS)
-    return "" if ref in containerd.images() else pull_image(containerd, ref, CERTS_D)
+    keeper, images = ImageKeeper(host, containerd), containerd.images()
+    if ref not in images:
+        keeper.before_unpacking()
+        if error := pull_image(containerd, ref, CERTS_D):
+            return error
+        images = containerd.images()
+    keeper.secure(digests_of([ref], images))
+    return ""
 
 
 def pull_image(containerd: Containerd, ref: str, hosts_dir: str, sleep: Callable[[float], None] = time.sleep) -> str:

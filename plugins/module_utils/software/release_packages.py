@@ -21,14 +21,17 @@ from ..host.file_specs import FilePlan, FileSpec
 from ..host.files import Files
 from ..host.host import Host, Result
 from ..host.package_manager import INSTALL_SECONDS, WAIT_STEP, is_locked, last_lines, refresh_lists, run_unlocked
+from ..host.package_transactions import PackageTransactions, is_interrupted
 from .http_fetch import Opener
 from .other_sources import hold, read_held, switched_off
 from .package_repository import MANAGERS, Repository, parse_repository
-from .packaged_files import installed_version, overwritten_packages
+from .packaged_files import damaged_packages, installed_version, overwritten_packages
 from .repository_key import KEY_LIMIT, USE_BINARIES, KeyCopy, KeySource, find_key
 from .rpm_keys import outdated_keys, replace_keys
 
 REFRESH_SECONDS = 180.0
+# The exit status of dpkg-deb for an archive that it cannot read.
+DAMAGED_DEB = 2
 # What apt and dnf print if they cannot verify an index or a package.
 UNVERIFIED_MESSAGES = (
     "is not signed", "NO_PUBKEY", "EXPKEYSIG", "BADSIG", "signature verification", "Clearsigned file isn't valid",
@@ -45,10 +48,15 @@ class PackagePlan:
     packages: tuple[str, ...]
     # Outdated keys in the RPM database.
     rpm_keys: tuple[str, ...] = ()
+    # Packages that have the right version, but a damaged binary.
+    damaged: tuple[str, ...] = ()
+    is_interrupted: bool = False
 
     def steps(self) -> list[str]:
         keys = [f"renew {name} in the RPM database" for name in self.rpm_keys]
-        return [*self.files.steps(), *keys, *(f"install {name}" for name in self.packages)]
+        recovery = ["finish the interrupted run of the package manager"] if self.is_interrupted else []
+        packages = [f"install {name}" for name in self.packages] + [f"repair {name}" for name in self.damaged]
+        return [*self.files.steps(), *keys, *recovery, *packages]
 
 
 class PackageStore:
@@ -59,6 +67,7 @@ class PackageStore:
         self.files = files
         self.kind, self.manager = manager, MANAGERS[manager]
         self.sleep = sleep
+        self.transactions = PackageTransactions(host, manager, sleep)
 
     def key_source(self, params: Mapping[str, Any]) -> KeySource:
         path = self.manager.key_path
@@ -89,7 +98,9 @@ class PackageStore:
         unused = [path for path in self.manager.optional if path not in {spec.path for spec in desired}]
         files = self.files.plan(directories, desired, unused)
         rpm_keys = outdated_keys(self.host, repository.key) if self.kind == "dnf" else ()
-        return PackagePlan(files, self.missing(repository), rpm_keys)
+        missing = self.missing(repository)
+        damaged = tuple(name for name in damaged_packages(self.host, repository.packages) if name not in missing)
+        return PackagePlan(files, missing, rpm_keys, damaged, is_interrupted(self.host))
 
     def missing(self, repository: Repository) -> tuple[str, ...]:
         """The packages that are not installed in the repository's version."""
@@ -130,6 +141,18 @@ class PackageStore:
             answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
             _require(answer, command, repository, "The packages cannot be installed")
 
+    def repair(self, repository: Repository) -> None:
+        """Reinstall the packages with a damaged binary."""
+        names = damaged_packages(self.host, repository.packages)
+        self.transactions.reinstall(names)
+        if names and damaged_packages(self.host, repository.packages):
+            raise CommandError(
+                f"Cannot repair the damaged packages {', '.join(names)}",
+                where=repository.url,
+                found="the package manager did not restore their binaries",
+                next_step=NextStep("Make sure that the repository has the installed versions, ", THEN_RERUN),
+            )
+
     def _find(self, pattern: str) -> list[str]:
         return glob.glob(glob.escape(self.host.root) + pattern)
 
@@ -144,7 +167,15 @@ class PackageStore:
         answer = run_unlocked(self.host, command, INSTALL_SECONDS, self.sleep)
         if is_locked(answer):
             _require(answer, command, repository, "The packages cannot be installed")
+        if answer.code and self.kind == "apt":
+            self._remove_damaged_debs(repository, names)
         return not answer.code
+
+    def _remove_damaged_debs(self, repository: Repository, names: tuple[str, ...]) -> None:
+        """apt would use a damaged download again and again, as long as it has the right size."""
+        for path in (path for name in names for path in self._find(self.manager.staged_file(name, repository.version))):
+            if self.host.run(["dpkg-deb", "--contents", path], INSTALL_SECONDS).code == DAMAGED_DEB:
+                os.unlink(path)
 
     def remove_downloads(self, repository: Repository) -> None:
         """Remove this repository's downloads once the last package is installed. `dnf clean` would remove more."""
@@ -174,16 +205,18 @@ def _require_download(answer: Result, command: list[str], repository: Repository
     _require(answer, command, repository, f"{what}. No service was changed", step)
 
 
-def _install(store: PackageStore, repository: Repository, names: tuple[str, ...]) -> None:
-    held = read_held(store.host, repository)
-    try:
-        if not store.install_staged(repository, names):
-            store.download(repository)
-            store.install(repository)
-        store.restore_overwritten(repository)
-    finally:
-        # apt releases the user's holds, even if the installation then fails.
-        hold(store.host, held)
+def _install(store: PackageStore, repository: Repository, plan: PackagePlan) -> None:
+    names, held = plan.packages, read_held(store.host, repository)
+    with store.transactions.recorded(plan.damaged, dict.fromkeys(names, repository.version), held):
+        try:
+            if names and not store.install_staged(repository, names):
+                store.download(repository)
+                store.install(repository)
+            store.restore_overwritten(repository)
+            store.repair(repository)
+        finally:
+            # apt releases the user's holds, even if the installation then fails.
+            hold(store.host, held)
     store.remove_downloads(repository)
 
 
@@ -192,8 +225,11 @@ def install_packages(store: PackageStore, repository: Repository, *, install: bo
     plan = store.plan(repository)
     if effects:
         store.write(plan)
-        if plan.packages and install:
-            _install(store, repository, plan.packages)
+        if plan.packages or plan.damaged or plan.is_interrupted:
+            store.transactions.recover()
+        if (plan.packages or plan.damaged) and install:
+            _install(store, repository, plan)
         elif plan.packages:
-            store.download(repository)
+            with store.transactions.recorded():
+                store.download(repository)
     return {"changed": bool(plan.steps()), "steps": plan.steps()}

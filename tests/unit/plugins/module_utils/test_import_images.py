@@ -11,7 +11,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import bundle_images as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle import ImageArchive, parse_bundle
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import Containerd, ImageImporter
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import ImageImporter
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.containerd import (
+    PIN_LABEL,
+    Containerd,
+    ContainerdImage,
+    parse_images,
+)
 from tests.unit.plugins.module_utils.bundle_fixture import IMAGES, SOURCE, config_id, sha, write_bundle
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
@@ -56,7 +62,7 @@ class FakeContainerd:
         path = words[-1].removeprefix(self.host.real(SOURCE) + "/")
         for ref, letter in IMAGES[path][2].items():
             if not (self.broken_archive and ref.startswith("ghcr")):
-                self.images[ref] = (config_id(letter), f"{subject.PIN_LABEL}=pinned" if "--label" in words else "-")
+                self.images[ref] = (config_id(letter), f"{PIN_LABEL}=pinned" if "--label" in words else "-")
         return ok()
 
     def calls(self) -> list[str]:
@@ -82,15 +88,15 @@ def converge(host: FakeHost, role: str = "control_plane") -> list[str]:
 
 
 def test_the_listing_of_a_real_containerd() -> None:
-    assert subject.parse_images(LISTING) == {
-        "ghcr.io/flannel-io/flannel:v0.28.4": subject.ContainerdImage(
+    assert parse_images(LISTING) == {
+        "ghcr.io/flannel-io/flannel:v0.28.4": ContainerdImage(
             "sha256:629a41e0e0acfa3d2e2626dbe0f70de6d35db262f83eed8f03c6db3f2ade5634", True
         ),
-        "registry.k8s.io/pause:3.10.2": subject.ContainerdImage(
+        "registry.k8s.io/pause:3.10.2": ContainerdImage(
             "sha256:6e42c4c71045cd4a8633e0cc037017277a599b258e13d3e09335c4b8d19fb5e6", False
         ),
     }
-    assert subject.parse_images("") == {}
+    assert parse_images("") == {}
 
 
 def test_everything_is_imported_pinned_and_then_left_alone(host: FakeHost) -> None:

@@ -31,7 +31,7 @@ elif words[:2] == ["images", "import"]:
     label = words[words.index("--label") + 1]
     images.update({{ref: [digest, label] for ref, digest in known[pathlib.Path(words[-1]).name].items()}})
     store.write_text(json.dumps(images))
-else:
+elif words[0] == "images":
     sys.exit(3)
 """
 

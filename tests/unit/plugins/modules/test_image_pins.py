@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import ContainerdImage
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.containerd import ContainerdImage
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_pins import pin_images, plan_pins
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.plugins.modules.support import run_module

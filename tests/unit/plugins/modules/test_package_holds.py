@@ -60,6 +60,8 @@ class AptHost(FakeHost):
 
     def run(self, argv: list[str], timeout: float = 60.0) -> Result:
         words = [word.replace(APT_SOURCE, self.real(APT_SOURCE)) for word in argv]
+        if "dpkg" in words:
+            words.insert(words.index("dpkg") + 1, f"--root={self.root}")
         return Host.run(self, ["env", f"APT_CONFIG={self.config}", *words], timeout)
 
     def would_install(self, *command: str) -> list[str]:
@@ -76,6 +78,7 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """One repository with all versions, as in a patch upgrade, so that a wrong pin could also downgrade."""
     folder, sources = tmp_path_factory.mktemp("repository"), tmp_path_factory.mktemp("sources")
     (sources / "DEBIAN").mkdir()
+    (sources / "usr/bin").mkdir(parents=True)
     (sources / "DEBIAN").chmod(0o755)
     index = []
     for name in ALL:
@@ -83,7 +86,9 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
             control = f"Package: {name}\nVersion: {version}-1.1\nArchitecture: all\nMaintainer: t\nDescription: t\n"
             (sources / "DEBIAN" / "control").write_text(control)
             deb = folder / f"{name}_{version}-1.1_all.deb"
+            (sources / "usr/bin" / name).write_text(version)
             subprocess.run(["dpkg-deb", "-Znone", "--build", sources, deb], check=True, capture_output=True)
+            (sources / "usr/bin" / name).unlink()
             digest = hashlib.sha256(deb.read_bytes()).hexdigest()
             index.append(f"{control}Filename: ./{deb.name}\nSize: {deb.stat().st_size}\nSHA256: {digest}\n")
     (folder / "Packages").write_text("\n".join(index))

@@ -32,6 +32,8 @@ class FakeImageStore:
         if words[:2] == ["images", "ls"]:
             rows = [f"{ref} type sha256:{'a' * 64} 1 MiB linux/amd64 {label}" for ref, label in self.images.items()]
             return ok("\n".join(["REF TYPE DIGEST SIZE PLATFORMS LABELS", *rows]))
+        if words[0] != "images":
+            return ok()
         ref = words[-1] if words[1] == "pull" else words[2]
         if words[1] == "pull" and ref in self.gone:
             return Result(1, "", f'ctr: failed to resolve reference "{ref}": connection refused')
