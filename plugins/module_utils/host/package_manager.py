@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Sequence
 
 from ..common import polling
-from ..common.next_steps import THEN_RERUN, NextStep, Wait
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Shell, Wait
 from ..errors import CommandError
 from .host import Host, Result
 
@@ -98,4 +98,10 @@ def _next_step(manager: str, names: Sequence[str]) -> str:
     repositories = [MORE_REPOSITORIES[manager, name] for name in names if (manager, name) in MORE_REPOSITORIES]
     refresh = ["apt-get update"] if manager == "apt" else []
     command = " && ".join([*repositories, *refresh, f"{' '.join(INSTALL[manager][:3])} {' '.join(names)}"])
-    return f"Fix the host's package repositories so that this command succeeds on it: {command}"
+    step = f"Fix the host's package repositories so that this command succeeds on it: {command}"
+    if not any(name.startswith("kernel-") for name in names):
+        return step
+    # Rocky and Alma keep only the packages of their current minor release.
+    upgrade = Shell("dnf upgrade --assumeyes kernel-core && dnf install --assumeyes kernel-modules-extra")
+    older = ". If they no longer have this kernel's modules, run "
+    return NextStep(step, OR, older, upgrade, " and ", Manual("reboot the host"), ", ", THEN_RERUN)

@@ -80,6 +80,13 @@ def test_dnf_reads_its_lists_itself(tmp_path: Path) -> None:
     assert "dnf install --assumeyes epel-release && dnf --assumeyes install rclone" in caught.value.next_step
 
 
+def test_a_kernel_whose_modules_are_no_longer_published_can_be_upgraded(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path, {f"{RUN} dnf": Result(1, "", "Error: Unable to find a match")})
+    with pytest.raises(CommandError) as caught:
+        subject.install_from_distribution(host, "dnf", ["socat", "kernel-modules-extra-6.12.0-55.el10.x86_64"])
+    assert "dnf upgrade --assumeyes kernel-core" in caught.value.next_step
+
+
 def test_progress_does_not_push_the_error_out_of_the_message() -> None:
     progress = "".join(f"({number}/40): {'package' * 30}.rpm\n" for number in range(1, 41))
     error = "Error: installing package kernel needs 9MB more space on the /boot filesystem"
