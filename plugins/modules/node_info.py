@@ -202,6 +202,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import PACKAGE_RECORD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.units import EVICTION_GUARD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import detect as firewall
@@ -245,7 +246,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-# The next four functions import what they need, because every host would otherwise compile it on every call.
+# The next five functions import what they need, because every host would otherwise compile it on every call.
 
 
 def start_reading_settings(
@@ -273,8 +274,19 @@ def upgrade_facts(host: Host, pid: int, version: str | None) -> dict[str, Any]:
 
 def health_facts(host: Host, node: dict[str, Any]) -> dict[str, Any]:
     from ansible_collections.quorum.kubeadm.plugins.module_utils.host.health_probes import read_health  # noqa: PLC0415 - see above
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.software.damage import read_damaged_software  # noqa: PLC0415 - see above
 
-    return read_health(host, node)
+    health = read_health(host, node)
+    responds = node["units"]["containerd"]["active"] == "active" and "containerd" not in health["errors"]
+    return {**health, "damaged_software": read_damaged_software(host, images=responds)}
+
+
+def package_facts(host: Host, names: list[str]) -> dict[str, str | None]:
+    if not host.exists(PACKAGE_RECORD):
+        return facts.read_packages(host, names)
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.host.package_transactions import read_finished_packages  # noqa: PLC0415 - see above
+
+    return read_finished_packages(host, names)
 
 
 def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
@@ -299,7 +311,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "os": facts.read_os(host),
         "disks": {path: facts.read_disk(host, path) for path in params["disk_paths"]},
         "listening": host_net.read_listening(host, params["watch_ports"]),
-        "packages": facts.read_packages(host, params["packages"]),
+        "packages": package_facts(host, params["packages"]),
         "kernel": read_kernel(host, params["kernel_modules"]),
         "units": {name: units[f"{name}.service"].info() for name in UNITS},
         "kubernetes": read_kubernetes(host) | read_kubelet_service(host),

@@ -141,7 +141,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     marked,
     plan_static_pods,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import Containerd
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.containerd import Containerd
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_images import CTR, pull_if_missing
 
 CTR_SECONDS = 60.0

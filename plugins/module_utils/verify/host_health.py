@@ -38,6 +38,8 @@ class HostHealth:
     errors: Mapping[str, str] = field(default_factory=dict)
     # How each static pod differs from its manifest, by component.
     outdated_pods: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    # What is wrong with each binary or image, by path or reference.
+    damaged_software: Mapping[str, str] = field(default_factory=dict)
     leaked_addresses: int = 0
     # The space that deleting old logs would free.
     old_log_bytes: int = 0
@@ -73,6 +75,7 @@ def parse_health(name: str, node: Mapping[str, Any]) -> HostHealth:
         suspended=health["suspended"],
         errors=health["errors"],
         outdated_pods=health.get("outdated_pods", {}),
+        damaged_software=health.get("damaged_software", {}),
         leaked_addresses=health.get("leaked_addresses", 0),
         old_log_bytes=health.get("old_log_bytes", 0),
         logs={daemon: read_log(node, daemon) for daemon in health["logs"]},
