@@ -17,11 +17,9 @@
       run_once: true
 
     - name: restore | copy_snapshot | Fetch the snapshot to the controller
-      ansible.builtin.fetch:
+      quorum.kubeadm.snapshot_fetch:
         src: "{{ __restore.plan.path }}"
         dest: "{{ __restore_transit }}/snapshot.db"
-        flat: true
-      changed_when: false
       delegate_to: "{{ __restore.plan.source }}"
       run_once: true
 
