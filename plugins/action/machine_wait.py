@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -21,6 +22,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_value
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 PAUSE_SECONDS = 2.0
+# Waiting does not correct the password for become, and repeating it could lock the account.
+WRONG_PASSWORD = re.compile(r"(?:Incorrect|Missing) \w+ password")
 TIMED_OUT = {
     "responding": ("The machine did not respond", "Power it on or check its console"),
     "healthy": ("The machine did not come back", "Check its console"),
@@ -40,7 +43,7 @@ def wait(
     for _number in polling.attempts_until(began + seconds, PAUSE_SECONDS, polling.Clock(clock, sleep)):
         result = attempt(max(int(began + seconds - clock()), 1))
         # Any other failure comes from a machine that is going down or still booting.
-        if "error" in result:
+        if "error" in result or (state == "responding" and WRONG_PASSWORD.search(str(result.get("msg")))):
             return result
         if result.get("unreachable") if state == "stopped" else not (result.get("failed") or result.get("waiting")):
             return {"changed": False, "seconds": round(clock() - began, 1)}

@@ -337,6 +337,12 @@ def test_the_wait_outlasts_a_reboot() -> None:
     assert waited("healthy", DOWN, {"failed": True, "error": {}})["failed"]
 
 
+@pytest.mark.parametrize("text", ["Incorrect sudo password", "Missing sudo password"])
+def test_a_wrong_sudo_password_is_not_tried_again(text: str) -> None:
+    refused = {"failed": True, "msg": text}
+    assert waited("responding", DOWN, refused) == refused
+
+
 def test_a_machine_that_does_not_come_back() -> None:
     with pytest.raises(UnreachableError, match=r"did not come back within 12 s.*No route to host.*console"):
         waited("healthy", UP, *[DOWN] * 20)
