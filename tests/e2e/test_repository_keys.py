@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The repository's key expires and is renewed, with real apt (sqv on Debian 13, gpgv on Debian 12) and real dnf."""
+"""The repository's key expires or does not match, with real apt (sqv on Debian 13, gpgv on Debian 12) and real dnf."""
 
 from __future__ import annotations
 
@@ -15,17 +15,22 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import APT_KEY, DNF_SOURCE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Rerun, SetVariable
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import APT_KEY, APT_SOURCE, DNF_SOURCE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import repository_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.openpgp import armor, read_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.package_repository import Apt
 from lab import nodes, publishing, rocky
 from lab.podman import exec_argv
+from lab.settings import CHECKOUT
+from tests import failed_runs
 from tests.e2e.support import Run, Site, own_lab
 from tests.lanes import KUBE_VERSION, ROCKY_LAB
 
 # Long enough for one installation on a busy machine.
 LIFETIME = 75
+TASKS = CHECKOUT / "playbooks" / "tasks" / "software"
 
 
 @dataclass
@@ -66,6 +71,44 @@ class Node:
         tasks = [{"quorum.kubeadm.release_packages": arguments}]
         playbook.write_text(json.dumps([{"hosts": "cp1", "gather_facts": False, "tasks": tasks}]))
         return self.site.play(str(playbook))
+
+    def prepare(self, **inventory: object) -> Run:
+        """Run the tasks of `site` that install software, with these inventory variables."""
+        family = "RedHat" if self.uses_dnf else "Debian"
+        variables = {
+            "kube_source": "public",
+            "kube_source_repository": publishing.RESIGNED,
+            "kube_source_key_fingerprint": self.fingerprint,
+            "kube_source_checksums": self.upstream.checksums,
+            "kube_source_ca": self.upstream.company_ca,
+            "kube_source_logins": {
+                publishing.MIRROR: {"username": publishing.USER, "password": self.upstream.password}
+            },
+            "kube_bundle_dir": "/srv/delivered",
+            "kube_bundle_arch": "amd64",
+            "kube_bundle_os_family": family,
+            "kube_host_os_family": family,
+            "kube_host_installed_packages": HOST_PACKAGES[family],
+        }
+        tasks = [
+            {"import_tasks": str(TASKS / "fetch.yml")},
+            {"import_role": {"name": "quorum.kubeadm.kube_host"}},
+            {"import_tasks": str(TASKS / "install_binaries.yml")},
+        ]
+        playbook = self.site.work / "prepare.yml"
+        playbook.write_text(
+            json.dumps([{"hosts": "cp1", "gather_facts": False, "vars": variables | inventory, "tasks": tasks}])
+        )
+        return self.site.play(str(playbook))
+
+    def has_packages(self) -> bool:
+        return self.shell("rpm -q kubelet" if self.uses_dnf else "dpkg --status kubelet").returncode == 0
+
+    def binaries(self) -> str:
+        """Changes if one of them is replaced, even by the same content."""
+        listed = self.shell("cd /usr/bin; stat -c '%n %i %Z' kubeadm kubelet kubectl /opt/cni/bin/bridge")
+        works(listed)
+        return listed.stdout
 
 
 @pytest.fixture(params=["trixie", "bookworm", rocky.NAME])
@@ -127,3 +170,47 @@ def test_the_key_expires_and_is_renewed(node: Node) -> None:
         assert (node.update().returncode == 0) == (node.system == "bookworm")
         passed(node.install("kubeadm"))
         works(node.update())
+
+
+def advised_setting(failures: Path) -> dict[str, object]:
+    """The one way on that needs only a given value and another run."""
+    ((_host, step),) = failed_runs.next_steps(failures)
+    (setting,) = [
+        first
+        for first, *rest in step.alternatives
+        if isinstance(first, SetVariable) and first.value is not None and rest == [Rerun()]
+    ]
+    return {setting.name: setting.value}
+
+
+def test_the_advice_installs_kubernetes_without_the_repository(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    failures = node.site.work / "failures"
+    for name, value in failed_runs.recording(failures).items():
+        monkeypatch.setenv(name, value)
+    node.fingerprint = node.upstream.sign(0)
+    assert "key has expired" in node.prepare().problem()
+    advice = advised_setting(failures)
+
+    # This key is valid, but has not signed the repository.
+    failures.write_text("")
+    other_key = next(node.upstream.tree.glob("www/pkgs.k8s.io/**/Release.key")).read_text()
+    run = node.prepare(kube_source_key=other_key, kube_source_key_fingerprint=node.upstream.fingerprint)
+    assert "packages cannot be verified" in run.problem(), run.end()
+    assert advised_setting(failures) == advice
+    works(node.shell("test ! -e /usr/bin/kubelet"))
+
+    passed(node.prepare(**advice))
+    assert node.shell("kubelet --version").stdout.split()[-1] == f"v{KUBE_VERSION}"
+    assert not node.has_packages()
+    works(node.shell(f"test -x /opt/cni/bin/bridge -a ! -e {APT_SOURCE} -a ! -e {DNF_SOURCE}"))
+
+    # The key is renewed, and the node returns to packages.
+    node.upstream.renew()
+    passed(node.prepare())
+    assert node.has_packages()
+
+    # A node with packages keeps them.
+    before = node.binaries()
+    passed(node.prepare(**advice))
+    assert node.binaries() == before
+    assert passed(node.prepare(**advice)).changed() == {}
