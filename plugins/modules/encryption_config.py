@@ -59,7 +59,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config i
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import make_folders
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.api_server import MANIFEST as API_MANIFEST
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
+
+RESTORE_STEP = "Restore it from another control plane or a backup. Secrets cannot be read without its keys"
 
 
 def ensure(path: str, effects: bool) -> bool:
@@ -71,9 +74,16 @@ def ensure(path: str, effects: bool) -> bool:
                 "The encryption configuration does not encrypt Secrets",
                 where=path,
                 found="a file that is not an EncryptionConfiguration for secrets",
-                next_step="Restore it from another control plane or a backup. Secrets cannot be read without its keys",
+                next_step=RESTORE_STEP,
             )
         return False
+    if path in (host.read_text(API_MANIFEST) or ""):
+        raise InputError(
+            "The encryption configuration is missing, but the API server may have used its keys",
+            where=path,
+            found=f"{API_MANIFEST} refers to it",
+            next_step=RESTORE_STEP,
+        )
     if effects:
         make_folders(os.path.dirname(path), 0o700)
         host.write(path, new_configuration(secrets.token_bytes), 0o600)

@@ -15,6 +15,9 @@ description:
     On external etcd hosts, it creates the etcd CA and certificates.
   - Does nothing if the action is already done, and resumes an interrupted one. If the node of an interrupted join is
     Ready, its kubelet is first stopped for about a minute, because kubeadm refuses to join a Ready node.
+  - Everything that kubeadm writes is synced to disk, and files of a running node are replaced atomically. A resumed
+    action first deletes files that a power cut has damaged. A damaged CA or service account key is replaced only if no
+    cluster can have started from it.
   - While a control plane joins, its kubelet is restarted once if that ends its wait for a client certificate sooner.
   - If C(/etc/kubernetes/pki/ca-chain.crt) exists, V(init) and V(join) append it to the API server's certificate before
     the server starts.
@@ -140,8 +143,10 @@ etcd_ca_pem:
 
 import secrets as random
 import time
-from contextlib import ExitStack
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -150,6 +155,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.chain 
     append_chain,
     with_certificate_phases,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.staged_host import StagedHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
@@ -164,7 +170,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.etcd_certif
     apply_etcd_plan,
     plan_etcd_certificates,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host_files import (
     own_identity,
     unpack,
@@ -174,9 +179,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.kubelet_bootstrap import prompt_bootstrap
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import Patches, files_in
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import stopped_kubelet
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.resumed_join import (
+    paused,
+    stopped_kubelet,
+    when_node_is_lost,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
     COMMANDS,
+    MARKED_ACTIONS,
     KubeadmPlan,
     KubeadmSecrets,
     plan_kubeadm,
@@ -197,12 +207,12 @@ def unused_token() -> str:
 def run(module: AnsibleModule) -> dict[str, object]:
     """Wait until no other operation runs on this host. Check mode only plans and needs no lock."""
     if module.check_mode:
-        return execute(module, KubeadmHost())
+        return execute(module, StagedHost())
     with operation(module.params["timeout"]) as lock:
-        return execute(module, KubeadmHost(lock))
+        return execute(module, StagedHost(lock))
 
 
-def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, object]:
+def execute(module: AnsibleModule, host: StagedHost) -> dict[str, object]:
     started = time.monotonic()
     runners = {**dict.fromkeys(ACTIONS, run_etcd_action), "files": run_files_action}
     plan, steps, output = runners.get(module.params["action"], run_node_action)(module, host)
@@ -221,7 +231,7 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, object]:
     }
 
 
-def write_files(module: AnsibleModule, host: KubeadmHost) -> list[str]:
+def write_files(module: AnsibleModule, host: StagedHost) -> list[str]:
     """The files come first, because a patch may refer to a value in one of them."""
     documents, effects = module.params["config"], not module.check_mode
     files = [file for packed in module.params.get("files_b64") or () for file in unpack(packed)]
@@ -232,44 +242,56 @@ def write_files(module: AnsibleModule, host: KubeadmHost) -> list[str]:
     return steps
 
 
-def run_files_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPlan, list[str], list[str]]:
+def run_files_action(module: AnsibleModule, host: StagedHost) -> tuple[KubeadmPlan, list[str], list[str]]:
     return KubeadmPlan("files", ()), write_files(module, host), []
 
 
-def run_node_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPlan, list[str], list[str]]:
+@contextmanager
+def managed_kubelet(host: StagedHost, plan: KubeadmPlan, documents: list[dict[str, Any]]) -> Iterator[None]:
+    """Stop or restart the kubelet as an init or a join requires."""
+    joins = bool(plan.commands) and plan.action == "join"
+    with ExitStack() as stack:
+        if joins and plan.resumes and host.exists(KUBELET_CONF):
+            # The Node may already exist from the interrupted join.
+            stack.enter_context(stopped_kubelet(KubeletService(), documents))
+        elif plan.discard and plan.action in MARKED_ACTIONS:
+            # The kubelet would create an empty file in place of a deleted kubeconfig that a static pod mounts.
+            stack.enter_context(paused(KubeletService()))
+        if joins:
+            stack.enter_context(prompt_bootstrap(host, KubeletService().restart, documents))
+        yield
+
+
+def run_node_action(module: AnsibleModule, host: StagedHost) -> tuple[KubeadmPlan, list[str], list[str]]:
     """Returns the plan, its steps and kubeadm's output."""
     params = module.params
     documents = documents_for(params["action"], params["config"])
     if params["action"] in (*UPLOADS, "api_server"):
         documents = StaticPodHost().with_inherited_flags(documents)
     plan = with_certificate_phases(host, plan_kubeadm(host, params["action"], documents), documents)
-    executed: KubeadmPlan = replace(plan, commands=()) if module.check_mode else plan
+    executed: KubeadmPlan = replace(plan, commands=(), discard=()) if module.check_mode else plan
     steps = write_files(module, host) if executed.commands and plan.action in WRITES_MANIFESTS else []
     token = params["token"] or (unused_token() if params["action"] == "init" else "")
     secrets = KubeadmSecrets(token, params["certificate_key"] or "")
-    joins = bool(executed.commands) and plan.action == "join"
-    # The Node may already exist from the interrupted join.
-    joins_again = joins and plan.resumes and host.exists(KUBELET_CONF)
 
     def complete_certificate() -> None:
         if plan.action in CERTIFICATE_PHASES:
             append_chain(host)
 
-    with ExitStack() as stack:
-        if joins_again:
-            stack.enter_context(stopped_kubelet(KubeletService(), params["config"]))
-        if joins:
-            stack.enter_context(prompt_bootstrap(host, KubeletService().restart, params["config"]))
-        output = run_plan(host, executed, documents, secrets, params["timeout"], before_command=complete_certificate)
+    def run_commands() -> list[str]:
+        return run_plan(host, executed, documents, secrets, params["timeout"], before_command=complete_certificate)
+
+    with managed_kubelet(host, executed, params["config"]):
+        output = when_node_is_lost(run_commands) if plan.action == "join" and plan.resumes else run_commands()
     if params["action"] == "api_server" and not module.check_mode:
         wait_for_new_etcd(host, params["config"], params["timeout"])
-    steps += [command.purpose for command in plan.commands]
+    steps += plan.steps()
     if plan.action in ("init", "join"):
         steps += guard_member(host, StaticPodHost(), effects=not module.check_mode).steps()
     return plan, steps, output
 
 
-def run_etcd_action(module: AnsibleModule, host: KubeadmHost) -> tuple[KubeadmPlan, list[str], list[str]]:
+def run_etcd_action(module: AnsibleModule, host: StagedHost) -> tuple[KubeadmPlan, list[str], list[str]]:
     """Like run_node_action, for an external etcd host."""
     params = module.params
     ca = CaKeyPair(pem(params["ca_cert"] or "", "etcd_ca_cert"), pem(params["ca_key"] or "", "etcd_ca_key"))

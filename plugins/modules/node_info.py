@@ -158,6 +158,7 @@ node:
       C(marker) of an unfinished operation, C(busy) while it runs, C(etcd_data), C(etcd_servers) of the API server,
       C(stopped_pods) (C(components) whose manifests are moved aside, the C(cause), and its C(operation)),
       C(second_manifests) (the C(path) of each file that defines the same C(pod) as its C(original)),
+      C(damaged) (what is wrong with each file of kubeadm or the kubelet that is empty or truncated),
       C(ca_rotation) (C(started) and C(stage) of an unfinished one),
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
       C(endpoint_addresses) (what a control plane resolves the endpoint's name to),

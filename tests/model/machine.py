@@ -15,7 +15,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import config as encryption
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import find_document
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import (
+    KubeadmCommand,
+    find_document,
+    format_documents,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
     API,
     COMPONENTS,
@@ -211,6 +215,12 @@ class Machine(Files):
 
     def kubeadm(self, argv: list[str], document: str, timeout: float) -> tuple[int, str]:
         return kubeadm.run(self, " ".join(argv[1:]), [json.loads(part) for part in document.split("\n---\n")])
+
+    def execute(self, command: KubeadmCommand, documents: list[dict[str, Any]], timeout: float) -> tuple[int, str]:
+        return self.kubeadm(["kubeadm", *command.arguments], format_documents(documents), timeout)
+
+    def sync(self) -> None:
+        """The model's files are always on disk."""
 
     def is_key_pair(self, cert: str, key: str) -> bool:
         return True

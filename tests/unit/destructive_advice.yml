@@ -16,6 +16,8 @@ module_utils/etcd/diagnosis.py _stray_step (restore, restore_etcd): >-
   etcd has raised CORRUPT for the whole cluster. It is the last alternative, for data on which no majority agrees.
 module_utils/etcd/diagnosis.py all_findings (recover_quorum): >-
   Less than a majority is healthy or serves reads. It follows "start the missing members", for permanently lost ones.
+module_utils/kubeadm/resumed_files.py lost_keys_step (reset): >-
+  No API server responds, and a shared key is damaged. It follows "restore the key", for a cluster that was never used.
 module_utils/kubeadm/run.py plan_kubeadm (reset): >-
   The host has an interrupted init and is to join, or the reverse. It follows "finish that", for a host that is not needed.
 module_utils/preflight/cluster.py placed_intermediate (reset): >-

@@ -22,6 +22,7 @@ from ..common.paths import KUBELET_CONF
 from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file, make_folders, remove, sync_files, sync_trees
+from ..host.damaged_files import read_damaged
 from ..host.host import Host
 from ..host.key_pairs import NewFile, finish_switch, replace_files
 from ..host.processes import read_containers, static_pod_containers
@@ -137,8 +138,9 @@ class RenewalHost:
         embedded = "client-certificate-data:" in self._host.read(KUBELET_CONF)
         inside = _expiry(lambda: load(KUBELET_CONF).client_cert_pem) if embedded else None
         own = self.kubelet_certificate_expires()
-        if own is None and os.path.exists(KUBELET_CERTIFICATE):
-            # A power cut has left it empty, and the kubelet does not start with it.
+        is_damaged = read_damaged(self._host.read_text).keys() & {KUBELET_CONF, KUBELET_CERTIFICATE}
+        if is_damaged or (own is None and os.path.exists(KUBELET_CERTIFICATE)):
+            # The kubelet does not start with a file that a power cut has left empty.
             return KubeletCredentials(True, embedded, False, UNREADABLE_EXPIRY, moved)
         expires = own if own and (own > self.now() or not inside) else inside
         return KubeletCredentials(True, embedded, own is not None, expires, moved)

@@ -11,50 +11,38 @@ from __future__ import annotations
 
 import glob
 import os
-import shutil
 import stat
 from collections.abc import Sequence
 from typing import Any
 
-from ..common.next_steps import THEN_RERUN, NextStep
-from ..errors import CommandError
 from ..host.key_pairs import NewFile, replace_files
 from ..kubeadm.host import KubeadmHost
 from ..kubeadm.run import format_documents
-from ..kubeadm.static_pod_host import SCRATCH_DIR
+from ..kubeadm.staging import scratch_folder, with_copies
 from .chain import append_chain
 from .inventory import KUBERNETES_DIR, PKI
 
 COPIED = ("pki/*.crt", "pki/*.key", "pki/etcd/*.crt", "pki/etcd/*.key", "*.conf")
 API_CERTIFICATE = "pki/apiserver.crt"
-# With `slave`, the namespace does not keep the mounts of containers that exit in the meantime.
-IN_NAMESPACE = ("unshare", "--mount", "--propagation", "slave")
-WITH_BIND_MOUNT = ("sh", "-c", 'mount --no-mtab --bind "$1" "$2" && shift 2 && exec "$@"', "sh")
 
 
 def run_on_copy(
-    host: KubeadmHost, argv: Sequence[str], documents: list[dict[str, Any]], timeout: float
+    host: KubeadmHost, argv: Sequence[str], documents: list[dict[str, Any]], timeout: float, without: Sequence[str] = ()
 ) -> tuple[int, str]:
-    """Returns kubeadm's exit status and output. If it fails, nothing is installed. Needs the host's lock."""
+    """Returns kubeadm's exit status and output. If it fails, nothing is installed. Needs the host's lock.
+
+    without: files to leave out of the copy, because kubeadm would keep them instead of issuing new ones.
+    """
     # Another directory would not be hidden. An adopted cluster may still name a link to this one.
     documents = [{**one, "certificatesDir": PKI} if "certificatesDir" in one else one for one in documents]
-    copy = f"{SCRATCH_DIR}/kubernetes"
-    try:
-        before = _read(KUBERNETES_DIR)
+    with scratch_folder("kubernetes", "The certificates cannot be replaced") as copy:
+        before = {
+            name: text for name, text in _read(KUBERNETES_DIR).items() if f"{KUBERNETES_DIR}/{name}" not in without
+        }
         _fill(copy, before)
-        command = [*IN_NAMESPACE, *WITH_BIND_MOUNT, copy, KUBERNETES_DIR, *argv]
-        code, printed = host.kubeadm(command, format_documents(documents), timeout)
+        code, printed = host.kubeadm(with_copies({KUBERNETES_DIR: copy}, argv), format_documents(documents), timeout)
         if not code:
             _install(host, copy, before)
-    except OSError as exc:
-        raise CommandError(
-            "The certificates cannot be replaced",
-            where=str(exc.filename or KUBERNETES_DIR),
-            found=str(exc.strerror),
-            next_step=NextStep("Check the disk's free space and mount options, ", THEN_RERUN),
-        ) from exc
-    finally:
-        shutil.rmtree(copy, ignore_errors=True)
     return code, printed
 
 
@@ -69,10 +57,7 @@ def _read(folder: str) -> dict[str, bytes]:
 
 
 def _fill(copy: str, contents: dict[str, bytes]) -> None:
-    # A killed run may have left its copy.
-    shutil.rmtree(copy, ignore_errors=True)
-    for folder in (SCRATCH_DIR, copy, f"{copy}/pki/etcd"):
-        os.makedirs(folder, mode=0o700, exist_ok=True)
+    os.makedirs(f"{copy}/pki/etcd", mode=0o700)
     for name, content in contents.items():
         with open(f"{copy}/{name}", "wb") as stream:
             stream.write(content)

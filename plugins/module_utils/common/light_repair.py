@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 RESUME, START, RESTART, RESTART_AGENT = "resume", "start", "restart", "restart_agent"
 ENABLE_SYSCTL, DELETE_LOGS, RELEASE_ADDRESSES = "enable_sysctl", "delete_logs", "release_addresses"
-WRITE_MANIFEST = "write_manifest"
+WRITE_MANIFEST, DISCARD_FILES = "write_manifest", "discard_files"
 JOURNAL_MIB = 200
 JOURNAL_SIZE = f"{JOURNAL_MIB}M"
 # In the order in which a machine is repaired: a daemon may need the space or the setting.
@@ -17,6 +17,7 @@ TITLES = {
     DELETE_LOGS: f"delete rotated container logs and the journal beyond {JOURNAL_SIZE} on {{}}",
     ENABLE_SYSCTL: "set {} to 1",
     RESUME: "resume {}",
+    DISCARD_FILES: "delete the damaged files that the kubelet creates again, and restart it",
     START: "start {}",
     RESTART: "restart {}",
     RESTART_AGENT: "restart the container {}",

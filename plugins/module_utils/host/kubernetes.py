@@ -15,6 +15,7 @@ from ..common.paths import CA_ROTATION
 from ..common.pem import only_certificates
 from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
 from . import kubeconfig_text
+from .damaged_files import read_damaged
 from .etcd_start import read_etcd_start
 from .file_cache import FileCache, json_object
 from .host import Host
@@ -194,6 +195,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         **_second_manifests(host),
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
+        "damaged": read_damaged(host.read_text),
         "marker": marker,
         "endpoint_change": read_endpoint_change(host),
         "ca_rotation": read_ca_rotation(host),

@@ -10,6 +10,7 @@ from ..common.timeouts import VARIABLE
 
 # kubeadm's own timeouts, and the limit for the whole command.
 TIMEOUT_MESSAGES = ("context deadline", "timed out waiting", "not finished after")
+NODE_IS_READY = 'status "Ready" already exists'
 
 
 def repair_step(printed: str) -> str:
@@ -17,7 +18,7 @@ def repair_step(printed: str) -> str:
     # The first control plane node of a restored cluster may inherit an alarm from the snapshot.
     if "database space exceeded" in printed or "corrupt cluster" in printed:
         return NextStep("etcd is rejecting writes because of an alarm. Run ", Playbook("free_etcd_space"))
-    if 'status "Ready" already exists' in printed:
+    if NODE_IS_READY in printed:
         return NextStep(
             "If another machine has the same name, rename this one",
             OR,

@@ -3,20 +3,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Generate an external etcd's certificates with kubeadm, at the same paths as for stacked etcd.
 
-An existing CA is never replaced. A certificate is only regenerated if it lacks a required name. No restart is needed,
-because etcd reads its certificate files on every connection.
+A usable CA is never replaced. A certificate is only regenerated if it is damaged or lacks a required name. No restart
+is needed, because etcd reads its certificate files on every connection.
 """
 
 from __future__ import annotations
 
 import ipaddress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
 
 from ..common.next_steps import OR, Manual, NextStep, SetVariable
 from ..common.x509 import certificates, names_of, same_ca
 from ..errors import InputError, RefusedError
-from .run import KubeadmCommand, KubeadmIo, KubeadmPlan, KubeadmSecrets, find_document, run_plan
+from ..host.damaged_files import ETCD_CA, damage
+from .resumed_files import is_whole, plan_keys
+from .run import KEY_COMMANDS, CommandIo, KubeadmCommand, KubeadmPlan, KubeadmSecrets, etcd_use, find_document, run_plan
 
 PKI = "/etc/kubernetes/pki"
 CA = f"{PKI}/etcd/ca"
@@ -32,7 +34,7 @@ ACTIONS = ("etcd_ca", "etcd_certs")
 LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
 
 
-class EtcdPkiIo(KubeadmIo, Protocol):
+class EtcdPkiIo(CommandIo, Protocol):
     def group_id(self, name: str) -> int | None: ...
 
     def access(self, path: str) -> tuple[int, int]: ...
@@ -72,7 +74,7 @@ class EtcdCertificatePlan:
         written = [f"write the provided {path}" for path in self.ca_files]
         return (
             written
-            + [command.purpose for command in self.kubeadm.commands]
+            + self.kubeadm.steps()
             + [permission.purpose for permission in self.permissions if not permission.is_new]
         )
 
@@ -99,29 +101,37 @@ def plan_etcd_certificates(
     io: EtcdPkiIo, action: str, documents: list[dict[str, Any]], ca: CaKeyPair, group: str = ""
 ) -> EtcdCertificatePlan:
     """Plan the remaining steps. Members of `group` may read etcd's serving keys."""
-    ca_files = _missing_ca_files(io, ca) if ca.cert or ca.key else ()
-    needs_ca = action == "etcd_ca" and not ca_files and not _has_ca(io)
+    discard = _unused_damaged_ca(io)
+    ca_files = _missing_ca_files(io, ca, discard) if ca.cert or ca.key else ()
+    needs_ca = not ca_files and (bool(discard) or not _has_ca(io))
     if action == "etcd_ca":
-        command = KubeadmCommand(("init", "phase", "certs", "etcd-ca"), "generate the etcd CA")
-        plan = KubeadmPlan(action, (command,) if needs_ca else ())
+        plan = KubeadmPlan(action, (KEY_COMMANDS[ETCD_CA],) if needs_ca else (), discard=discard)
         return EtcdCertificatePlan(
             plan,
             ca_files,
             _changed_permissions(io, [(f"{CA}.crt", "", 0o644)], {f"{CA}.crt"} if needs_ca else {*ca_files}),
         )
-    if not ca_files and not _has_ca(io):
+    if needs_ca:
         raise RefusedError(
             "The etcd CA is not on this host",
             where=f"{CA}.crt, {CA}.key",
             next_step=NextStep(Manual("Run the etcd role's `ca` entry point on etcd_ca_host first")),
         )
-    steps = _certificate_steps(io, certificate_names(documents))
+    steps = _certificate_steps(io, certificate_names(documents), discard)
     path_of = {phase: path for phase, path, _serves in CERTIFICATES}
     served = [path for _phase, path, serves in CERTIFICATES if serves]
     public = [(f"{path}.crt", "", 0o644) for path in (CA, *served)]
     keys = [(f"{path}.key", group, 0o640) for path in served] if group else []
     new_files = {*ca_files, *(f"{path_of[command.arguments[-1]]}.{end}" for command in steps for end in ("crt", "key"))}
-    return EtcdCertificatePlan(KubeadmPlan(action, steps), ca_files, _changed_permissions(io, public + keys, new_files))
+    plan = KubeadmPlan(action, steps, discard=discard)
+    return EtcdCertificatePlan(plan, ca_files, _changed_permissions(io, public + keys, new_files))
+
+
+def _unused_damaged_ca(io: EtcdPkiIo) -> tuple[str, ...]:
+    """The files of a damaged CA, and all that it has signed. Refuses if etcd has data."""
+    if not any(damage(path, io.read_text(path)) for path in ETCD_CA):
+        return ()
+    return plan_keys(io.read_text, [ETCD_CA], resumes=True, use=etcd_use(io)).discard
 
 
 def _has_ca(io: EtcdPkiIo) -> bool:
@@ -143,7 +153,7 @@ def _has_ca(io: EtcdPkiIo) -> bool:
     return cert
 
 
-def _missing_ca_files(io: EtcdPkiIo, ca: CaKeyPair) -> tuple[str, ...]:
+def _missing_ca_files(io: EtcdPkiIo, ca: CaKeyPair, discard: tuple[str, ...]) -> tuple[str, ...]:
     """The files to write. A different existing CA is refused, because every certificate would have to change."""
     if not certificates(ca.cert) or not io.is_key_pair(ca.cert, ca.key):
         raise InputError(
@@ -152,7 +162,7 @@ def _missing_ca_files(io: EtcdPkiIo, ca: CaKeyPair) -> tuple[str, ...]:
             found="not a matching PEM certificate and unencrypted PEM key",
             next_step="Set both variables to the certificate and key of the same CA, or leave both empty",
         )
-    if io.exists(f"{CA}.crt") and not same_ca(io.read(f"{CA}.crt"), ca.cert):
+    if not discard and io.exists(f"{CA}.crt") and not same_ca(io.read(f"{CA}.crt"), ca.cert):
         raise RefusedError(
             "This host already has a different etcd CA; nothing was changed",
             where=f"{CA}.crt",
@@ -161,22 +171,20 @@ def _missing_ca_files(io: EtcdPkiIo, ca: CaKeyPair) -> tuple[str, ...]:
                 SetVariable("etcd_ca_cert"), " and etcd_ca_key to the values that the cluster was created with"
             ),
         )
-    return tuple(path for path in (f"{CA}.key", f"{CA}.crt") if not io.exists(path))
+    return tuple(path for path in (f"{CA}.key", f"{CA}.crt") if discard or not io.exists(path))
 
 
-def _certificate_steps(io: EtcdPkiIo, names: set[str]) -> tuple[KubeadmCommand, ...]:
+def _certificate_steps(io: EtcdPkiIo, names: set[str], discard: tuple[str, ...]) -> tuple[KubeadmCommand, ...]:
     steps = []
     for phase, path, serves in CERTIFICATES:
         pair = (f"{path}.crt", f"{path}.key")
-        whole = all(io.exists(file) for file in pair)
+        whole = not discard and is_whole(io.read_text, pair)
         missing = sorted(names - names_of(io.read(pair[0]))) if whole and serves else []
         if whole and not missing:
             continue
         reason = f", because it does not cover {', '.join(missing)}" if missing else ""
-        # kubeadm never overwrites a certificate, and fails if the existing one lacks a name.
-        present = tuple(file for file in pair if io.exists(file))
         steps.append(
-            KubeadmCommand(("init", "phase", "certs", phase), f"generate the {phase} certificate{reason}", present)
+            KubeadmCommand(("init", "phase", "certs", phase), f"generate the {phase} certificate{reason}", pair)
         )
     return tuple(steps)
 
@@ -197,9 +205,11 @@ def apply_etcd_plan(
     io: EtcdPkiIo, plan: EtcdCertificatePlan, documents: list[dict[str, Any]], ca: CaKeyPair, timeout: float
 ) -> list[str]:
     """Apply the plan and return the last lines of kubeadm's output."""
+    for path in plan.kubeadm.discard:
+        io.remove(path)
     for path in plan.ca_files:
         io.write(path, (ca.key if path.endswith(".key") else ca.cert).strip() + "\n", 0o600)
-    output = run_plan(io, plan.kubeadm, documents, KubeadmSecrets(), timeout)
+    output = run_plan(io, replace(plan.kubeadm, discard=()), documents, KubeadmSecrets(), timeout)
     for permission in plan.permissions:
         group_id = io.group_id(permission.group) if permission.group else 0
         if group_id is None:
@@ -209,4 +219,6 @@ def apply_etcd_plan(
                 next_step="Run the etcd role's `main` entry point first, which creates the group",
             )
         io.set_permission(permission.path, group_id, permission.mode)
+    if plan.permissions:
+        io.sync()
     return output

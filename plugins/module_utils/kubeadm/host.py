@@ -18,6 +18,7 @@ from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.network_probes import probe_api
 from ..host.processes import static_pod_containers
+from .durability import synced_changes
 
 # kubeadm's system verification prints color codes even into a pipe.
 COLOR = re.compile(rb"\x1b\[[0-9;]*m")
@@ -85,9 +86,12 @@ class KubeadmHost(Host):
         return True
 
     def kubeadm(self, argv: list[str], document: str, timeout: float) -> tuple[int, str]:
-        """Returns the exit status and the output. The configuration is in anonymous memory, not in a file."""
+        """Returns the exit status and the output, once the files that kubeadm has changed are on disk.
+
+        The configuration is in anonymous memory, not in a file.
+        """
         try:
-            with memory_file(document) as descriptor:
+            with synced_changes(self), memory_file(document) as descriptor:
                 done = subprocess.run(
                     [*argv, "--config", f"/proc/self/fd/{descriptor}"],
                     stdin=subprocess.DEVNULL,

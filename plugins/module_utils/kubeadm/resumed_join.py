@@ -20,12 +20,13 @@ from ..common.paths import KUBELET_CONF
 from ..errors import CommandError, KubeadmError
 from ..kube.client import node_path, open_api
 from ..kube.node import is_ready
+from .advice import NODE_IS_READY
 from .run import find_document
 
 Documents = list[dict[str, Any]]
 
 API_SECONDS = 15
-POLL_SECONDS = 2.0
+POLL_SECONDS, RETRY_SECONDS = 2.0, 10.0
 # The node controller marks a node NotReady after 50 s without a heartbeat, and may first need to win an election.
 LOST_SECONDS = 180.0
 
@@ -63,8 +64,7 @@ def stopped_kubelet(
 ) -> Iterator[None]:
     """Stop the kubelet and wait until its Node is NotReady. kubeadm then joins the node and starts the kubelet."""
     name = (find_document(documents, "JoinConfiguration") or {})["nodeRegistration"]["name"]
-    kubelet.stop()
-    try:
+    with paused(kubelet):
         if polling.wait(lambda: node_ready(documents), LOST_SECONDS, POLL_SECONDS, polling.Clock(clock, sleep)):
             raise CommandError(
                 "The cluster still reports this node as Ready, so kubeadm would refuse to join it again",
@@ -86,10 +86,28 @@ def stopped_kubelet(
                     ": it continues here",
                 ),
             )
+        yield
 
+
+@contextmanager
+def paused(kubelet: Kubelet) -> Iterator[None]:
+    """Stop the kubelet for a kubeadm command that starts it again."""
+    kubelet.stop()
+    try:
         yield
     except KubeadmError:
         # kubeadm may have failed before it started the kubelet.
         with suppress(KubeadmError):
             kubelet.start()
         raise
+
+
+def when_node_is_lost(join: Callable[[], list[str]], clock: polling.Clock = polling.SYSTEM_CLOCK) -> list[str]:
+    """Repeat a join while kubeadm finds the Node Ready. A kubelet with damaged credentials cannot ask beforehand."""
+    for _attempt in polling.attempts(LOST_SECONDS, RETRY_SECONDS, clock):
+        try:
+            return join()
+        except CommandError as exc:
+            if NODE_IS_READY not in exc.found:
+                raise
+    return join()

@@ -4,7 +4,7 @@
 """Run kubeadm on a node: determine what is already done, plan the remaining commands, and run them.
 
 A marker file records an unfinished operation. It is written before kubeadm starts and removed after kubeadm succeeds,
-so the next run can detect an interruption.
+so the next run can detect an interruption. It is removed only once all files are on disk.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import copy
 import json
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
 
 from ..common import paths
@@ -22,16 +22,20 @@ from ..common.paths import ETCD_MEMBER as MEMBER_DIR
 from ..common.paths import ETCD_RESTORED as RESTORE_RECORD
 from ..common.secret_flags import SECRET_TEXT
 from ..errors import CommandError, RefusedError
+from ..host import damaged_files as files
+from ..host.damage_advice import rejoins
 from ..host.kubernetes import is_kept
 from . import api_server
 from .advice import repair_step
 from .patches import for_kubeadm
+from .resumed_files import damaged_own_files, plan_keys
 
 MARKER = paths.MARKER
 KUBERNETES_DIR = "/etc/kubernetes"
 MANIFESTS = ("kube-apiserver.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml")
 # kubeadm leaves these world-readable; the CIS benchmark (4.1.9) requires 0600.
-PRIVATE_FILES = ("/var/lib/kubelet/config.yaml", "/var/lib/kubelet/instance-config.yaml")
+PRIVATE_FILES = (files.KUBELET_CONFIG, files.INSTANCE_CONFIG)
+UPGRADED_FILES = (*PRIVATE_FILES, files.KUBELET_FLAGS, paths.KUBELET_CONF)
 ETCD_DATA, ETCD_DATA_CHECK = "/var/lib/etcd", "DirAvailable--var-lib-etcd"
 # Files and ports that our own interrupted run may have left. kubeadm's preflight still reports everything else.
 RESUME_IGNORED_CHECKS = (
@@ -70,19 +74,27 @@ class KubeadmIo(Protocol):
 
     def read(self, path: str) -> str: ...
 
+    def read_text(self, path: str) -> str | None: ...
+
     def write(self, path: str, text: str, mode: int) -> None: ...
 
     def remove(self, path: str) -> None: ...
 
     def chmod(self, path: str, mode: int) -> bool: ...
 
-    def kubeadm(self, argv: list[str], document: str, timeout: float) -> tuple[int, str]: ...
-
     def journal(self, unit: str, lines: int) -> str: ...
 
     def api_arguments(self) -> str: ...
 
     def api_ready(self, url: str) -> bool: ...
+
+
+class CommandIo(KubeadmIo, Protocol):
+    def execute(self, command: KubeadmCommand, documents: list[dict[str, Any]], timeout: float) -> tuple[int, str]:
+        """Returns the exit status and the output, once the files that the command has changed are on disk."""
+
+    def sync(self) -> None:
+        """Wait until all files of kubeadm and the kubelet are on disk."""
 
 
 @dataclass(frozen=True)
@@ -97,7 +109,8 @@ class KubeadmSecrets:
 class KubeadmCommand:
     arguments: tuple[str, ...]  # after `kubeadm`
     purpose: str  # completes "kubeadm could not ..."
-    delete_first: tuple[str, ...] = ()  # files that kubeadm would not regenerate if they existed
+    issues: tuple[str, ...] = ()  # a certificate and its key, which appear or are replaced together
+    overwrites: tuple[str, ...] = ()  # files that a running node depends on, and that kubeadm would write in place
 
 
 @dataclass(frozen=True)
@@ -108,10 +121,24 @@ class KubeadmPlan:
     commands: tuple[KubeadmCommand, ...]
     resumes: bool = False  # an earlier run was interrupted on this node
     ignored_checks: tuple[str, ...] = ()  # kubeadm preflight checks to ignore
+    discard: tuple[str, ...] = ()  # files to delete first, because they are damaged or depend on a damaged one
+
+    def steps(self) -> list[str]:
+        deletion = [f"delete the unusable files {', '.join(self.discard)}"] if self.discard else []
+        return deletion + [command.purpose for command in self.commands]
 
 
+KEY_COMMANDS = {
+    pair: KubeadmCommand(("init", "phase", "certs", phase), f"generate the {name}", pair)
+    for pair, phase, name in (
+        (files.CLUSTER_CA, "ca", "cluster CA"),
+        (files.FRONT_PROXY_CA, "front-proxy-ca", "front-proxy CA"),
+        (files.ETCD_CA, "etcd-ca", "etcd CA"),
+        (files.SERVICE_ACCOUNTS, "sa", "service account key"),
+    )
+}
 COMMANDS = {
-    "ca": KubeadmCommand(("init", "phase", "certs", "ca"), "generate the cluster CA"),
+    "ca": KEY_COMMANDS[files.CLUSTER_CA],
     "init": KubeadmCommand(("init",), "start the first control plane"),
     "join": KubeadmCommand(("join",), "join the cluster"),
     "upload_certs": KubeadmCommand(
@@ -122,11 +149,15 @@ COMMANDS = {
     "upload_all": KubeadmCommand(
         ("init", "phase", "upload-config", "all"), "store the configuration of the cluster and kubelets"
     ),
-    "upgrade_apply": KubeadmCommand(("upgrade", "apply", "--yes"), "upgrade the objects in the cluster"),
-    "upgrade_node": KubeadmCommand(("upgrade", "node"), "upgrade the files on the node"),
+    "upgrade_apply": KubeadmCommand(
+        ("upgrade", "apply", "--yes"), "upgrade the objects in the cluster", overwrites=UPGRADED_FILES
+    ),
+    "upgrade_node": KubeadmCommand(("upgrade", "node"), "upgrade the files on the node", overwrites=UPGRADED_FILES),
     "upgrade_addons": KubeadmCommand(("upgrade", "node", "phase", "addon", "all"), "upgrade CoreDNS and kube-proxy"),
     "api_server": KubeadmCommand(
-        ("init", "phase", "control-plane", "apiserver"), "configure the API server with the current etcd members"
+        ("init", "phase", "control-plane", "apiserver"),
+        "configure the API server with the current etcd members",
+        overwrites=(api_server.MANIFEST,),
     ),
 }
 
@@ -157,11 +188,7 @@ def read_marker(io: KubeadmIo) -> dict[str, Any] | None:
     return marker if isinstance(marker, dict) else {"action": "unknown"}
 
 
-def _is_done(io: KubeadmIo, action: str, control_plane: bool) -> bool:
-    if action == "ca":
-        return io.exists(f"{KUBERNETES_DIR}/pki/ca.crt")
-    if action not in MARKED_ACTIONS:
-        return False
+def _has_joined(io: KubeadmIo, control_plane: bool) -> bool:
     required = [f"{KUBERNETES_DIR}/kubelet.conf"]
     if control_plane:
         required += [f"{KUBERNETES_DIR}/manifests/{name}" for name in MANIFESTS]
@@ -183,12 +210,48 @@ def plan_kubeadm(io: KubeadmIo, action: str, documents: list[dict[str, Any]]) ->
                 Playbook("reset", nodes=OWN_NAME, confirm="KUBE_CLUSTER_NAME"),
             ),
         )
+    if action in MARKED_ACTIONS:
+        return _plan_start(io, action, documents, is_marked=bool(marker))
+    if action == "ca":
+        return _plan_keys(io, action, documents, resumes=bool(marker))
     if action == "api_server" and api_server.uses_configured_etcd(io, documents):
         return KubeadmPlan(action, ())
-    if not marker and _is_done(io, action, is_control_plane(documents)):
+    # An upgrade creates this file on a node that is older than it, so it may have had no copy.
+    path = files.INSTANCE_CONFIG
+    is_damaged = path in COMMANDS[action].overwrites and files.damage(path, io.read_text(path))
+    return KubeadmPlan(action, (COMMANDS[action],), resumes=bool(marker), discard=(path,) if is_damaged else ())
+
+
+def _plan_start(io: KubeadmIo, action: str, documents: list[dict[str, Any]], *, is_marked: bool) -> KubeadmPlan:
+    """Plan an init or a join. A worker with damaged files joins again."""
+    control_plane = is_control_plane(documents)
+    resumes = is_marked or (not control_plane and rejoins(files.read_damaged(io.read_text)))
+    if not resumes and _has_joined(io, control_plane):
         return KubeadmPlan(action, ())
-    ignored_checks = _ignored_checks(io, documents, resumes=bool(marker)) if action in MARKED_ACTIONS else ()
-    return KubeadmPlan(action, (COMMANDS[action],), resumes=bool(marker), ignored_checks=ignored_checks)
+    plan = _plan_keys(io, action, documents, resumes=resumes) if action == "init" else KubeadmPlan(action, (), resumes)
+    damaged = damaged_own_files(io.read_text, joins=action == "join") if resumes else ()
+    return replace(
+        plan,
+        commands=(*plan.commands, COMMANDS[action]),
+        ignored_checks=_ignored_checks(io, documents, resumes=resumes),
+        discard=(*(path for path in damaged if path not in plan.discard), *plan.discard),
+    )
+
+
+def _plan_keys(io: KubeadmIo, action: str, documents: list[dict[str, Any]], *, resumes: bool) -> KubeadmPlan:
+    """The shared keys are generated ahead of the init, so that they are on disk before anything can use them."""
+    is_external = bool(api_server.configured_etcd(documents))
+    pairs = [pair for pair in KEY_COMMANDS if not (is_external and pair == files.ETCD_CA)]
+    # An init writes these before its API server starts. With stacked etcd, the data tells whether it got that far.
+    written = next(filter(io.exists, (*files.MANIFESTS, *files.KUBECONFIGS)), "") if is_external or not resumes else ""
+    use = etcd_use(io) or (f"{written} exists" if written else "")
+    keys = plan_keys(io.read_text, [files.CLUSTER_CA] if action == "ca" else pairs, resumes=resumes, use=use)
+    return KubeadmPlan(action, tuple(KEY_COMMANDS[pair] for pair in keys.generate), resumes, discard=keys.discard)
+
+
+def etcd_use(io: KubeadmIo) -> str:
+    """The `use` of plan_keys if etcd has run on this host."""
+    return "" if all(map(is_kept, io.names(ETCD_DATA))) else f"etcd has data in {ETCD_DATA}"
 
 
 def _ignored_checks(io: KubeadmIo, documents: list[dict[str, Any]], *, resumes: bool) -> tuple[str, ...]:
@@ -263,7 +326,7 @@ def remove_marker(io: KubeadmIo) -> None:
 
 
 def run_plan(
-    io: KubeadmIo,
+    io: CommandIo,
     plan: KubeadmPlan,
     documents: list[dict[str, Any]],
     secrets: KubeadmSecrets,
@@ -273,14 +336,14 @@ def run_plan(
 ) -> list[str]:
     """Run the plan and return the redacted tail of kubeadm's output. Raises CommandError with recent logs."""
     output: list[str] = []
+    is_marked = bool(plan.commands) and plan.action in MARKED_ACTIONS
+    if is_marked:
+        write_marker(io, plan.action, time.time())
+    for path in plan.discard:
+        io.remove(path)
     for command in plan.commands:
-        if plan.action in MARKED_ACTIONS:
-            write_marker(io, plan.action, time.time())
-        for path in command.delete_first:
-            io.remove(path)
         before_command()
-        text = format_documents(add_secrets(documents, secrets, plan.ignored_checks))
-        code, printed = io.kubeadm(["kubeadm", *command.arguments], text, timeout)
+        code, printed = io.execute(command, add_secrets(documents, secrets, plan.ignored_checks), timeout)
         lines = redact(printed).strip().splitlines()
         if code != 0:
             raise CommandError(
@@ -290,10 +353,10 @@ def run_plan(
                 next_step=NextStep(repair_step(printed), ", ", THEN_RERUN, ": it continues here"),
             )
         output += lines[-5:]
-    for path in PRIVATE_FILES:
-        if plan.commands and io.exists(path):
-            io.chmod(path, 0o600)
-    if plan.commands and plan.action in MARKED_ACTIONS:
+    for path in filter(io.exists, PRIVATE_FILES if plan.commands else ()):
+        io.chmod(path, 0o600)
+    if is_marked:
+        io.sync()
         remove_marker(io)
     return output
 

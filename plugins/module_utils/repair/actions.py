@@ -14,7 +14,9 @@ from ..common import light_repair as repairs
 from ..common.light_repair import LightRepair
 from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook
 from ..errors import CommandError
+from ..host.atomic_write import remove
 from ..host.daemons import UNITS, read_daemons
+from ..host.damaged_files import disposable, read_damaged
 from ..host.host import Host
 from ..host.old_logs import JOURNALS, is_on, rotated_logs
 from ..host.pod_addresses import leaked_reservations
@@ -58,6 +60,12 @@ def _start(host: Host, unit: str) -> None:
     _run(host, "systemctl", "start", unit)
 
 
+def _discard_files(host: Host, _target: str) -> None:
+    for path in disposable(read_damaged(host.read_text)):
+        remove(host.real(path))
+    _run(host, "systemctl", "try-restart", "kubelet")
+
+
 def _signal(host: Host, daemon: str, number: signal.Signals) -> None:
     unit = f"{daemon}.service"
     main_pids = {daemon: read_units(host, [unit])[unit].main_pid} if daemon in UNITS else {}
@@ -68,6 +76,7 @@ ACTIONS: dict[str, Callable[[Host, str], None]] = {
     repairs.DELETE_LOGS: _delete_logs,
     repairs.ENABLE_SYSCTL: lambda host, name: _run(host, "sysctl", "-w", f"{name}=1"),
     repairs.RESUME: lambda host, daemon: _signal(host, daemon, signal.SIGCONT),
+    repairs.DISCARD_FILES: _discard_files,
     repairs.START: _start,
     repairs.RESTART: lambda host, unit: _run(host, "systemctl", "restart", unit),
     # The kubelet starts its container again, which needs no API.

@@ -1,7 +1,10 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the steps of a reset on the host. Missing items are not errors, so an interrupted run can be repeated."""
+"""Run the steps of a reset on the host. Missing items are not errors, so an interrupted run can be repeated.
+
+Each removal is on disk before the next step, so a power cut brings back no part of a node whose other parts are gone.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ from ..common import polling
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import CommandError
 from ..firewall import host as firewall
-from ..host.atomic_write import write_file
+from ..host.atomic_write import move, remove, sync_files, sync_path, write_file
 from ..host.host import Host
 from ..host.systemd import DesiredUnit, apply_units, plan_units, read_units
 from . import network as net
@@ -105,11 +108,11 @@ class ResetRunner:
         data, stamp = items
         folder = os.path.dirname(data)
         try:
-            os.rename(self._host.real(data), self._host.real(f"{folder}-removed-{stamp}"))
+            move(self._host.real(data), self._host.real(f"{folder}-removed-{stamp}"))
         except OSError as exc:
             if exc.errno != errno.EXDEV:
                 raise
-            os.rename(self._host.real(data), self._host.real(f"{data}-removed-{stamp}"))
+            move(self._host.real(data), self._host.real(f"{data}-removed-{stamp}"))
 
     def _netns(self, names: Sequence[str]) -> None:
         for name in names:
@@ -196,8 +199,7 @@ class ResetRunner:
 
     def _files(self, paths: Sequence[str]) -> None:
         for path in paths:
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(self._host.real(path))
+            remove(self._host.real(path))
 
     def _trees(self, paths: Sequence[str]) -> None:
         for path in paths:
@@ -228,6 +230,7 @@ class ResetRunner:
                 shutil.rmtree(child)
             else:
                 os.unlink(child)
+        sync_path(real)
         self._empty_dirs([path])
 
     def _empty_dirs(self, paths: Sequence[str]) -> None:
@@ -235,6 +238,7 @@ class ResetRunner:
         for path in paths:
             with contextlib.suppress(OSError):
                 os.rmdir(self._host.real(path))
+        sync_files(map(self._host.real, paths))
 
     def _reload(self, _items: Sequence[str]) -> None:
         self._forget_units(list(owned.UNIT_FILES))

@@ -18,6 +18,7 @@ from ..common.next_steps import THEN_RERUN, NextStep, Playbook
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus, client_url, peer_url
 from ..etcd.split_brain import split_findings
+from ..host.damaged_files import ETCD_CA
 from .etcd_actions import (
     BOOTSTRAP,
     DATA,
@@ -160,10 +161,14 @@ def _check_same_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> li
     return [fatal("", "etcd", f"the etcd machines belong to different clusters: {text}", step)]
 
 
+def has_etcd_ca(node: NodeInfo) -> bool:
+    return bool(node.kubernetes.etcd_ca_pem) and node.kubernetes.damaged.keys().isdisjoint(ETCD_CA)
+
+
 def _ca_host(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> str:
     """A machine that has the CA, preferably with a running etcd. Without one, the machine that will create it."""
     names = [name for name in inputs.names(ETCD) if name in nodes and name not in inputs.etcd_remove]
-    with_ca = {name for name in names if nodes[name].kubernetes.etcd_ca_pem}
+    with_ca = {name for name in names if has_etcd_ca(nodes[name])}
     running = {name for name in names if nodes[name].etcd is not None}
     return best_host(sorted(names), with_ca, running)
 

@@ -115,6 +115,8 @@ class KubernetesFacts:
     second_manifests: tuple[SecondManifest, ...] = ()
     # Static pods with an HTTP proxy in their environment.
     proxied_pods: tuple[str, ...] = ()
+    # What is wrong with each damaged file. See host/damaged_files.py.
+    damaged: Mapping[str, str] = field(default_factory=dict)
     # The kubeadm action that was started here and has not finished, "" if there is none.
     marker: str = ""
     stopped_pods: StoppedPods = field(default_factory=StoppedPods)
@@ -302,6 +304,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         manifests={str(name): read.text(image) for name, image in read.mapping(raw.get("manifests")).items()},
         second_manifests=parse_second_manifests(raw),
         proxied_pods=tuple(map(read.text, read.items(raw.get("proxied_pods")))),
+        damaged=_present(read.mapping(raw.get("damaged"))),
         # An unreadable marker still marks an unfinished operation.
         marker=(read.text(read.mapping(marker).get("action")) or "unknown") if marker else "",
         stopped_pods=StoppedPods.of(raw),

@@ -8,6 +8,8 @@ from __future__ import annotations
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, Shell
 from ..common.x509 import same_ca
+from ..host.damage_advice import CHECK as FILES
+from ..host.damage_advice import describe, rejoins
 from ..host.operations import RESTARTS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from . import evidence as ev
@@ -97,6 +99,8 @@ def worker_action(host: HostInputs, node: NodeInfo) -> tuple[str, list[Finding]]
             Playbook("remove_node", nodes=host.name),
         )
         return KEEP, [fatal(host.name, "wrong-group", found, step)]
+    if rejoins(facts.damaged):
+        return JOIN_WORKER, [warning(host.name, FILES, describe(facts.damaged), "Nothing: it joins again")]
     if facts.has_kubelet_conf:
         return KEEP, []
     return JOIN_WORKER, _check_blank(host, facts)

@@ -18,6 +18,7 @@ from ..common.x509 import same_ca
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..load_balancer.endpoint_change import second_endpoint
 from ..load_balancer.vip import vrid
+from . import damage
 from . import evidence as ev
 from .checks import check_facts, check_restore, dead_cluster_step
 from .etcd_actions import GONE, LEAVE
@@ -166,13 +167,13 @@ def _new_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Ev
                 NextStep(Manual("Keep the right one, and reset the others"), ". ", reset_step("NAME")),
             )
         )
-    if findings:
+    if findings := findings or damage.check_new_cluster(first, nodes, evidence):
         return _refused(inputs, nodes, findings)
     hosts = {host.name: _new_cluster_action(host, first, nodes) for host in inputs.hosts.values() if host.in_play}
     if unfinished:
         found = f"an earlier init was interrupted here: {', '.join(ev.traces(nodes[first].kubernetes))}"
         findings.append(warning(first, "resume", found, "Nothing: this run continues it"))
-    return SitePlan(NEW, first, hosts, nodes[first].kubernetes.ca_pem, findings=tuple(findings))
+    return SitePlan(NEW, first, hosts, damage.lasting_ca(nodes[first].kubernetes), findings=tuple(findings))
 
 
 def _new_cluster_action(host: HostInputs, first: str, nodes: Mapping[str, NodeInfo]) -> str:
@@ -257,7 +258,8 @@ def _dead_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
     if stopped:
         return _refused(inputs, nodes, stopped)
     step = dead_cluster_step(inputs, nodes, evidence)
-    return _refused(inputs, nodes, [fatal("", "evidence", found, step), *_check_unknown_hosts(inputs, evidence)])
+    findings = [*damage.check_dead_cluster(inputs, nodes), fatal("", "evidence", found, step)]
+    return _refused(inputs, nodes, findings + _check_unknown_hosts(inputs, evidence))
 
 
 def _extra_nodes(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> tuple[str, ...]:
@@ -316,7 +318,7 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
         extra=_extra_nodes(inputs, nodes),
         prepared=tuple(prepared),
         idle=tuple(name for name in prepared if plan.hosts.get(name) == KEEP and inputs.hosts[name].groups == {WORKER}),
-        findings=plan.findings + etcd.findings + tuple(check_facts(inputs, nodes)),
+        findings=plan.findings + etcd.findings + (*check_facts(inputs, nodes), *damage.check_etcd_ca(inputs, nodes)),
     )
 
 

@@ -62,6 +62,7 @@ LAYERS = (
     Layer("hosts", MACHINE),
     Layer("addresses", MACHINE),
     Layer("disks", ("certificates", *MACHINE), ("backups",)),
+    Layer("files", ("certificates", "services", "static pods", *NODE), ("api endpoint",)),
     Layer("swap", ("services", "kubelet"), check="memory", pattern="swap is on"),
     Layer("memory", MACHINE),
     Layer("clocks", ("certificates", *MACHINE), LEADERS),

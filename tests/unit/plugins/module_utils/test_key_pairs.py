@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import key_pairs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.key_pairs import NewFile, finish_switch, replace_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import staging
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from tests.integration.certificates import Authority
 from tests.unit.doubles.power_cuts import PowerCuts
@@ -147,7 +148,7 @@ class Kubeadm(KubeadmHost):
 @pytest.fixture
 def live(tmp_path: Path, folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setattr(private_copy, "KUBERNETES_DIR", str(folder.parent))
-    monkeypatch.setattr(private_copy, "SCRATCH_DIR", str(tmp_path / "run"))
+    monkeypatch.setattr(staging, "SCRATCH_DIR", str(tmp_path / "run"))
     return put(folder.parent, dict.fromkeys(RENEWED, "old"))
 
 

@@ -10,6 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.damaged_files import SHARED_KEYS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import run as subject
 
 TOKEN = "abcdef.0123456789abcdef"
@@ -23,8 +24,9 @@ JOIN = [
 ]
 JOIN_CONTROL_PLANE = [{**JOIN[0], "controlPlane": {}}]
 INIT = [{"kind": "InitConfiguration", "nodeRegistration": {"ignorePreflightErrors": ["Swap"]}}]
-WORKER_DONE = {"/etc/kubernetes/kubelet.conf": ""}
-CONTROL_PLANE_DONE = WORKER_DONE | {f"/etc/kubernetes/manifests/{name}": "" for name in subject.MANIFESTS}
+KEYS = dict.fromkeys(SHARED_KEYS, "complete")
+WORKER_DONE = {"/etc/kubernetes/kubelet.conf": "complete"}
+CONTROL_PLANE_DONE = KEYS | WORKER_DONE | {f"/etc/kubernetes/manifests/{name}": "image" for name in subject.MANIFESTS}
 
 
 class FakeNode:
@@ -48,6 +50,9 @@ class FakeNode:
     def read(self, path: str) -> str:
         return self.files[path]
 
+    def read_text(self, path: str) -> str | None:
+        return self.files.get(path)
+
     def write(self, path: str, text: str, mode: int) -> None:
         self.files[path] = text
         self.modes[path] = mode
@@ -63,6 +68,14 @@ class FakeNode:
         self.marker_while_running = subject.MARKER in self.files
         self.calls.append((argv, document))
         return self.code, self.output
+
+    def execute(self, command: subject.KubeadmCommand, documents: list[Any], timeout: float) -> tuple[int, str]:
+        for path in command.issues:
+            self.remove(path)
+        return self.kubeadm(["kubeadm", *command.arguments], subject.format_documents(documents), timeout)
+
+    def sync(self) -> None:
+        """The files are in memory."""
 
     def journal(self, unit: str, _lines: int) -> str:
         return f"{unit} says why"
@@ -84,9 +97,11 @@ EXTERNAL = [*INIT, {"kind": "ClusterConfiguration", "etcd": {"external": {"endpo
         ("join", JOIN_CONTROL_PLANE, WORKER_DONE, 1),
         ("join", JOIN_CONTROL_PLANE, CONTROL_PLANE_DONE, 0),
         ("init", INIT, CONTROL_PLANE_DONE, 0),
-        ("init", INIT, {"/etc/kubernetes/pki/ca.crt": ""}, 1),
+        ("init", INIT, KEYS, 1),
+        ("init", INIT, {"/etc/kubernetes/pki/ca.crt": "external"}, 4),
+        ("init", EXTERNAL, {"/etc/kubernetes/pki/ca.crt": "external"}, 3),
         ("ca", INIT, {}, 1),
-        ("ca", INIT, {"/etc/kubernetes/pki/ca.crt": ""}, 0),
+        ("ca", INIT, {"/etc/kubernetes/pki/ca.crt": "external"}, 0),
         ("upload_certs", INIT, CONTROL_PLANE_DONE, 1),
         ("upload_config", INIT, CONTROL_PLANE_DONE, 1),
         ("api_server", EXTERNAL, CONTROL_PLANE_DONE, 1),
@@ -282,7 +297,7 @@ def test_an_error_shows_both_logs_without_secrets() -> None:
 
 
 def test_kubelet_configuration_is_private_after_a_join() -> None:
-    node = FakeNode({"/var/lib/kubelet/config.yaml": ""})
+    node = FakeNode({"/var/lib/kubelet/config.yaml": "kind: KubeletConfiguration"})
     run(node, "join", JOIN)
     assert node.modes["/var/lib/kubelet/config.yaml"] == 0o600
 

@@ -157,6 +157,48 @@ def test_fault_02_ca_made_but_init_not_begun() -> None:
     assert (plan.seed, plan.ca_pem) == ("cp3", CA.strip())
 
 
+INIT_MARKER = {"action": "init", "started": 1}
+EMPTY_CA_KEY, EMPTY_ETCD_KEY = {"/etc/kubernetes/pki/ca.key": "empty"}, {"/etc/kubernetes/pki/etcd/ca.key": "empty"}
+
+
+def test_ca_that_will_be_replaced_is_not_given_to_other_hosts() -> None:
+    world = blank()
+    world.kubernetes("cp2").update(marker=INIT_MARKER, ca_pem=CA, damaged=EMPTY_CA_KEY)
+    plan = plan_of(world)
+    assert (plan.hosts["cp2"], plan.ca_pem) == ("init", "")
+
+
+def test_damaged_key_is_refused_once_etcd_has_data() -> None:
+    stacked, external = blank(), blank().with_etcd().etcd_runs("etcd1", "etcd2", "etcd3")
+    stacked.kubernetes("cp1")["etcd_data"] = "present"
+    for world, user in ((stacked, "cp1"), (external, "etcd1")):
+        world.kubernetes("cp1").update(marker=INIT_MARKER, ca_pem=CA, damaged=EMPTY_CA_KEY)
+        assert re.search(f"ca.key is empty.*etcd has data on {user}.*PKI archive", refusal(world, "files"))
+
+
+def test_etcd_ca_comes_from_a_machine_on_which_it_is_complete() -> None:
+    world = blank().with_etcd().etcd_runs("etcd1", "etcd2", "etcd3", empty=True)
+    for name in ("etcd1", "etcd2"):
+        world.kubernetes(name)["damaged"] = EMPTY_ETCD_KEY
+    assert (plan_of(world).etcd.ca_host, is_refused(plan_of(world))) == ("etcd3", False)
+    world.kubernetes("etcd3")["damaged"] = EMPTY_ETCD_KEY
+    assert is_refused(plan_of(world))
+
+
+def test_cluster_that_is_down_names_its_damaged_files_and_is_not_created_again() -> None:
+    world = blank()
+    world.node_of("cp1")
+    world.kubernetes("cp1").update(kubelet_conf=None, ca_pem=None, damaged=EMPTY_CA_KEY)
+    assert "cp1 /etc/kubernetes/pki/ca.key is empty Copy" in refusal(world, "files")
+
+
+def test_only_a_worker_whose_kubelet_cannot_start_joins_again() -> None:
+    world = existing()
+    for name, file in (("cp1", "config.yaml"), ("w1", "config.yaml"), ("w2", "cpu_manager_state")):
+        world.kubernetes(name)["damaged"] = {f"/var/lib/kubelet/{file}": "empty"}
+    assert [plan_of(world).hosts[name] for name in ("cp1", "w1", "w2")] == ["keep", "join_worker", "keep"]
+
+
 def test_unfinished_init_whose_api_answers_already_is_finished() -> None:
     world = blank()
     world.node_of("cp1")

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.modules import encryption_config
 from tests.unit.plugins.modules.support import run_module
 
 
@@ -57,6 +59,17 @@ def test_a_file_that_encrypts_nothing_is_refused_and_not_changed(tmp_path: Path)
     assert result["error"]["where"] == str(path)
     assert "backup" in result["error"]["next"]
     assert path.read_text() == "kind: EncryptionConfiguration\nresources: []\n"
+
+
+def test_a_missing_key_that_an_api_server_may_have_used_is_not_replaced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    path, manifest = tmp_path / "config.yaml", tmp_path / "kube-apiserver.yaml"
+    manifest.write_text(f"- --encryption-provider-config={path}\n")
+    monkeypatch.setattr(encryption_config, "API_MANIFEST", str(manifest))
+    with pytest.raises(InputError, match="may have used its keys"):
+        encryption_config.ensure(str(path), effects=True)
+    assert not path.exists()
 
 
 def test_two_clusters_have_two_keys(tmp_path: Path) -> None:

@@ -30,7 +30,7 @@ KUBERNETES = {
     "front_proxy_ca_pem", "endpoint_addresses",
     "bootstrap_conf", "manifests", "marker", "endpoint_change", "etcd_data", "etcd_initial", "etcd_start",
     "etcd_servers", "pods_dir", "ca_rotation", "unfinished", "stopped_pods", "api", "busy",
-    "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet",
+    "node_name", "node_ip", "node_ip_overridden", "kubelet_edits", "kubelet", "damaged",
 }  # fmt: skip
 
 

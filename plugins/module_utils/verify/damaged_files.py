@@ -1,0 +1,28 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report the files of kubeadm and the kubelet that are empty or truncated. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ..common.light_repair import DISCARD_FILES, LightRepair
+from ..common.report_rows import Row
+from ..host.damage_advice import CHECK, describe, repair_step
+from ..host.damaged_files import disposable
+from ..host.operations import OPERATIONS
+from .host_health import HostHealth
+
+JOIN = next(operation for operation in OPERATIONS if operation.name == "join")
+
+
+def check_files(host: HostHealth, control_planes: Sequence[str], etcd_members: Sequence[str]) -> Iterator[Row]:
+    facts = host.facts.kubernetes
+    if not facts.damaged:
+        return
+    step: str = repair_step(host.name, facts.damaged, is_worker=host.name not in (*control_planes, *etcd_members))
+    repair = LightRepair(DISCARD_FILES) if disposable(facts.damaged) else None
+    if facts.marker in JOIN.stages:
+        step, repair = JOIN.resume_step(host.name), None
+    yield Row(CHECK, host.name, "fail", describe(facts.damaged), step, repair=repair)
