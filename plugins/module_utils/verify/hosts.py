@@ -11,7 +11,7 @@ from typing import Any
 from ..common.report_rows import Row, names
 from .checks import HostResults
 from .daemons import check_daemons, check_etcd_speed, check_static_pods
-from .damaged_files import check_files
+from .damaged_files import check_files, check_software
 from .host_health import parse_health, read_log
 from .machines import check_clocks, check_disks, check_kernel, check_memory, check_mtus, check_pod_addresses
 from .static_pods import check_manifests
@@ -30,6 +30,7 @@ def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_mem
     rows = [*machines, *daemons, *check_mtus(hosts), *(row for host in hosts for row in check_etcd_speed(host))]
     rows += [row for host in hosts for row in check_manifests(host)]
     rows += [row for host in hosts for row in check_files(host, control_planes, etcd_members)]
+    rows += [row for host in hosts for row in check_software(host)]
     summaries = (
         ("machines", machines, "disks, memory, clocks and kernel settings"),
         ("daemons", daemons, "all respond"),

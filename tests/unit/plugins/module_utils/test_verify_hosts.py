@@ -289,3 +289,11 @@ def test_etcd_metrics_are_parsed() -> None:
     )
     expected = {"uptime": 60.0, "leader_changes": 3, "fsyncs": {"0.128": 90, "+Inf": 1200000}}
     assert health_probes.parse_etcd_metrics(text, 1060.0) == expected
+
+
+def test_damaged_binaries_and_images_lead_to_site() -> None:
+    damaged = {"/usr/bin/kubectl": "empty", "registry.k8s.io/etcd:3.7.3-0": "damaged in /usr/local/bin/etcdutl"}
+    ((check, status, text),) = problems(health(damaged_software=damaged))
+    assert (check, status) == ("files", "fail")
+    assert all(f"{name} is {found}" in text for name, found in damaged.items())
+    assert "quorum.kubeadm.site" in text
