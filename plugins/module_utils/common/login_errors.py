@@ -16,7 +16,7 @@ def sudo_prompt_step(problem: str) -> NextStep:
     if PROMPT_TIMEOUT not in problem:
         return NextStep()
     return NextStep(
-        "Ansible does not recognize the password prompt of sudo-rs, the default since Ubuntu 25.10. ",
+        "Older ansible-core releases do not recognize the password prompt of sudo-rs, the default since Ubuntu 25.10. ",
         Manual("Set `ansible_become_exe: sudo.ws` for such hosts, which needs their package sudo"),
         ", ",
         THEN_RERUN,

@@ -63,7 +63,9 @@ def _enable_controllers(host: str, missing: Sequence[str]) -> NextStep:
         "Remove cgroup_disable from the kernel command line, or on a Raspberry Pi append "
         f"{parameters} to the line in /boot/firmware/cmdline.txt"
     )
-    return NextStep(Manual(f"{edit}, and reboot", host), ". In a container, its host must delegate the controllers")
+    return NextStep(
+        Manual(f"{edit}, and restart the host", host), ". In a container, its host must delegate the controllers"
+    )
 
 
 def cgroup_controllers(context: PreflightContext) -> Iterator[Finding]:
