@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import shutil
 import tempfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -31,7 +32,7 @@ class Deb:
     conffiles: tuple[str, ...] = ()
 
     def build(self, folder: Path) -> None:
-        """Write the package to a directory, which must be on the file system of `programs`."""
+        """Write the package to a directory."""
         control = {
             "Package": self.name, "Version": f"{self.version}-{REVISION}", "Architecture": ARCH,
             "Maintainer": "lab <lab@localhost>", "Depends": ", ".join(self.depends), "Description": "built by the lab",
@@ -45,7 +46,7 @@ class Deb:
             for path in (*self.programs, *texts):
                 (root / path.lstrip("/")).parent.mkdir(parents=True, exist_ok=True)
             for path, program in self.programs.items():
-                (root / path.lstrip("/")).hardlink_to(program)
+                shutil.copy(program, root / path.lstrip("/"))
             for path, text in texts.items():
                 (root / path.lstrip("/")).write_text(text)
             name = f"{self.name}_{self.version}-{REVISION}_{ARCH}.deb"

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import shutil
 import sys
 import tarfile
 from collections.abc import Mapping, Sequence
@@ -145,7 +146,7 @@ def write_files(work: Path, releases: Sequence[KubePackages]) -> None:
             prefix = "./" if row["component"] == "flannel_cni" else ""
             _pack(path, {prefix + member: programs[install] for member, install in row["members"].items()})
         else:
-            path.hardlink_to(programs[row["install"]])
+            shutil.copyfile(programs[row["install"]], path)
         found[url] = file_sha256(path)
         with (work / "www" / row["sums_urls"][0].partition("://")[2]).open("a") as stream:
             # dl.k8s.io publishes a bare checksum. The others publish a list with file names.
