@@ -9,8 +9,14 @@ import subprocess
 from pathlib import Path
 
 import pytest
+import yaml
 from cryptography import x509
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import private_copy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.damaged_files import SHARED_KEYS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import staging
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import KEY_COMMANDS
 from tests.integration.servers import VERSION, program
 
 CONFIG = """\
@@ -72,3 +78,18 @@ def test_ca_of_an_interrupted_init_is_used_again(pki: Path, left: tuple[str, ...
     assert ("Using existing ca certificate authority" in said) is ("ca" in left)
     for name, authority in SIGNED.items():
         certificate(pki, name).verify_directly_issued_by(certificate(pki, authority))
+
+
+def test_shared_keys_are_complete_before_the_init(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    folder = tmp_path / "kubernetes"
+    folder.mkdir()
+    monkeypatch.setattr(private_copy, "KUBERNETES_DIR", str(folder))
+    monkeypatch.setattr(private_copy, "PKI", f"{folder}/pki")
+    monkeypatch.setattr(staging, "SCRATCH_DIR", str(tmp_path / "run"))
+    documents = list(yaml.safe_load_all(CONFIG.format(version=VERSION, pki=folder / "pki")))
+    for command in KEY_COMMANDS.values():
+        argv = [str(program("kubernetes", "kubeadm")), *command.arguments]
+        code, printed = private_copy.run_on_copy(KubeadmHost(), argv, documents, 60)
+        assert code == 0, printed
+    written = {f"/etc/{path.relative_to(tmp_path)}" for path in folder.rglob("*") if path.is_file()}
+    assert written == set(SHARED_KEYS)

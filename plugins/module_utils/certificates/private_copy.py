@@ -22,7 +22,7 @@ from ..kubeadm.staging import scratch_folder, with_copies
 from .chain import append_chain
 from .inventory import KUBERNETES_DIR, PKI
 
-COPIED = ("pki/*.crt", "pki/*.key", "pki/etcd/*.crt", "pki/etcd/*.key", "*.conf")
+COPIED = ("pki/*.crt", "pki/*.key", "pki/*.pub", "pki/etcd/*.crt", "pki/etcd/*.key", "*.conf")
 API_CERTIFICATE = "pki/apiserver.crt"
 
 

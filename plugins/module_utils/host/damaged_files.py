@@ -108,7 +108,9 @@ def _is_cut_kubeconfig(text: str) -> bool:
 
 def _is_cut_manifest(text: str) -> bool:
     lacks_volumes = "mountPath" in text and "volumes" not in text
-    return "image" not in text or lacks_volumes or _ends_at_sector(text)
+    # kubeadm's manifests end with an empty status, so a cut is visible even if it falls on the end of a line.
+    lacks_status = "tier: control-plane" in text and "status:" not in text and len(text) % SECTOR_BYTES == 0
+    return "image" not in text or lacks_volumes or lacks_status or _ends_at_sector(text)
 
 
 def _is_cut_json(text: str) -> bool:

@@ -103,6 +103,12 @@ def test_files_that_a_person_may_write_are_complete(path: str, text: str) -> Non
     assert files.damage(path, text) == ""
 
 
+def test_manifest_is_truncated_even_if_the_sector_ends_with_a_line() -> None:
+    start = f"tier: control-plane\n{complete(API_MANIFEST)}"
+    assert files.damage(API_MANIFEST, start.ljust(4095) + "\n") == files.TRUNCATED
+    assert files.damage(API_MANIFEST, start.ljust(4084) + "\nstatus: {}\n") == ""
+
+
 def test_files_that_the_kubelet_depends_on_can_be_missing() -> None:
     node = {KUBELET_CONF: kubeconfig(embeds=False), files.KUBELET_SERVING[0]: pem("CERTIFICATE")}
     assert files.read_damaged(node.get) == {KUBELET_CERTIFICATE: files.MISSING, files.KUBELET_SERVING[1]: files.MISSING}

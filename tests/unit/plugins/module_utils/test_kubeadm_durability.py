@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import private_copy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import damaged_files as files
@@ -78,6 +79,11 @@ def test_files_of_a_killed_run_are_synced_too(host: Host, monkeypatch: pytest.Mo
     synced = record_syncs(monkeypatch)
     durability.sync_all(host)
     assert {*paths, *(path.parent for path in paths)} <= set(synced)
+
+
+def test_every_file_that_kubeadm_issues_on_a_copy_is_installed() -> None:
+    issued = map(Path, (*files.SHARED_KEYS, *files.CERTIFICATES))
+    assert [path for path in issued if not any(map(path.match, private_copy.COPIED))] == []
 
 
 class Kubeadm(KubeadmHost):
