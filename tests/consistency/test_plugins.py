@@ -57,6 +57,7 @@ EDGE = {
     "kube/kubeconfig",
     "kubeadm/host",
     "kubeadm/kubelet",
+    "kubeadm/staging",
     "kubeadm/static_pod_host",
     "load_balancer/haproxy_socket",
     "load_balancer/reachability",

@@ -21,14 +21,14 @@ from ..host.node_name import KUBELET_CERTIFICATE
 
 
 @dataclass(frozen=True)
-class KeyPlan:
+class SharedKeyPlan:
     # The pairs that do not exist once `discard` is gone.
     generate: tuple[Pair, ...] = ()
     # In the order of deletion. A CA's key goes last, because its certificate alone would pass for an external CA.
     discard: tuple[str, ...] = ()
 
 
-def plan_keys(read: Read, pairs: Sequence[Pair], *, resumes: bool, use: str) -> KeyPlan:
+def plan_keys(read: Read, pairs: Sequence[Pair], *, resumes: bool, use: str) -> SharedKeyPlan:
     """resumes: an init was interrupted here. use: why a cluster may have started from these keys, or ""."""
     generate, discard = [], []
     for pair in pairs:
@@ -43,7 +43,7 @@ def plan_keys(read: Read, pairs: Sequence[Pair], *, resumes: bool, use: str) -> 
         generate.append(pair)
         if resumes or not is_absent:
             discard += [*_signed_by(pair), *pair]
-    return KeyPlan(tuple(generate), tuple(path for path in discard if read(path) is not None))
+    return SharedKeyPlan(tuple(generate), tuple(path for path in discard if read(path) is not None))
 
 
 def _lost_files(read: Read, pair: Pair) -> dict[str, str]:

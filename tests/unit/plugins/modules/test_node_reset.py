@@ -33,6 +33,8 @@ from tests.unit.plugins.module_utils.fake_host import ok, tree
 from tests.unit.plugins.modules.support import run_module
 from tests.unit.reset_world import POD, SHIM, VIP, ResetHost, blank, control_plane, files
 
+pytestmark = pytest.mark.usefixtures("no_syncs")
+
 OPTIONS: dict[str, Any] = {
     "name": "cp1", "confirm": "cp1", "force": False, "leaving": False, "delete_data": False, "vip": "", "cni_files": [],
     "etcd_endpoints": [], "api_endpoints": [], "ports": [6443], "grace_seconds": 0.0, "timeout": 10.0,
