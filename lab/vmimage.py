@@ -56,19 +56,19 @@ def guest(settings: Settings, hypervisor: str, suite: str = SUITE) -> Path:
     packages = (*GUEST_PACKAGES, *KERNEL_PACKAGES[hypervisor], *SECURITY_PACKAGES[suite])
     setup = (hypervisor, VM_USER, USER, PASSWORD)
 
-    def make_root(work: Path) -> None:
+    def install(work: Path) -> None:
         debootstrap(SUITE, "minbase", packages, work / "root", NO_DOCS)
-        if hypervisor == UML:
-            _add_uml(work)
-        else:
-            for name in ("vmlinuz", "initrd.img"):
-                (source,) = (work / "root" / "boot").glob(f"{name}-*")
-                shutil.copy(source, work / name)
 
     def make(work: Path) -> None:
-        base = cached(settings.cache, "vmimage", "packages", content_key(SUITE, UML_SUITE, packages), make_root)
         root = work / "root"
-        run(["cp", "-a", f"{base}/.", work])
+        installed = cached(settings.cache, "vmimage", "packages", content_key(SUITE, packages), install)
+        run(["cp", "-a", installed / "root", root])
+        if hypervisor == UML:
+            _add_uml(cached(settings.cache, "vmimage", "uml", content_key(UML_SUITE), _extract_uml) / "package", work)
+        else:
+            for name in ("vmlinuz", "initrd.img"):
+                (source,) = (root / "boot").glob(f"{name}-*")
+                shutil.copy(source, work / name)
         run(["cp", "-r", "--preserve=mode", f"{FILES / 'guest'}/.", root])
         run(["chroot", root, nodeimage.SETUP, *setup])
         mkfs = ["/usr/sbin/mkfs.ext4", "-q", "-L", "root", "-d", "/image/root", "/image/disk.raw", DISK_SIZE]
@@ -79,12 +79,15 @@ def guest(settings: Settings, hypervisor: str, suite: str = SUITE) -> Path:
     return cached(settings.cache, "vmimage", f"{hypervisor}-{suite}", key, make)
 
 
-def _add_uml(work: Path) -> None:
+def _extract_uml(work: Path) -> None:
+    # The index of Debian testing expires after a week, which rules out snapshot mirrors. Its signature is checked.
+    options = ('--aptopt=Acquire::Check-Valid-Until "false"',)
+    debootstrap(UML_SUITE, "extract", ("user-mode-linux",), work / "package", options)
+
+
+def _add_uml(package: Path, work: Path) -> None:
     """Put the kernel next to the guest's root directory, and its modules into it."""
-    package = work / "package"
-    debootstrap(UML_SUITE, "extract", ("user-mode-linux",), package)
     shutil.copy(package / "usr/bin/linux.uml", work)
     (modules,) = (package / "usr/lib/uml/modules").iterdir()
     shutil.copytree(modules, work / "root/usr/lib/modules" / modules.name, symlinks=True)
     run(["chroot", work / "root", "/usr/sbin/depmod", modules.name])
-    shutil.rmtree(package)
