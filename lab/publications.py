@@ -13,7 +13,7 @@ import json
 import shutil
 import sys
 import tarfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -102,7 +102,8 @@ def _make(work: Path, bundles: Sequence[Path], made_by: str) -> None:
             for archive in sorted(bundle.glob("images/*.tar")):
                 registry.add_archive(work / "registry", archive)
 
-    parallel(lambda build: build(), [packages, images, partial(write_files, work, releases)])
+    builds: list[Callable[[], None]] = [packages, images, partial(write_files, work, releases)]
+    parallel(lambda build: build(), builds)
     stub.unlink()
 
 

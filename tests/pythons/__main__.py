@@ -11,5 +11,5 @@ import sys
 from tests.pythons.interpreters import with_tools
 
 if __name__ == "__main__":
-    python = with_tools(sys.argv[1])
+    python = str(with_tools(sys.argv[1]))
     os.execv(python, [python, "-m", "pytest", *sys.argv[2:]])

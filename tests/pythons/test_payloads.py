@@ -26,7 +26,7 @@ import ansible
 import pytest
 from cryptography import x509
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.addon_main import FILE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.addon_status import FILE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import DOTTED, build_program
 from tests.ansible_run import COLLECTIONS, run_tasks
 from tests.company_ca import issued
