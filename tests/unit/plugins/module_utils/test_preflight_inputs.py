@@ -40,8 +40,12 @@ EVIL: list[Any] = [
     {"a": 1},
 ]
 UNSAFE = set("\n\r\t\0;|&$`<>(){}\"'\\*?!#[]")
-# These values are valid: a list where one is expected, and a path on the controller with non-ASCII characters.
-FINE: list[tuple[str, Any]] = [("kube_ignore_preflight_errors", ["a"]), ("kube_kubeconfig", "١٢٣")]
+# These values are valid: a list or a boolean where one is expected, and a path on the controller with non-ASCII characters.
+FINE: list[tuple[str, Any]] = [
+    ("kube_ignore_preflight_errors", ["a"]),
+    ("kube_source_packages", True),
+    ("kube_kubeconfig", "١٢٣"),
+]
 
 
 @pytest.mark.parametrize("name", sorted(CLUSTER))

@@ -153,8 +153,10 @@ def test_every_equivalent_exists_and_no_kubespray_name_is_ours() -> None:
 def test_the_plan_lists_every_fixed_cluster_wide_setting() -> None:
     world = blank()
     result = world.ask()
-    variables = world.cluster | {"kube_cni": "cilium", "kube_cni_cilium_pod_cidr": "10.245.0.0/16"}
-    text = describe_fixed_settings(PreflightContext(result.inputs, {}, result.plan), variables)
-    listed = {line.split()[0] for line in text.splitlines()}
+    networks = [{"kube_cni": "cilium", "kube_cni_cilium_pod_cidr": "10.245.0.0/16"}, {"kube_cni_flannel_port": 8475}]
+    context = PreflightContext(result.inputs, {}, result.plan)
+    texts = [describe_fixed_settings(context, world.cluster | network) for network in networks]
+    listed = {line.split()[0] for text in texts for line in text.splitlines()}
     assert all(listed.intersection(entry.variables) for entry in INPUTS if entry.fixed)
+    text = texts[0]
     assert "10.244.0.0/16 (a /24 each for up to 256 nodes)" in text
