@@ -128,7 +128,9 @@ _TRUNCATION_RULES: tuple[tuple[tuple[str, ...], Callable[[str], bool]], ...] = (
     ((".conf",), _is_cut_kubeconfig),
     (MANIFESTS, _is_cut_manifest),
     (CHECKPOINTS, _is_cut_json),
-    ((KUBELET_CONFIG, INSTANCE_CONFIG), lambda text: "KubeletConfiguration" not in text or _ends_at_sector(text)),
+    # kubeadm writes only this field, without a kind.
+    ((INSTANCE_CONFIG,), lambda text: ": " not in text or text.count('"') == 1),
+    ((KUBELET_CONFIG,), lambda text: "KubeletConfiguration" not in text or _ends_at_sector(text)),
     ((KUBELET_FLAGS,), lambda text: "=" not in text or text.count('"') == 1),
     (("",), _ends_at_sector),
 )

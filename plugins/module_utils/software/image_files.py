@@ -39,7 +39,7 @@ UNREADABLE = (OSError, EOFError, tarfile.TarError, zlib.error)
 
 
 @dataclass(frozen=True)
-class Layer:
+class UnpackedLayer:
     """An unpacked layer. chain: the name of its snapshot. digest: that of its archive."""
 
     chain: str
@@ -60,7 +60,7 @@ def chain_ids(diff_ids: list[str]) -> list[str]:
     return chains
 
 
-def read_layers(containerd: Containerd, digest: str, *, unpack: bool) -> list[Layer]:
+def read_layers(containerd: Containerd, digest: str, *, unpack: bool) -> list[UnpackedLayer]:
     """An image's layers, lowest first, or none if it is not unpacked. unpack: finish an interrupted unpacking."""
     manifest = containerd.document(digest)
     machine = MACHINES.get(os.uname().machine)
@@ -77,7 +77,7 @@ def read_layers(containerd: Containerd, digest: str, *, unpack: bool) -> list[La
     if not folders and unpack:
         containerd.unpack(digest)
         folders = containerd.snapshot_folders(chains[-1])
-    return [Layer(*row) for row in zip(chains, blobs, folders)]
+    return [UnpackedLayer(*row) for row in zip(chains, blobs, folders)]
 
 
 def _identity(path: str) -> list[int] | None:
@@ -89,7 +89,7 @@ def _identity(path: str) -> list[int] | None:
     return [info.st_size, info.st_ctime_ns]
 
 
-def _watched(layers: list[Layer]) -> dict[str, list[int] | None]:
+def _watched(layers: list[UnpackedLayer]) -> dict[str, list[int] | None]:
     walks = [step for layer in layers for step in os.walk(layer.folder)]
     files = {path: _identity(path) for path in (f"{folder}/{name}" for folder, _, names in walks for name in names)}
     largest = sorted(files, key=lambda path: files[path] or [], reverse=True)[:WATCHED_FILES]
@@ -108,7 +108,7 @@ class ImageRecords:
         files = self.images.get(digest)
         return isinstance(files, dict) and all(_identity(path) == known for path, known in files.items())
 
-    def add(self, digest: str, layers: list[Layer]) -> None:
+    def add(self, digest: str, layers: list[UnpackedLayer]) -> None:
         self.images.pop(digest, None)
         self.images[digest] = _watched(layers)
         write_json(self.host, self.path, dict(list(self.images.items())[-RECORDED_IMAGES:]))
@@ -121,8 +121,8 @@ class ImageKeeper:
         self.containerd = containerd
         self.synced, self.checked = ImageRecords(host), ImageRecords(host, CHECKED)
         self._older: Collection[str] | None = None
-        self._damage: dict[Layer, list[str]] = {}
-        self._on_disk: set[Layer] = set()
+        self._damage: dict[UnpackedLayer, list[str]] = {}
+        self._on_disk: set[UnpackedLayer] = set()
 
     def unsynced(self, images: Mapping[str, str]) -> list[str]:
         return [ref for ref, digest in images.items() if not self.synced.has(digest)]
@@ -156,7 +156,7 @@ class ImageKeeper:
             self.synced.add(images[ref], layers)
         return repaired
 
-    def _compare(self, ref: str, layer: Layer) -> list[str]:
+    def _compare(self, ref: str, layer: UnpackedLayer) -> list[str]:
         if layer not in self._damage:
             is_new = self._older is not None and layer.chain not in self._older
             try:
@@ -166,7 +166,7 @@ class ImageKeeper:
                 raise _beyond_repair(ref, f"{layer.blob}: {exc}") from exc
         return self._damage[layer]
 
-    def _secure_layer(self, ref: str, layer: Layer) -> None:
+    def _secure_layer(self, ref: str, layer: UnpackedLayer) -> None:
         if layer in self._on_disk:
             return
         if self._damage[layer] and f"sha256:{file_sha256(layer.blob)}" != layer.digest:

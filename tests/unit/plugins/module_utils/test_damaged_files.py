@@ -54,6 +54,7 @@ def complete(path: str, body: str = "QUJD") -> str:
         (".conf",): kubeconfig(body),
         (".env",): 'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.1"\n',
         files.MANIFESTS: "spec:\n  containers:\n  - image: i\n    volumeMounts:\n    - mountPath: /m\n  volumes: []\n",
+        (files.INSTANCE_CONFIG,): 'containerRuntimeEndpoint: "unix:///run/containerd/containerd.sock"\n',
         (".yaml",): "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n",
         ("",): '{"policyName":"none","checksum":1}',
     }

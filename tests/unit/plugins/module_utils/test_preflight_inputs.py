@@ -40,7 +40,7 @@ EVIL: list[Any] = [
     {"a": 1},
 ]
 UNSAFE = set("\n\r\t\0;|&$`<>(){}\"'\\*?!#[]")
-# These values are valid: a list or a boolean where one is expected, and a path on the controller with non-ASCII characters.
+# These values are valid: a list or boolean where one is expected, and a non-ASCII path on the controller.
 FINE: list[tuple[str, Any]] = [
     ("kube_ignore_preflight_errors", ["a"]),
     ("kube_source_packages", True),
