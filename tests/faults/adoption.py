@@ -48,6 +48,7 @@ RATE = 1.0
 KILL = Point("on the control plane", r"TASK \[.*Kubelet \| Configure the service", nth=2)
 FILES = """
 find /etc/apt /etc/containerd /etc/default /etc/kubernetes /etc/modules-load.d /etc/sysctl.d /etc/systemd/system \
+    /etc/tmpfiles.d \
     $(test -e /etc/kubernetes/kubelet.env && echo /usr/local/bin /var/lib/kubelet/config.yaml /var/lib/kubelet/*.env) \
     /opt/cni/bin /usr/bin/kube* /usr/bin/c*t*r* /usr/bin/runc $(ls /usr/bin/etcd* 2>/dev/null) \
     \\( -type f -exec sha256sum {} + -printf '%m %u %p\\n' \\) -o -type l -printf '%p -> %l\\n'

@@ -28,6 +28,19 @@ def test_kernel_modules_are_loaded_at_boot(host: Host) -> None:
     assert {"overlay", "br_netfilter"} <= set(names)
 
 
+def test_only_a_boot_discards_the_network_state_of_pods(host: Host) -> None:
+    stale = ["flannel/b38e9560", "networks/cbr0/10.244.1.2", "networks/cbr0/fd00:10:244::2"]
+    kept = ["networks/cbr0/last_reserved_ip.0", "networks/other/10.0.0.2"]
+    host.check_output(f"for name in {' '.join(stale + kept)}; do install -D /dev/null /var/lib/cni/$name; done")
+
+    def left_by(option: str) -> list[str]:
+        host.check_output(f"systemd-tmpfiles --remove {option} quorum-kubeadm.conf")
+        return [name for name in stale + kept if host.file(f"/var/lib/cni/{name}").exists]
+
+    assert left_by("") == stale + kept
+    assert left_by("--boot") == kept
+
+
 def test_only_root_can_write_the_files(host: Host) -> None:
     for path in ("/etc/sysctl.d/99-zz-quorum-kubeadm.conf", "/etc/modules-load.d/quorum-kubeadm.conf"):
         found = host.file(path)

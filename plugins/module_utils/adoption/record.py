@@ -46,6 +46,7 @@ BACKUP_TIMER = "/etc/systemd/system/quorum-kubeadm-etcd-backup.timer"
 FILES = (
     *(path for path in owned.MARKED if path.startswith(KUBELET_UNIT)),
     *(*owned.RUNTIME_FILES, *owned.LAST_FILES, LOGIND),
+    "/etc/tmpfiles.d/quorum-kubeadm.conf",
     *("/etc/modules-load.d/quorum-kubeadm.conf", "/etc/cloud/cloud.cfg.d/99-quorum-kubeadm.cfg"),
     *(sources.APT_AUTH, sources.APT_KEY, sources.APT_SETTINGS, sources.APT_SOURCE, sources.CA_PATH),
     *(sources.DNF_KEY, sources.DNF_SOURCE, f"/etc/apt/preferences.d/{sources.NAME}"),

@@ -77,6 +77,7 @@ MARKED = (
     UNIT_FILES[KUBELET],
     *RUNTIME_FILES,
     "/etc/modules-load.d/quorum-kubeadm.conf",
+    "/etc/tmpfiles.d/quorum-kubeadm.conf",
     "/etc/cloud/cloud.cfg.d/99-quorum-kubeadm.cfg",
     "/etc/NetworkManager/conf.d/90-quorum-kubeadm-calico.conf",
     NFTABLES_DROP_IN,

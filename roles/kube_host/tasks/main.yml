@@ -18,6 +18,7 @@
     directories:
       - path: /etc/modules-load.d
       - path: /etc/sysctl.d
+      - path: /etc/tmpfiles.d
     files: "{{ __kube_host_own_files + kube_host_files | quorum.kubeadm.as_host_files }}"
     create_parents: true
     # Earlier releases used this file name.

@@ -19,6 +19,13 @@ __kube_host_ipv6: "{{ {'net.ipv6.conf.all.forwarding': '1'} if ':' in kube_pod_c
 __kube_host_all_sysctls: >-
   {{ __kube_host_sysctls | combine(__kube_host_writeback, kube_host_sysctls | quorum.kubeadm.as_dict, __kube_host_ipv6) }}
 __kube_host_own_files:
+  - path: /etc/tmpfiles.d/quorum-kubeadm.conf
+    content: |
+      # Kept by quorum.kubeadm.
+      # No pod keeps its network across a boot. A power cut can leave these files empty, and an empty one reserves
+      # its address forever, or keeps its pod from starting.
+      r! /var/lib/cni/flannel/*
+      r! /var/lib/cni/networks/cbr0/[0-9a-f]*
   - path: /etc/modules-load.d/quorum-kubeadm.conf
     content: "{{ lookup('ansible.builtin.template', 'modules.conf.j2') }}"
   # At boot the last file wins, and 99-sysctl.conf is a link to /etc/sysctl.conf on many systems.
