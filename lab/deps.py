@@ -31,6 +31,10 @@ PACKAGES = (
     "libc6-dev",
     "libseccomp-dev",
     "pkg-config",
+    "flex",
+    "bison",
+    "bc",
+    "xz-utils",
 )
 GO_PACKAGE = "golang-go"
 

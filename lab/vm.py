@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Nodes with their own kernel. The guest runs in the node's container, and takes the container's address.
 
-So podman starts, stops, freezes and removes a VM like any other node, and nothing is installed on this machine.
+So podman starts, stops, freezes and removes a VM like any other node.
 """
 
 from __future__ import annotations

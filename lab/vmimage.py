@@ -8,7 +8,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from lab import nodeimage
+from lab import nodeimage, umlkernel
 from lab.cache import cached, content_key, lock
 from lab.debian import SUITES, debootstrap
 from lab.delivered import PASSWORD, USER
@@ -20,8 +20,6 @@ KVM, UML = "kvm", "uml"
 SUITE = SUITES[0]
 SELINUX = f"{SUITE}-selinux"
 SYSTEMS = (SUITE, SELINUX)
-# The kernel of Debian 13 lacks UML's seccomp mode, without which system calls are too slow for a control plane.
-UML_SUITE = "forky"
 FILES = LAB_DIR / "vm-files"
 REPOSITORY = "localhost/quorum-lab-vm"
 RUNNER_PACKAGES = {
@@ -64,7 +62,7 @@ def guest(settings: Settings, hypervisor: str, suite: str = SUITE) -> Path:
         installed = cached(settings.cache, "vmimage", "packages", content_key(SUITE, packages), install)
         run(["cp", "-a", installed / "root", root])
         if hypervisor == UML:
-            _add_uml(cached(settings.cache, "vmimage", "uml", content_key(UML_SUITE), _extract_uml) / "package", work)
+            _add_uml(umlkernel.build(settings.cache), work)
         else:
             for name in ("vmlinuz", "initrd.img"):
                 (source,) = (root / "boot").glob(f"{name}-*")
@@ -75,19 +73,13 @@ def guest(settings: Settings, hypervisor: str, suite: str = SUITE) -> Path:
         run([*RUN, "--rm", "--network", "none", "--volume", f"{work}:/image", runner(settings, hypervisor), *mkfs])
         shutil.rmtree(root)
 
-    key = content_key(SUITE, UML_SUITE, packages, setup, DISK_SIZE, FILES / "guest")
+    key = content_key(SUITE, umlkernel.SUITE, umlkernel.CONFIG, packages, setup, DISK_SIZE, FILES / "guest")
     return cached(settings.cache, "vmimage", f"{hypervisor}-{suite}", key, make)
 
 
-def _extract_uml(work: Path) -> None:
-    # The index of Debian testing expires after a week, which rules out snapshot mirrors. Its signature is checked.
-    options = ('--aptopt=Acquire::Check-Valid-Until "false"',)
-    debootstrap(UML_SUITE, "extract", ("user-mode-linux",), work / "package", options)
-
-
-def _add_uml(package: Path, work: Path) -> None:
+def _add_uml(kernel: Path, work: Path) -> None:
     """Put the kernel next to the guest's root directory, and its modules into it."""
-    shutil.copy(package / "usr/bin/linux.uml", work)
-    (modules,) = (package / "usr/lib/uml/modules").iterdir()
+    shutil.copy(kernel / "linux.uml", work)
+    (modules,) = (kernel / "lib/modules").iterdir()
     shutil.copytree(modules, work / "root/usr/lib/modules" / modules.name, symlinks=True)
     run(["chroot", work / "root", "/usr/sbin/depmod", modules.name])

@@ -94,7 +94,7 @@ class Kernel:
     def features(self, modules: Iterable[str] = ()) -> dict[str, bool]:
         """Whether Kubernetes' features and these modules are available, now or after loading an installed module."""
         found = {name: self.state(name) != MISSING for name in (*FEATURES, *modules)}
-        found["ip_tables_or_nft"] = found["ip_tables"] or found["nf_tables"]
+        found["ip_tables_or_nft"] = (found["ip_tables"] or found["nf_tables"]) and self._may_have_ipv4_tables()
         # Without a list of modules, as in a container, there is no telling what the kernel can load on demand.
         if self.has_module_list:
             found |= {name: self.state(name) != MISSING for name in XTABLES}
@@ -127,6 +127,10 @@ class Kernel:
         newer = [name for name in self.host.names("/lib/modules") if _numbers(name) > _numbers(self.release)]
         installed = [name for name in newer if Kernel(self.host, name).has_module_list]
         return [package for package in map(_extra_package, (self.release, *installed)) if package]
+
+    def _may_have_ipv4_tables(self) -> bool:
+        """Both frameworks can be built without them. An unreadable configuration proves nothing."""
+        return not self._config().strip() or bool(re.search(r"\nCONFIG_(NF_TABLES_IPV4|IP_NF_NAT)=", self._config()))
 
     def _is_live(self, name: str) -> bool:
         if self.host.exists(f"/sys/module/{name}") or (name in FEATURE_PATHS and self.host.exists(FEATURE_PATHS[name])):

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 import yaml
 
-from lab import inventory, nodes, podman, qemu, settings, uml, vm, vmimage, vmvars
+from lab import inventory, nodes, podman, qemu, settings, uml, umlkernel, vm, vmimage, vmvars
 from lab.errors import LabError
 from lab.network import VM_MAC_PREFIX
 from lab.podman import Container
@@ -78,6 +78,12 @@ def test_a_vm_has_the_mac_prefix_that_the_firewall_confines(lab: Settings, hyper
 def test_the_first_control_plane_and_worker_do_not_share_a_cpu(lab: Settings) -> None:
     assert [uml.host_cpu(lab.node(name), {4, 6}) for name in ("cp1", "w1")] == [4, 6]
     assert uml.host_cpu(lab.node("w3"), {2}) == 2
+
+
+def test_an_option_that_the_kernel_has_dropped_is_noticed() -> None:
+    wanted = "# Packet filter\nCONFIG_NF_TABLES=m\nCONFIG_NF_TABLES_IPV4=y\n"
+    actual = "CONFIG_NF_TABLES=m\n# CONFIG_NF_TABLES_IPV4 is not set\n"
+    assert umlkernel.ignored_options(wanted, actual) == ["CONFIG_NF_TABLES_IPV4=y"]
 
 
 def test_selinux_needs_a_vm(lab: Settings, commands: list[list[str]]) -> None:

@@ -13,7 +13,7 @@ from tests.unit.plugins.module_utils.fake_host import FakeHost
 
 RELEASE = "6.1.0-test"
 CONFIG = (
-    b"CONFIG_OVERLAY_FS=y\nCONFIG_VXLAN=y\nCONFIG_BRIDGE_NETFILTER=m\n# CONFIG_DUMMY is not set\nCONFIG_NF_TABLES=y\n"
+    b"CONFIG_OVERLAY_FS=y\nCONFIG_VXLAN=y\nCONFIG_BRIDGE_NETFILTER=m\n# CONFIG_DUMMY is not set\nCONFIG_NF_TABLES=y\nCONFIG_NF_TABLES_IPV4=y\n"
 )
 
 
@@ -62,6 +62,14 @@ def test_a_damaged_config_is_no_evidence(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     host.write("/proc/config.gz", b"not gzip")
     assert kernel(host).state("overlay") == subject.MISSING
+
+
+def test_a_packet_filter_without_ipv4_tables_is_of_no_use(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    host.write("/sys/module/nf_tables/refcnt", b"0")
+    assert kernel(host).features()["ip_tables_or_nft"]
+    host.write(f"/boot/config-{RELEASE}", b"CONFIG_NF_TABLES=m\n# CONFIG_NF_TABLES_IPV4 is not set\n")
+    assert not kernel(host).features()["ip_tables_or_nft"]
 
 
 def test_features(tmp_path: Path) -> None:
