@@ -18,8 +18,7 @@ endif
 NODE ?= cp1
 # On a slow or busy machine: make lab TIMEOUT_FACTOR=5
 PLAYBOOK_ARGS = $(if $(TIMEOUT_FACTOR),-e kube_timeout_factor=$(TIMEOUT_FACTOR))
-# Empty lets the lab choose the version.
-KUBE_VERSION ?=
+KUBE_VERSION ?= # Empty lets the lab choose the version.
 LINK := .build/collections/ansible_collections/quorum/kubeadm
 
 .PHONY: help

@@ -33,7 +33,7 @@ def build(cache: Path) -> Path:
         run([*command, f"KCONFIG_ALLCONFIG={CONFIG}", "allnoconfig"])
         if ignored := ignored_options(CONFIG.read_text("utf-8"), (objects / ".config").read_text("utf-8")):
             raise LabError(f"This kernel does not accept {', '.join(ignored)}.", f"Update {CONFIG}")
-        say("Compiling the kernel, which takes about ten minutes on two cores.")
+        say("Compiling the kernel, which takes up to 15 minutes on two cores.")
         run([*command, f"-j{len(os.sched_getaffinity(0))}", "linux", "modules"])
         # The guest's image has its own depmod.
         run([*command, f"INSTALL_MOD_PATH={work}", "DEPMOD=true", "modules_install"])

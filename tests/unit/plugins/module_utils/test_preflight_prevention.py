@@ -153,7 +153,7 @@ def test_every_equivalent_exists_and_no_kubespray_name_is_ours() -> None:
 def test_the_plan_lists_every_fixed_cluster_wide_setting() -> None:
     world = blank()
     result = world.ask()
-    networks = [{"kube_cni": "cilium", "kube_cni_cilium_pod_cidr": "10.245.0.0/16"}, {"kube_cni_flannel_port": 8475}]
+    networks = [{"kube_cni": "cilium", "kube_cni_cilium_pod_cidr": "10.245.0.0/16"}, {"kube_cni_flannel_port": "8475"}]
     context = PreflightContext(result.inputs, {}, result.plan)
     texts = [describe_fixed_settings(context, world.cluster | network) for network in networks]
     listed = {line.split()[0] for text in texts for line in text.splitlines()}
