@@ -13,7 +13,8 @@ from tests.unit.plugins.module_utils.fake_host import FakeHost
 
 RELEASE = "6.1.0-test"
 CONFIG = (
-    b"CONFIG_OVERLAY_FS=y\nCONFIG_VXLAN=y\nCONFIG_BRIDGE_NETFILTER=m\n# CONFIG_DUMMY is not set\nCONFIG_NF_TABLES=y\nCONFIG_NF_TABLES_IPV4=y\n"
+    b"CONFIG_OVERLAY_FS=y\nCONFIG_VXLAN=y\nCONFIG_BRIDGE_NETFILTER=m\n# CONFIG_DUMMY is not set\n"
+    b"CONFIG_NF_TABLES=y\nCONFIG_NF_TABLES_IPV4=y\n"
 )
 
 

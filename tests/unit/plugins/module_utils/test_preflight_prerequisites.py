@@ -28,7 +28,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeHost:
     monkeypatch.setattr(os, "uname", lambda: SimpleNamespace(release=EL10, nodename="w1"))
     host = FakeHost(tmp_path)
     host.write("/sys/fs/cgroup/cgroup.controllers", "cpuset cpu io memory pids\n")
-    host.write(f"/boot/config-{EL10}", "".join(f"CONFIG_{name}=m\n" for name in OPTIONS))
+    host.write(f"/boot/config-{EL10}", "".join(f"CONFIG_{name}=m\n" for name in (*OPTIONS, "NF_TABLES_IPV4")))
     for command in ("dnf", *facts.COMMANDS):
         host.write(f"/usr/bin/{command}", "")
     with_modules(host, EL10, *CORE_MODULES)
