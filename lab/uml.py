@@ -14,6 +14,8 @@ CONTAINER_OPTIONS: Sequence[str] = (
     "--tmpfs", "/memory:exec,size=100%", "--env", "TMPDIR=/memory",
     "--security-opt", "seccomp=unconfined", "--pids-limit", "-1",
 )  # fmt: skip
+# Go's runtime polls every 20 µs while a program is busy, and here each poll takes longer than that.
+COARSE_TIMERS = "highres=off"
 
 
 def host_cpu(node: LabNode, available: Collection[int]) -> int:
@@ -25,6 +27,6 @@ def command(cpu: int, mac: str, memory_mb: int, kernel_arguments: Sequence[str])
     """The container's command. The disk and the tap device are those that the entry point prepares."""
     return [
         "/usr/local/sbin/lab-uml", str(cpu), f"mem={memory_mb}M", "seccomp=on", "uml_dir=/memory",
-        "ubd0=/vm/disk.raw", "root=/dev/ubda", "con=null", "con0=null,fd:1",
+        "ubd0=/vm/disk.raw", "root=/dev/ubda", "con=null", "con0=null,fd:1", COARSE_TIMERS,
         f"vec0:transport=tap,ifname=tap0,depth=128,gro=1,mac={mac}", *kernel_arguments,
     ]  # fmt: skip
