@@ -29,7 +29,13 @@ HOSTS = (10, 100, 1000)
 FORKS = 50
 # Two load balancers, three control planes, two workers.
 FIRST = 7
-RECEIPTS = {*prepared.RECEIPTS, *prepared.NODE_RECEIPTS, *prepared.CONTROL_PLANE_RECEIPTS, *prepared.LB_RECEIPTS}
+RECEIPTS = {
+    *prepared.RECEIPTS,
+    *prepared.NODE_RECEIPTS,
+    *(name for names in prepared.SOURCE_RECEIPTS for name in names),
+    *prepared.CONTROL_PLANE_RECEIPTS,
+    *prepared.LB_RECEIPTS,
+}
 # Writes the digests of the plan's inputs, which the receipts of prepared hosts must contain.
 INPUTS = """
 - ansible.builtin.import_playbook: phases/site_prepare.yml
