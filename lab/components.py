@@ -102,7 +102,7 @@ class Component:
 
     @property
     def targets(self) -> list[str]:
-        """What Go builds, unless there is a trimmed main file."""
+        """The package that Go builds, unless there is a trimmed main file."""
         return [self.packages]
 
     def download(self, cache: Path) -> None:

@@ -90,7 +90,7 @@ class Part:
     expected_minutes: float = 0
     # Why the gate selected the part.
     reason: str = ""
-    # What the part proves less well than its name suggests. The summary repeats it.
+    # A caveat, if the part proves less than its name suggests. The summary repeats it.
     caveat: str = ""
 
     @property

@@ -40,7 +40,7 @@ class Holds:
     on_offer: set[str]
 
     def problems(self, version: str = "") -> list[str]:
-        """What is wrong. With `version`, all packages must be installed in that version."""
+        """The problems with the holds. With `version`, all packages must be installed in that version."""
         found = [f"an OS update would install {name}" for name in sorted(self.updated)]
         found += [f"no newer {name} is on offer" for name in PACKAGES if name not in self.on_offer]
         if version:

@@ -37,7 +37,7 @@ from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
-# An emulated VM needs a core of its own.
+# Without KVM, a VM needs a whole core.
 BESIDE_A_VM = ("lb1", "cp2")
 MINUTES = 40
 REPLACED = ("cp3", "w2")

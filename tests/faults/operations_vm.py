@@ -23,7 +23,7 @@ NODE, POD = "w3", "graceful-shutdown"
 
 
 def join(site: Site) -> str:
-    # An emulated machine needs every core.
+    # Without KVM, a VM is too slow beside busy containers.
     nodes.up(replace(site.settings, cpus=os.cpu_count() or 1), [NODE], vms=[NODE])
     inventory.write(site.settings, site.inventory)
     if problem := problem_of(play(site, "vm-add", "playbooks/add_nodes.yml", "-e", f"nodes={NODE}")):

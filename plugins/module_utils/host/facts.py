@@ -85,7 +85,7 @@ def read_cgroup_controllers(host: Host) -> list[str] | None:
 
 
 def read_prerequisites(host: Host) -> dict[str, Any]:
-    """What kubeadm and the images need, apart from the kernel's features."""
+    """Prerequisites of kubeadm and the images, apart from the kernel's features."""
     return {
         "cgroup_controllers": read_cgroup_controllers(host),
         "cpu_level": parse_cpu_level(host.read_text("/proc/cpuinfo") or ""),

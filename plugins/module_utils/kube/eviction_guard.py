@@ -65,7 +65,7 @@ class EndpointOutage:
     def __init__(self, connect: Connect, limit: timedelta) -> None:
         self._connect = connect
         self._limit = limit
-        # What the guard did last, in sentences for the journal.
+        # The guard's last actions, as lines for the journal.
         self.actions: list[str] = []
         self._leases: dict[str, NodeLease] = {}
         self._query = ""

@@ -23,7 +23,7 @@ CONTROL_PLANE_PORTS = {10257: "kube-controller-manager", 10259: "kube-scheduler"
 ETCD_PORTS = {2379: "etcd", 2380: "etcd", 2381: "etcd"}
 ETCD_DATA = "/var/lib/etcd"
 CONTROLLER_SKEW = 60.0
-# What kubeadm's preflight requires of a control plane, whatever the thresholds of this one are.
+# kubeadm's own minimums for a control plane, which apply regardless of our thresholds.
 KUBEADM_CPUS, KUBEADM_MEMORY_MIB = 2, 1700
 MIB = 1 << 20
 

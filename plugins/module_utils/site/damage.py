@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What damaged files mean for the plan of `site`. Pure.
+"""How damaged files affect the plan of `site`. Pure.
 
 A machine that starts or joins the cluster in this run repairs its own files. Only all hosts together can tell whether
 a damaged key may be in use.

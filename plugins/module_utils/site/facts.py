@@ -115,7 +115,7 @@ class KubernetesFacts:
     second_manifests: tuple[SecondManifest, ...] = ()
     # Static pods with an HTTP proxy in their environment.
     proxied_pods: tuple[str, ...] = ()
-    # What is wrong with each damaged file. See host/damaged_files.py.
+    # The defect of each damaged file. See host/damaged_files.py.
     damaged: Mapping[str, str] = field(default_factory=dict)
     # The kubeadm action that was started here and has not finished, "" if there is none.
     marker: str = ""

@@ -20,7 +20,7 @@ HEAD_BYTES = 4096
 
 
 def damage(head: bytes, size: int) -> str:
-    """What is wrong with a binary of this size that starts with these bytes, or ""."""
+    """The defect of a binary of this size that starts with these bytes, or ""."""
     if not size:
         return "empty"
     if not head.strip(b"\0"):
@@ -36,7 +36,7 @@ def damage(head: bytes, size: int) -> str:
 
 
 def damaged_binaries(host: Host, paths: Iterable[str]) -> dict[str, str]:
-    """What is wrong, by path. Missing files are skipped."""
+    """The defects, by path. Missing files are skipped."""
     found = {}
     for path in paths:
         with suppress(OSError), open(host.real(path), "rb") as stream:

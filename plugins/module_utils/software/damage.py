@@ -27,7 +27,7 @@ NAMED_FILES = 3
 
 
 def read_damaged_software(host: Host, *, images: bool) -> dict[str, str]:
-    """What is wrong, by path or image reference. images: whether containerd responds."""
+    """The defects, by path or image reference. images: whether containerd responds."""
     installed = [path for path in FileCache(host, BUNDLE_STATE).files if path.startswith(BINARY_FOLDERS)]
     found = damaged_binaries(host, sorted({*installed, *OWNERS}))
     if images:

@@ -29,7 +29,7 @@ from .containerd import Containerd
 from .image_layers import damaged_entries, is_readable, repair_entries
 
 STATE = "/var/lib/quorum-kubeadm/synced-images.json"
-# What a read-only check has found intact. It is not known to be on disk, so it counts only until the next boot.
+# A read-only check's results. The files may not be on disk yet, so these are valid only until the next boot.
 CHECKED = "/run/quorum-kubeadm/checked-images.json"
 BLOBS = "io.containerd.content.v1.content/blobs"
 # A record notices later changes to this many of an image's largest files, which are its binaries.

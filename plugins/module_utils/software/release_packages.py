@@ -32,7 +32,7 @@ from .rpm_keys import outdated_keys, replace_keys
 REFRESH_SECONDS = 180.0
 # The exit status of dpkg-deb for an archive that it cannot read.
 DAMAGED_DEB = 2
-# What apt and dnf print if they cannot verify an index or a package.
+# Messages of apt and dnf when they cannot verify an index or a package.
 UNVERIFIED_MESSAGES = (
     "is not signed", "NO_PUBKEY", "EXPKEYSIG", "BADSIG", "signature verification", "Clearsigned file isn't valid",
     "Hash Sum mismatch", "GPG check FAILED", "Public key for",

@@ -38,7 +38,7 @@ class HostHealth:
     errors: Mapping[str, str] = field(default_factory=dict)
     # How each static pod differs from its manifest, by component.
     outdated_pods: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    # What is wrong with each binary or image, by path or reference.
+    # The defect of each binary or image, by path or reference.
     damaged_software: Mapping[str, str] = field(default_factory=dict)
     leaked_addresses: int = 0
     # The space that deleting old logs would free.

@@ -40,7 +40,7 @@ PROBLEMS_SHOWN = 10
 
 
 class Meaning(Enum):
-    """What a variable expects at one place in its value."""
+    """The type that a variable expects at one place in its value."""
 
     TEXT = "text"
     # Text, but a boolean is either valid or refused by another check.
