@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Callable
 
 from ..common.findings import FATAL, WARNING, Finding
 from ..common.kubelet_settings import merge
+from ..common.next_steps import SetVariable
 from ..site.etcd_plan import NEW_MEMBER
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, HostInputs, SiteInputs
@@ -41,9 +42,17 @@ class PreflightContext:
         """The fields of this host's KubeletConfiguration that the host checks use."""
         return merge(self.inputs.rules.kubelet_config, self.inputs.hosts[host].kubelet_config)
 
-    def ignores(self, check: str) -> bool:
-        """Whether kubeadm will ignore the errors of this preflight check."""
-        return bool({check.lower(), "all"} & {name.lower() for name in self.inputs.ignored_checks})
+    def ignored_checks(self, host: str) -> Sequence[str]:
+        own = self.inputs.hosts[host].ignored_checks
+        return self.inputs.ignored_checks if own is None else own
+
+    def ignores(self, host: str, check: str) -> bool:
+        """Whether kubeadm will ignore the errors of this preflight check on this host."""
+        return bool({check.lower(), "all"} & {name.lower() for name in self.ignored_checks(host)})
+
+    def ignoring(self, host: str, check: str) -> SetVariable:
+        """The setting that makes kubeadm ignore this check too."""
+        return SetVariable("kube_ignore_preflight_errors", [*self.ignored_checks(host), check])
 
     def is_new(self, host: str) -> bool:
         """Whether this run makes the host a Kubernetes node or an etcd member."""

@@ -73,7 +73,7 @@ def no_running_operation(context: PreflightContext) -> Iterator[Finding]:
 
 def commands(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.kubernetes_hosts():
-        missing = [name for name in node.missing_commands if not context.ignores(f"FileExisting-{name}")]
+        missing = [name for name in node.missing_commands if not context.ignores(host.name, f"FileExisting-{name}")]
         if missing and context.plan.joins(host.name):
             packages = "mount" if node.os_family == "Debian" else "util-linux"
             found = f"kubeadm needs {', '.join(missing)}, which the host lacks"
@@ -87,16 +87,15 @@ def _control_plane_size(context: PreflightContext, host: str, node: NodeInfo) ->
         ("memory", "MiB of memory", node.memory_mib, rules.min_memory_control_plane, "Mem", KUBEADM_MEMORY_MIB),
         ("cpu", "CPU", node.cpu_count, rules.min_cpus_control_plane, "NumCPU", KUBEADM_CPUS),
     ):
-        is_ignored, step = context.ignores(kubeadm_check), f"Give the machine more {unit.split()[-1]}"
+        is_ignored, step = context.ignores(host, kubeadm_check), f"Give the machine more {unit.split()[-1]}"
         if size is None:
             continue
         if size < least:
             level = WARNING if is_ignored and least <= kubeadm_least else context.severity(host)
             yield Finding(host, check, level, f"the host has {size} {unit}, but a control plane needs {least}", step)
         elif size < kubeadm_least and not is_ignored and context.plan.joins(host):
-            ignore = SetVariable("kube_ignore_preflight_errors", [*context.inputs.ignored_checks, kubeadm_check])
             found = f"the host has {size} {unit}, but kubeadm requires {kubeadm_least}"
-            yield fatal(host, check, found, NextStep(step, OR, ", or ", ignore))
+            yield fatal(host, check, found, NextStep(step, OR, ", or ", context.ignoring(host, kubeadm_check)))
 
 
 def memory(context: PreflightContext) -> Iterator[Finding]:

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable, Shell
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Shell
 from ..host.kernel import EXTRA_MODULES, XTABLES
 from ..site.facts import NodeInfo
 from ..site.inputs import HostInputs
@@ -42,7 +42,7 @@ def _cgroup_v1_settings(context: PreflightContext, host: str) -> list[str]:
     if context.plan.joins(host) and version and (version.major, version.minor) >= CGROUP_V1_ERROR:
         if context.kubelet_config(host)["failCgroupV1"]:
             settings.append("kube_control_plane_kubelet_config: {failCgroupV1: false}")
-        if not context.ignores(SYSTEM_CHECK):
+        if not context.ignores(host, SYSTEM_CHECK):
             settings.append(f"kube_ignore_preflight_errors: [{SYSTEM_CHECK}]")
     return settings
 
@@ -69,8 +69,8 @@ def _enable_controllers(host: str, missing: Sequence[str]) -> NextStep:
 
 
 def cgroup_controllers(context: PreflightContext) -> Iterator[Finding]:
-    is_ignored = context.ignores(SYSTEM_CHECK)
     for host, node in context.kubernetes_hosts():
+        is_ignored = context.ignores(host.name, SYSTEM_CHECK)
         required = {*CONTROLLERS, *(["cpuacct"] if node.cgroup == "v1" else [])}
         missing = sorted((KUBELET_CONTROLLERS if is_ignored else required) - set(node.cgroup_controllers))
         if node.cgroup_controllers and missing:
@@ -81,10 +81,10 @@ def cgroup_controllers(context: PreflightContext) -> Iterator[Finding]:
 
 def configuration(context: PreflightContext) -> Iterator[Finding]:
     """kubeadm checks this only when a node joins."""
-    ignore = SetVariable("kube_ignore_preflight_errors", [*context.inputs.ignored_checks, SYSTEM_CHECK])
     for host, node in context.kubernetes_hosts():
-        if context.ignores(SYSTEM_CHECK) or not context.plan.joins(host.name):
+        if context.ignores(host.name, SYSTEM_CHECK) or not context.plan.joins(host.name):
             continue
+        ignore = context.ignoring(host.name, SYSTEM_CHECK)
         kernel, boot = node.kernel, "Boot the distribution's standard kernel"
         if kernel.has_config is False:
             found = f"kubeadm cannot read the configuration of kernel {kernel.release}"

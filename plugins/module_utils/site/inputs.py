@@ -62,6 +62,8 @@ class HostInputs:
     # The host's own values, which take precedence over those in PreflightRules.
     swap: str = ""
     kubelet_config: Mapping[str, Any] = field(default_factory=dict)
+    # None if the inventory has no value for this host.
+    ignored_checks: Sequence[str] | None = None
 
     @property
     def is_kubernetes(self) -> bool:
@@ -164,6 +166,7 @@ HOST: dict[str, tuple[read.Reader, Any]] = {
     "kube_node_labels": (read.labels, {}),
     "kube_node_taints": (read.taints, []),
     "kube_host_swap": (RULES["swap"], ""),
+    "kube_ignore_preflight_errors": (read.names, None),
     "kube_lb_vrid": (read.optional(read.whole(0, 255), None), None),
     "kube_lb_health_port": (read.port, LB_HEALTH_PORT),
 }
@@ -248,6 +251,7 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
         firewall=parse_firewall_settings(raw.get("firewall") or {}),
         swap=parsed["kube_host_swap"],
         kubelet_config=node_config(raw.get("kubelet_config"), raw.get("kubelet_extra_args")),
+        ignored_checks=parsed["kube_ignore_preflight_errors"],
     )
 
 

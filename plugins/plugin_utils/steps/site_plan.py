@@ -113,6 +113,7 @@ HOST_VARIABLES = (
     "kube_node_labels",
     "kube_node_taints",
     "kube_host_swap",
+    "kube_ignore_preflight_errors",
     "kubelet_cloud_provider",
     "kubelet_config",
     "kubelet_extra_args",

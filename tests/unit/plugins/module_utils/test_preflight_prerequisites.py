@@ -109,6 +109,16 @@ def test_a_controller_that_only_kubeadm_wants_can_be_ignored(host: FakeHost) -> 
     assert not inspected(host, **{IGNORED: ["systemverification"]}).findings("cgroup")
 
 
+def test_each_host_has_its_own_ignored_checks() -> None:
+    world = blank()
+    for name in ("w1", "w2"):
+        world.nodes[name]["cgroup_controllers"] = ["cpu", "io", "memory", "pids"]
+    world.hosts["w1"][IGNORED] = ["SystemVerification"]
+    assert world.only_finding("cgroup").host == "w2"
+    world.cluster[IGNORED], world.hosts["w1"][IGNORED] = ["all"], []
+    assert world.only_finding("cgroup").host == "w1"
+
+
 def test_the_controllers_of_cgroup_v1(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     assert facts.read_cgroup_controllers(host) is None
