@@ -65,6 +65,7 @@ def inventory(
                 "kube_vip": settings.vip,
                 "lab_name": settings.name,
                 **NETWORKS.get(settings.family, {}),
+                **vmvars.cluster_variables(machines),
             },
             "children": children,
         }

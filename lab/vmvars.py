@@ -39,11 +39,13 @@ KUBELET_FLAGS = (
     "imagefs.available<15%,imagefs.inodesFree<5%",
     "--image-gc-high-threshold=85",
 )
-# Debian builds User-Mode Linux for one CPU, and so without the cpuset controller.
-ONE_CPU: dict[str, object] = {
-    "kube_preflight_min_cpus_control_plane": 1,
-    "kube_ignore_preflight_errors": ["NumCPU", "SystemVerification"],
-}
+# The UML kernel is built for one CPU, and so without the cpuset controller.
+ONE_CPU: dict[str, object] = {"kube_ignore_preflight_errors": ["NumCPU", "SystemVerification"]}
+
+
+def cluster_variables(machines: Collection[Container]) -> dict[str, object]:
+    """Return the extra variables that must be the same for all hosts."""
+    return {"kube_preflight_min_cpus_control_plane": 1} if any(machine.vm == UML for machine in machines) else {}
 
 
 def host_variables(machines: Collection[Container]) -> dict[str, dict[str, object]]:

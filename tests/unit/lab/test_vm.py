@@ -151,6 +151,7 @@ def test_beside_containers_only_the_vm_gets_the_defaults(lab: Settings) -> None:
     found = rendered(lab, machine(lab, "w1"), machine(lab, "w3", vmimage.UML))
     hosts = found["children"]["kube_node"]["hosts"]
     assert (vmvars.LOGIN | vmvars.PER_HOST | vmvars.ONE_CPU).items() <= hosts["w3"].items()
+    assert found["vars"]["kube_preflight_min_cpus_control_plane"] == 1
     assert "--fail-swap-on=true" in hosts["w3"]["kubelet_extra_args"]
     assert not set(vmvars.CLUSTER_WIDE) & set(hosts["w3"])
     assert not set(vmvars.PER_HOST) & set(hosts["w1"])
