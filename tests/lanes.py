@@ -277,7 +277,7 @@ def e2e() -> list[Part]:
         part("short", TEST_LAB, "site", "replace", by_hand="the installation and the replacement alone", older=""),
         part("policies", TEST_LAB, "site", "validate_first", by_hand="operations under admission policies"),
         part("small", SMALL_LAB, "small", by_hand="three all-in-one machines, installed and upgraded from bundles"),
-        part("rocky", ROCKY_LAB, "rocky", "repository_keys", by_hand="Rocky Linux, and expired repository keys"),
+        part("rocky", ROCKY_LAB, "rocky", "repository_keys", by_hand="Rocky Linux, and expired keys", older=""),
     ]
 
 
