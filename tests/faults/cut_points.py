@@ -15,6 +15,9 @@ from enum import Enum
 
 PLANE, WORKER = "cp1", "w1"
 RACK = (PLANE, WORKER)
+# Two cores fit only one control plane in a VM, so the other machines of the HA cluster are containers.
+THIRD_PLANE = "cp3"
+HA = ("lb1", PLANE, "cp2", THIRD_PLANE, WORKER)
 KUBERNETES, CONTAINERD = "/etc/kubernetes", "/var/lib/containerd"
 PKI, MANIFESTS = f"{KUBERNETES}/pki", f"{KUBERNETES}/manifests"
 BACKUPS = "/var/backups/kubernetes"
@@ -24,7 +27,7 @@ NO_PROBES = "verify_probe_pods=false"
 
 
 class Awaited(Enum):
-    """What the operator waits for after the machines have booted."""
+    """The state that the operator waits for after the machines have booted."""
 
     SSH = "SSH"
     API = "the API"
@@ -142,6 +145,27 @@ SITE = Operation(
             (WORKER,),
             started(r"TASK \[Cluster \| Delete the uploaded certificates"),
             (0, 0),
+        ),
+    ),
+)
+JOINING = r"TASK .*join \| Join the cluster as a control plane"
+JOIN = Operation(
+    "site",
+    (),
+    (
+        Window(
+            "just after a joining control plane has received the CAs",
+            (THIRD_PLANE,),
+            written(f"{PKI}/ca.key", f"{PKI}/sa.key", after=JOINING),
+            (0, 0.3),
+            Awaited.API,
+        ),
+        Window(
+            "while that control plane's etcd member catches up",
+            (THIRD_PLANE,),
+            written("/var/lib/etcd/member/wal/*.wal", "/var/lib/etcd/member/snap/db", after=JOINING),
+            (0, 3),
+            Awaited.API,
         ),
     ),
 )

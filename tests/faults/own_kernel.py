@@ -1,12 +1,13 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What only machines with their own kernel can show: reboots, graceful node shutdown, and verify's kernel rules.
+"""Reboots, graceful node shutdown, verify's kernel rules and SELinux, which all need machines with their own kernel.
 
-Steps 1 to 6 use the cluster that `power-cuts --keep` has left, or build one. Step 10 replaces it with an HA cluster:
+Steps 1 and 10 use a matching cluster that `power-cuts --keep` has left, or build one. Step 20 always builds its own:
 
-    python3 -m tests.faults own-kernel --keep --points 1-6
-    python3 -m tests.faults own-kernel --keep --points 10-11
+    python3 -m tests.faults own-kernel --keep --points 1-7
+    python3 -m tests.faults own-kernel --keep --points 10-12
+    python3 -m tests.faults own-kernel --keep --points 20-21
 
 .build/logs/own-kernel.log has the progress, and own-kernel-NN.log the output of each step's playbooks.
 """
@@ -14,25 +15,37 @@ Steps 1 to 6 use the cluster that `power-cuts --keep` has left, or build one. St
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterator, Mapping, Sequence
+import re
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from bench.probing import ASKED, probing, report
-from lab import inventory, nodes, sshkey
+from lab import faults, sshkey, vmimage
 from lab.podman import containers
 from lab.releases import release
+from lab.settings import CHECKOUT
 from lab.shell import run
 from tests.faults import report_rows, vm, vm_cluster
-from tests.faults.cut_points import DOWNTIME, KUBERNETES, NO_PROBES, PLANE, RACK, WORKER
+from tests.faults.cut_points import (
+    CONTAINERD,
+    DOWNTIME,
+    KUBERNETES,
+    NO_PROBES,
+    PLANE,
+    RACK,
+    THIRD_PLANE,
+    WORKER,
+    Awaited,
+)
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.operations_reboot import RATE
 from tests.faults.reset import LEFT_SCRIPT
 from tests.faults.steps import Failed, Passed, problem_of
-from tests.faults.vm_cluster import BOOT_ID, PATIENT, VmCluster
+from tests.faults.vm_cluster import BOOT_ID, KUBELET_DATA, PATIENT, VmCluster
 from tests.lanes import KUBE_VERSION
 
 NAME = "own-kernel"
-HA = ("lb1", PLANE, "cp2", "cp3", WORKER)
 # The limit of the end-to-end tests.
 GAP_SECONDS = 10.0
 CONFIRM = "confirm=kubernetes"
@@ -45,7 +58,16 @@ echo "pod profile=$(for pid in $(pgrep -x coredns); do cat /proc/$pid/attr/curre
 """
 EXPECTED = {**vm.JOINED, "swap in fstab": "", "inhibitor": "delay"}
 ENFORCED = "cri-containerd.apparmor.d (enforce)"
+SELINUX_FACTS = r"""
+echo "mode=$(getenforce)"
+for program in haproxy keepalived containerd kubelet etcd; do
+    echo "$program=$(ps -C $program -o label= | cut -d: -f3 | sort -u | xargs)"
+done
+"""
+ENFORCING, CONFINED = {"mode": "Enforcing"}, {"haproxy": "haproxy_t"}
 SKEW_SECONDS = 25
+# A program in an unpacked image, and one from a package.
+DAMAGED = {PLANE: f"{CONTAINERD}/*.overlayfs/snapshots/*/fs/usr/local/bin/etcdutl", WORKER: "/usr/bin/kubeadm"}
 # Each datagram to the script's own socket adds an entry. The kernel drops such entries first, so SSH keeps working.
 FILL_CONNTRACK = """
 import socket
@@ -75,7 +97,7 @@ RULES = {"clock": ("clocks", ""), "swap": ("memory", "swap is on"), "conntrack":
 
 
 def fired(rows: Sequence[Mapping[str, Any]]) -> dict[str, str]:
-    """What each rule has found on the worker."""
+    """Each rule's finding on the worker."""
     return {
         rule: row["found"]
         for rule, (check, words) in RULES.items()
@@ -95,6 +117,13 @@ def shutdown_problem(status: Mapping[str, Any]) -> str:
     return "" if TERMINATED in codes else f"the pod did not exit on SIGTERM: exit codes {codes}"
 
 
+def documented_policy() -> str:
+    """The commands with which the manual amends Debian's SELinux policy."""
+    page = (CHECKOUT / "docs" / "requirements.md").read_text(encoding="utf-8")
+    (commands,) = (block for block in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if "semodule" in block)
+    return str(commands)
+
+
 class OwnKernel:
     def __init__(self, cluster: VmCluster) -> None:
         self.cluster, self.site = cluster, cluster.site
@@ -103,14 +132,13 @@ class OwnKernel:
         """Run a playbook that ends with verify."""
         return problem_of(self.cluster.play(playbook, *options, PATIENT)[0])
 
-    def install(self) -> str:
-        vms = {name for name, container in containers(self.site.settings).items() if container.vm}
-        if vms == set(RACK):
+    def install(self, vms: Sequence[str], create: Callable[[], str]) -> str:
+        if self.cluster.vms() == vms:
             self.cluster.power_on()
             if all(self.cluster.on_each(f"ls {KUBERNETES}/kubelet.conf 2>/dev/null || true").values()):
                 return self.cluster.verify() or Passed("the running cluster was reused")
         else:
-            self.cluster.create()
+            create()
         return self.play("site")
 
     def facts(self) -> str:
@@ -170,6 +198,21 @@ class OwnKernel:
         self.site.kubectl("delete", "pod", POD, "--wait=false")
         return Passed(status["message"])
 
+    def damage(self) -> str:
+        def checksums() -> list[str]:
+            return [self.cluster.on(name, f"sha256sum {paths}") for name, paths in DAMAGED.items()]
+
+        before = checksums()
+        for name, paths in DAMAGED.items():
+            self.cluster.on(name, f"truncate --size 0 {paths}")
+        rows = self.cluster.play("verify", NO_PROBES, "verify_timeout=30")[0].verify.get("rows", [])
+        found = {row["subject"]: row["found"] for row in rows if (row["check"], row["status"]) == ("files", "fail")}
+        if problem := self.play("site", NO_PROBES):
+            return problem
+        if found.keys() != DAMAGED.keys():
+            return f"verify has reported only {found}"
+        return Passed("; ".join(found.values())) if checksums() == before else "site has not restored the files"
+
     def reset(self) -> str:
         script = LEFT_SCRIPT.replace("VIP", self.site.settings.vip)
         if not all(self.cluster.on_each(script).values()):
@@ -179,14 +222,6 @@ class OwnKernel:
         self.cluster.forget(self.site.version)
         left = self.cluster.on_each(script)
         return "; ".join(f"{name} still has {' '.join(text.split())}" for name, text in left.items() if text)
-
-    def install_ha(self) -> str:
-        """The containers install from the bundle, so the VM does too."""
-        if set(containers(self.site.settings)) != set(HA):
-            self.cluster.remove()
-        nodes.up(self.site.settings, HA, vms=[PLANE])
-        inventory.write(self.site.settings, self.site.inventory)
-        return self.play("site")
 
     def under_prober(self, playbook: str, *options: str) -> str:
         out = self.site.cluster.work / "probes" / playbook
@@ -203,19 +238,53 @@ class OwnKernel:
         self.cluster.save()
         return self.under_prober("upgrade")
 
+    def reset_linked(self) -> str:
+        if not self.cluster.on(THIRD_PLANE, f"grep {KUBELET_DATA}/ /proc/mounts || true"):
+            return f"nothing is mounted below {KUBELET_DATA}"
+        if problem := self.reset():
+            return problem
+        left = self.cluster.on(THIRD_PLANE, f"readlink /var/lib/kubelet; ls -A {KUBELET_DATA}").split()
+        return "" if left == [KUBELET_DATA] else f"the link's target and its entries are {left}"
+
+    def install_enforcing(self) -> str:
+        self.cluster.create(vmimage.SELINUX, balanced=True)
+        self.cluster.on_each(f"set -e\n{documented_policy()}\nsync")
+        return self.play("site") or self.confinement()
+
+    def boot_enforcing(self) -> str:
+        faults.kill(self.site.settings, RACK)
+        self.cluster.wait_until_off(RACK)
+        self.cluster.power_on(Awaited.NODES)
+        return self.cluster.verify() or self.confinement()
+
+    def confinement(self) -> str:
+        printed = self.cluster.on_each(SELINUX_FACTS)
+        facts = {name: dict(line.split("=", 1) for line in text.splitlines()) for name, text in printed.items()}
+        problems = [vm.differences(facts[WORKER], ENFORCING), vm.differences(facts[PLANE], ENFORCING | CONFINED)]
+        note = ", ".join(f"{name}: {value}" for name, value in facts[PLANE].items() if value)
+        return "; ".join(filter(None, problems)) or Passed(note)
+
     def groups(self) -> dict[int, Steps]:
+        install = partial(self.install, RACK, self.cluster.create)
+        install_ha = partial(self.install, (THIRD_PLANE,), self.cluster.create_ha)
         return {
             1: [
-                ("a control plane and a worker, from packages and with sudo, pass `verify`", self.install),
+                ("a control plane and a worker, from packages and with sudo, pass `verify`", install),
                 ("cgroup v2, AppArmor, default limits, no swap, no root login, holds, logind's inhibitor", self.facts),
                 ("`verify` reports a skewed clock, swap and a nearly full conntrack table", self.rules),
                 ("`reboot` of both machines", self.reboot),
                 ("`shutdown` stops a pod with SIGTERM, and `startup` passes", self.power_cycle),
+                ("`verify` names an emptied binary and a damaged image, and `site` repairs them", self.damage),
                 ("`reset` leaves no process, mount, interface, rule or credential", self.reset),
             ],
             10: [
-                ("`site` installs three control planes, one of them in a VM", self.install_ha),
+                ("`site` installs three control planes, one of them in a VM", install_ha),
                 ("`upgrade` under the prober", self.upgrade_ha),
+                ("`reset` empties the target of a linked `/var/lib/kubelet`, and keeps the link", self.reset_linked),
+            ],
+            20: [
+                ("`site` from packages with SELinux enforcing, behind HAProxy and keepalived", self.install_enforcing),
+                ("after a power cut, `verify` passes, and SELinux still confines HAProxy", self.boot_enforcing),
             ],
         }
 
@@ -223,13 +292,15 @@ class OwnKernel:
         return self.cluster.rows(self.groups(), only)
 
 
-STEPS = (*range(1, 7), 10, 11)
+STEPS = (*range(1, 8), 10, 11, 12, 20, 21)
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
-        "Steps 1 to 6 have one control plane and one worker in VMs. From step 10 on, one control plane is a VM, and "
-        "the other two, the worker and the load balancer are containers."
+        "Steps 1 to 7 have one control plane and one worker in VMs. In steps 10 to 12, one control plane is a VM, and "
+        "the other two, the worker and the load balancer are containers. From step 20 on, two VMs enforce Debian's "
+        "SELinux policy with the manual's module, which makes containerd and the kubelet permissive. The control "
+        "plane is also the load balancer."
     )
     return vm_cluster.section("Machines with their own kernel", setup, STEPS, data)

@@ -4,7 +4,8 @@
 """Cuts the power at seeded points of every operation that writes keys, software or data, and just after its success.
 
 The run ends with the cut. Its rerun gets the next cut, and the last rerun must succeed. The campaign stops at the first
-failure, and can resume at that step. Once step 12 has passed, the groups from 20 on can run in any order:
+failure, and can resume at that step. Once step 12 has passed, the groups from 20 to 70 can run in any order. Step 80
+replaces the lab with an HA cluster:
 
     python3 -m tests.faults power-cuts --keep --points 1-12
     python3 -m tests.faults power-cuts --keep --points 60-63
@@ -27,7 +28,7 @@ from lab.errors import LabError
 from tests.e2e.support import Run
 from tests.faults import api_ledger, cut_points, report_rows, vm_cluster
 from tests.faults.anywhere import LOCKED, last_task
-from tests.faults.cut_points import BACKUPS, PKI, PLANE, RACK, Awaited, CutPoint, Operation, Window
+from tests.faults.cut_points import BACKUPS, PKI, PLANE, Awaited, CutPoint, Operation, Window
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.steps import Failed, Passed, StepAction, problem_of
 from tests.faults.vm_cluster import PATIENT, VmCluster
@@ -80,13 +81,10 @@ class PowerCuts:
     def control(self) -> str:
         self.cluster.power_on()
         self.cluster.on_each(f"{DELAY_WRITEBACK}; {WRITE_CONTROL}")
-        self.cut_rack(Awaited.SSH)
+        faults.kill(self.site.settings, self.cluster.vms())
+        self.boot(self.cluster.vms(), Awaited.SSH)
         found = self.cluster.on_each(f"cat {CONTROL}-* | tr -d '\\0'; rm {CONTROL}-*")
         return "; ".join(f"{name} has {text!r} instead of 'kept'" for name, text in found.items() if text != "kept")
-
-    def cut_rack(self, awaited: Awaited) -> None:
-        faults.kill(self.site.settings, RACK)
-        self.boot(RACK, awaited)
 
     def boot(self, machines: Collection[str], awaited: Awaited) -> None:
         self.cluster.wait_until_off(machines)
@@ -96,7 +94,7 @@ class PowerCuts:
         """Get ready for a run. Returns the context in which the writer works."""
         self.cluster.power_on()
         self.cluster.on_each(DELAY_WRITEBACK)
-        if operation is not cut_points.SITE and not self.cluster.state.keys:
+        if operation.playbook != "site" and not self.cluster.state.keys:
             # Another campaign has built the cluster.
             self.check_keys()
         if operation is cut_points.UPGRADE:
@@ -145,7 +143,8 @@ class PowerCuts:
             return problem_of(self.play(operation)[0])
 
     def cut_after(self, operation: Operation, check: Callable[[Run], str] = lambda _run: "") -> str:
-        """Complete the operation, and cut the power at once. The cluster must come back without any repair."""
+        """Complete the operation, and cut the power of all VMs at once. They must come back without any repair."""
+        vms = self.cluster.vms()
         with self.prepare(operation):
             run, _cause = self.play(operation)
             if problem := problem_of(run) if operation.verifies else run.problem():
@@ -153,8 +152,8 @@ class PowerCuts:
             if operation is cut_points.RESTORE:
                 # The restored etcd must keep its first write too.
                 self.finish_restore()
-            faults.kill(self.site.settings, RACK)
-        self.boot(RACK, Awaited.NODES)
+            faults.kill(self.site.settings, vms)
+        self.boot(vms, Awaited.NODES)
         if not self.cluster.is_serving():
             return "the API has not come back"
         return self.cluster.verify() or check(run) or self.check_keys() or self.check_data()
@@ -220,6 +219,10 @@ class PowerCuts:
         state.keys = found
         return ""
 
+    def check_joined_keys(self, _run: Run) -> str:
+        is_same = self.cluster.on(cut_points.THIRD_PLANE, KEYS) == self.cluster.on(PLANE, KEYS)
+        return "" if is_same else f"{cut_points.THIRD_PLANE} has other keys than {PLANE}"
+
     def cuts_during(self, operation: Operation) -> list[tuple[str, StepAction]]:
         return [
             (f"cut in `{operation.playbook}`, {window.name}", partial(self.cut_during, operation, window))
@@ -250,20 +253,25 @@ class PowerCuts:
                 ("`rotate_ca` reaches its pause before the drop", partial(self.complete, cut_points.CA_ROTATION)),
                 *self.chain(cut_points.CA_DROP, self.accept_new_keys),
             ],
+            80: [
+                ("fresh machines for three control planes, the last of them in a VM", self.cluster.create_ha),
+                *self.chain(cut_points.JOIN, self.check_joined_keys),
+            ],
         }
 
     def rows(self, only: Collection[int]) -> Iterator[NumberedStep]:
         return self.cluster.rows(self.groups(), only)
 
 
-STEPS = (*range(1, 13), 20, 21, 30, 31, 40, 41, 50, 51, *range(60, 64), 70, 71, 72)
+STEPS = (*range(1, 13), 20, 21, 30, 31, 40, 41, 50, 51, *range(60, 64), 70, 71, 72, *range(80, 84))
 
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     cuts = sum(row["name"].startswith("cut ") and not row["problem"] for row in data["runs"])
     setup = (
-        "One control plane and one worker in VMs, installed from the mock upstream's packages by a sudo user. A cut "
+        "One control plane and one worker in VMs, installed from the mock upstream's packages by a sudo user. From "
+        "step 80 on, the VM is the third control plane of a cluster of containers, installed from the bundle. A cut "
         f"loses the page cache, and the kernels delay their writeback by {WRITEBACK_MINUTES} minutes. The rerun after "
         "a cut is the next step. No acknowledged write or finished backup may be lost, and only `rotate_ca` may change "
         f"a CA. Cuts that passed: {cuts}."

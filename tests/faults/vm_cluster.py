@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A control plane and a worker on their own kernels, which the campaigns `power-cuts` and `own-kernel` share."""
+"""The clusters with VMs that the campaigns `power-cuts` and `own-kernel` share."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from pathlib import Path
 
 import yaml
 
-from lab import faults, nodes
+from lab import faults, inventory, nodes, vmimage
 from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.releases import RELINKED
@@ -24,7 +24,7 @@ from tests.e2e.holds import hold_problems
 from tests.e2e.support import Run, Site
 from tests.faults import logged_run, numbered_steps, report_rows
 from tests.faults.cases import LOGS
-from tests.faults.cut_points import PLANE, RACK, Awaited, CutPoint
+from tests.faults.cut_points import HA, PLANE, RACK, THIRD_PLANE, Awaited, CutPoint
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -34,12 +34,14 @@ API_SECONDS, NODE_SECONDS = 300, 120
 # Pods need minutes to start after a boot. verify stops waiting as soon as they run.
 PATIENT = "verify_timeout=300"
 VERIFY_ATTEMPTS = 2
+# The HA cluster's VM links /var/lib/kubelet to this directory, as operators do to move it to a larger disk.
+KUBELET_DATA = "/var/kubelet-data"
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
 
 
 @dataclass
 class ClusterState:
-    """What the steps have learned about the running lab.
+    """The running lab's state, kept between steps.
 
     keys: the checksums of the CAs and the service account key, from the cluster's first start or its last rotation.
     backups: the Kubernetes version of each finished backup, oldest first.
@@ -101,22 +103,39 @@ class VmCluster:
         shutil.rmtree(self.site.inventory, ignore_errors=True)
         self.forget(RELINKED)
 
-    def create(self) -> str:
-        """Replace the lab with fresh machines. Without a load balancer, the endpoint is the control plane's address."""
+    def create(self, suite: str = vmimage.SUITE, *, balanced: bool = False) -> str:
+        """Replace the lab with two fresh VMs.
+
+        balanced: the control plane is also a load balancer. Otherwise, the endpoint is its own address.
+        """
         self.remove()
-        nodes.up(self.site.settings, RACK, vms=RACK)
+        nodes.up(self.site.settings, RACK, suite, vms=RACK)
         self.site.provision()
-        single = {"vars": {"kube_vip": self.site.settings.node(PLANE).address}, "children": {"kube_lb": {"hosts": {}}}}
+        endpoint = {"kube_api_port": 8443} if balanced else {"kube_vip": self.site.settings.node(PLANE).address}
+        single = {"vars": endpoint, "children": {"kube_lb": {"hosts": {PLANE: None} if balanced else {}}}}
         (self.site.inventory / "single.yml").write_text(yaml.safe_dump({"all": single}), encoding="utf-8")
-        # What the lab has set up must survive the first cut.
+        # The lab's own files must survive the first cut.
         self.on_each("sync")
         return ""
+
+    def create_ha(self) -> str:
+        """Replace the lab with the HA cluster's machines. They all install from the bundle."""
+        self.remove()
+        nodes.up(self.site.settings, HA, vms=[THIRD_PLANE])
+        inventory.write(self.site.settings, self.site.inventory)
+        self.on(THIRD_PLANE, f"mkdir {KUBELET_DATA} && ln -sT {KUBELET_DATA} /var/lib/kubelet && sync")
+        return ""
+
+    def vms(self) -> tuple[str, ...]:
+        return tuple(sorted(name for name, container in containers(self.site.settings).items() if container.vm))
 
     def on(self, name: str, script: str) -> str:
         return inside(self.site.settings, name, script, timeout=180)
 
     def on_each(self, script: str) -> dict[str, str]:
-        return dict(zip(RACK, parallel(lambda name: self.on(name, script), RACK), strict=True))
+        """Run a script in every VM."""
+        names = self.vms()
+        return dict(zip(names, parallel(lambda name: self.on(name, script), names), strict=True))
 
     def play(self, playbook: str, *options: str, point: CutPoint | None = None) -> tuple[Run, str]:
         """See logged_run.play."""
@@ -128,10 +147,10 @@ class VmCluster:
         return run, cause
 
     def stopped(self) -> list[str]:
-        existing = containers(self.site.settings)
-        if missing := [name for name in RACK if name not in existing or not existing[name].vm]:
-            raise LabError(f"The lab has no VM {' or '.join(missing)}.", "Run step 1 with --keep")
-        return [name for name in RACK if not existing[name].running]
+        vms = {name: container for name, container in containers(self.site.settings).items() if container.vm}
+        if not vms:
+            raise LabError("The lab has no VM.", "Run the step that creates the machines, with --keep")
+        return sorted(name for name, container in vms.items() if not container.running)
 
     def wait_until_off(self, names: Collection[str]) -> None:
         wait_for("The power-off", lambda: set(names) <= set(self.stopped()), 180, pause=0.5)
@@ -158,7 +177,7 @@ class VmCluster:
         boots = self.on_each(BOOT_ID)
         with self.site.api(retries=0) as api:
             reported = {name: node.status.node_info.boot_id for name, node in api.nodes().items()}
-            return reported == boots and set(api.ready_nodes()) == set(RACK)
+            return boots.items() <= reported.items() and set(api.ready_nodes()) == set(reported)
 
     def verify(self) -> str:
         """verify reads the hosts before it waits for the pods, so it may have to be repeated after a boot."""
