@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import tempfile
 from pathlib import Path
@@ -30,8 +31,9 @@ def counting_environment(report: Path) -> dict[str, str]:
     folder = Path(tempfile.mkdtemp(prefix="ssh-calls-", dir=report.parent))
     log = folder / "log"
     log.touch()
+    callbacks = [str(Path(__file__).with_name("callback_plugins")), os.environ.get("ANSIBLE_CALLBACK_PLUGINS", "")]
     environment = {
-        "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).with_name("callback_plugins")),
+        "ANSIBLE_CALLBACK_PLUGINS": os.pathsep.join(filter(None, callbacks)),
         "ANSIBLE_CALLBACKS_ENABLED": "ssh_calls",
         "SSH_CALLS_REPORT": str(report),
         "SSH_CALLS_LOG": str(log),

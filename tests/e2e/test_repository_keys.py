@@ -88,7 +88,7 @@ class Node:
             "kube_bundle_arch": "amd64",
             "kube_bundle_os_family": family,
             "kube_host_os_family": family,
-            "kube_host_installed_packages": HOST_PACKAGES[family],
+            "kube_host_installed_packages": [] if self.uses_dnf else HOST_PACKAGES[family],
         }
         tasks = [
             {"import_tasks": str(TASKS / "fetch.yml")},
@@ -193,7 +193,7 @@ def test_the_advice_installs_kubernetes_without_the_repository(node: Node, monke
 
     # This key is valid, but has not signed the repository.
     failures.write_text("")
-    other_key = next(node.upstream.tree.glob("www/pkgs.k8s.io/**/Release.key")).read_text()
+    other_key = next(node.upstream.tree.glob("www/pkgs.k8s.io/core*/**/Release.key")).read_text()
     run = node.prepare(kube_source_key=other_key, kube_source_key_fingerprint=node.upstream.fingerprint)
     assert "packages cannot be verified" in run.problem(), run.end()
     assert advised_setting(failures) == advice
