@@ -101,7 +101,8 @@ def unknown_names(text: str) -> set[str]:
     words = {word for word in re.findall(r"(?<![\w./:-])[a-z]\w+(?![\w/*]|\.\w)", code) if VARIABLE.fullmatch(word)}
     known = {*defaults(), *ROLES, *MODULES, *STEPS, *GROUPS, *KUBESPRAY, *(path.stem for path in playbook_files())}
     known |= {entry for role in ROLES for entry in variables.specs(role)} | set(OLD_VARIABLES)
-    return {word for word in words - known if not METRIC.match(word)}
+    selinux_types = {word for word in words if word.endswith("_t")}
+    return {word for word in words - known - selinux_types if not METRIC.match(word)}
 
 
 def wrong_defaults(text: str) -> Iterator[str]:
