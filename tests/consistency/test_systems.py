@@ -52,7 +52,7 @@ class System:
     kind: str
     interval: str
     script: str = "/etc/keepalived/check-haproxy"
-    booleans: tuple[str, ...] = ()
+    booleans: tuple[str, ...] = ("haproxy_bind_all_tcp_ports", "haproxy_connect_all_tcp_ports")
     arguments: str = "/etc/default/kubelet"
     containerd: str = "containerd-2.4.2-linux-amd64.tar.gz"
 
