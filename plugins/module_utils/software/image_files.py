@@ -91,7 +91,8 @@ def _identity(path: str) -> list[int] | None:
 
 def _watched(layers: list[UnpackedLayer]) -> dict[str, list[int] | None]:
     walks = [step for layer in layers for step in os.walk(layer.folder)]
-    files = {path: _identity(path) for path in (f"{folder}/{name}" for folder, _, names in walks for name in names)}
+    paths = [f"{folder}/{name}" for folder, _folders, names in walks for name in names]
+    files = {path: _identity(path) for path in paths}
     largest = sorted(files, key=lambda path: files[path] or [], reverse=True)[:WATCHED_FILES]
     return {path: files[path] for path in largest}
 
