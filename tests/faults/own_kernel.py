@@ -141,9 +141,13 @@ class OwnKernel:
             create()
         return self.play("site")
 
+    def read_facts(self, script: str) -> dict[str, dict[str, str]]:
+        """The name=value lines that the script prints in each VM."""
+        printed = self.cluster.on_each(script)
+        return {name: dict(line.split("=", 1) for line in text.splitlines()) for name, text in printed.items()}
+
     def facts(self) -> str:
-        printed = self.cluster.on_each(vm.FACTS_SCRIPT + MORE_FACTS)
-        facts = {name: dict(line.split("=", 1) for line in text.splitlines()) for name, text in printed.items()}
+        facts = self.read_facts(vm.FACTS_SCRIPT + MORE_FACTS)
         problems = [f"{name}: {wrong}" for name in RACK if (wrong := vm.differences(facts[name], EXPECTED))]
         if (profiles := {found["pod profile"] for found in facts.values()} - {""}) != {ENFORCED}:
             problems.append(f"CoreDNS has the AppArmor profiles {sorted(profiles)}")
@@ -253,13 +257,11 @@ class OwnKernel:
 
     def boot_enforcing(self) -> str:
         faults.kill(self.site.settings, RACK)
-        self.cluster.wait_until_off(RACK)
-        self.cluster.power_on(Awaited.NODES)
+        self.cluster.boot(RACK, Awaited.NODES)
         return self.cluster.verify() or self.confinement()
 
     def confinement(self) -> str:
-        printed = self.cluster.on_each(SELINUX_FACTS)
-        facts = {name: dict(line.split("=", 1) for line in text.splitlines()) for name, text in printed.items()}
+        facts = self.read_facts(SELINUX_FACTS)
         problems = [vm.differences(facts[WORKER], ENFORCING), vm.differences(facts[PLANE], ENFORCING | CONFINED)]
         note = ", ".join(f"{name}: {value}" for name, value in facts[PLANE].items() if value)
         return "; ".join(filter(None, problems)) or Passed(note)

@@ -82,13 +82,9 @@ class PowerCuts:
         self.cluster.power_on()
         self.cluster.on_each(f"{DELAY_WRITEBACK}; {WRITE_CONTROL}")
         faults.kill(self.site.settings, self.cluster.vms())
-        self.boot(self.cluster.vms(), Awaited.SSH)
+        self.cluster.boot(self.cluster.vms(), Awaited.SSH)
         found = self.cluster.on_each(f"cat {CONTROL}-* | tr -d '\\0'; rm {CONTROL}-*")
         return "; ".join(f"{name} has {text!r} instead of 'kept'" for name, text in found.items() if text != "kept")
-
-    def boot(self, machines: Collection[str], awaited: Awaited) -> None:
-        self.cluster.wait_until_off(machines)
-        self.cluster.power_on(awaited)
 
     def prepare(self, operation: Operation) -> contextlib.AbstractContextManager[None]:
         """Get ready for a run. Returns the context in which the writer works."""
@@ -132,7 +128,7 @@ class PowerCuts:
         if not cause:
             return Failed(run.problem() or "the run ended without reaching the point", note)
         self.cluster.progress(f"last task: {last_task(run.text)}")
-        self.boot(point.machines, window.awaited)
+        self.cluster.boot(point.machines, window.awaited)
         # From its first start on, the cluster must keep its keys.
         has_started = bool(self.cluster.state.keys) or window.awaited is not Awaited.SSH
         problem = self.check_keys() if has_started and operation is not cut_points.CA_ROTATION else ""
@@ -153,7 +149,7 @@ class PowerCuts:
                 # The restored etcd must keep its first write too.
                 self.finish_restore()
             faults.kill(self.site.settings, vms)
-        self.boot(vms, Awaited.NODES)
+        self.cluster.boot(vms, Awaited.NODES)
         if not self.cluster.is_serving():
             return "the API has not come back"
         return self.cluster.verify() or check(run) or self.check_keys() or self.check_data()

@@ -168,6 +168,11 @@ class VmCluster:
                 f"{awaited.value}: {'back' if is_back else 'NOT back'} after {time.monotonic() - began:.0f} s"
             )
 
+    def boot(self, machines: Collection[str], awaited: Awaited) -> None:
+        """Start machines that have just lost power."""
+        self.wait_until_off(machines)
+        self.power_on(awaited)
+
     def is_serving(self) -> bool:
         with self.site.api(retries=0) as api:
             return api.is_ready()
