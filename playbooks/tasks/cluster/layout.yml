@@ -7,6 +7,8 @@
       endpoint: "{{ kube_control_plane_endpoint | default('') }}"
       api_port: "{{ kube_api_port | default(omit) }}"
       bind_port: "{{ kube_api_bind_port | default(omit) }}"
+      local_proxy: "{{ kube_local_proxy | default(omit) }}"
+      local_proxy_port: "{{ kube_local_proxy_port | default(omit) }}"
       leaving: "{{ removal_nodes | default(omit) }}"
       etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
       version: "{{ kube_version | default(omit) }}"

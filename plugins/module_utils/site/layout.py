@@ -13,6 +13,7 @@ from ..common.addresses import first
 from ..common.input_types import as_names
 from ..common.urls import https_url, with_port
 from ..etcd.cluster_status import client_url, peer_url
+from ..load_balancer import local_proxy
 from ..releases.versions import DEFAULT_VERSION
 from .scope import BALANCERS, ETCD, MONITORS, PLANES, WORKERS, every_machine
 
@@ -67,7 +68,13 @@ class ClusterLayout:
     software_roles: dict[str, list[str]]
     # The host that asks etcd whether a control plane can be stopped: if possible, not that control plane.
     safety_check_hosts: dict[str, str]
+    # "" if the cluster has only local proxies.
     vip_url: str
+    # The URL of the proxy on each node, or "" without kube_local_proxy. It is useless on the controller.
+    local_proxy_url: str
+    # The nodes that run a proxy. If its port is the API server's, a control plane uses its own API server instead.
+    local_proxies: list[str]
+    local_proxy_check_seconds: int
     # The VIP first, then the address of each API server, so that a repair works without the load balancers.
     api_urls: list[str]
     control_plane_urls: dict[str, str]
@@ -136,8 +143,16 @@ def _port(value: Any) -> int:
     return int(value or API_PORT)
 
 
+def _local_proxies(given: Mapping[str, Any], control_planes: list[str], workers: list[str]) -> tuple[str, list[str]]:
+    if not given.get("local_proxy"):
+        return "", []
+    port = int(given.get("local_proxy_port") or local_proxy.PORT)
+    hosts = workers if port == _port(given.get("bind_port")) else [*control_planes, *workers]
+    return https_url(local_proxy.ADDRESS, port), list(hosts)
+
+
 def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given: Mapping[str, Any]) -> ClusterLayout:
-    """variables: returns the variables of a host. given: vip, endpoint, api_port, bind_port, leaving, etcd_leaving."""
+    """variables: returns the variables of a host. given: the options of the step cluster_layout."""
     leaving, etcd_leaving = leaving_hosts(given)
     control_planes = _members(groups, PLANES, leaving)
     balancers = _members(groups, BALANCERS, leaving)
@@ -156,6 +171,7 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
     etcd_urls = [client_url(addresses[name]) for name in members]
     host_roles = _host_roles(groups, etcd_leaving)
     endpoint = with_port(str(given.get("endpoint") or ""), _port(given.get("api_port")))
+    proxy_url, proxies = _local_proxies(given, control_planes, workers)
     return ClusterLayout(
         control_planes=control_planes,
         workers=workers,
@@ -188,6 +204,9 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
             name: [*machines, *_members(groups, PLANES, [*leaving, name]), name][0] for name in control_planes
         },
         vip_url=vip_url,
+        local_proxy_url=proxy_url,
+        local_proxies=proxies,
+        local_proxy_check_seconds=local_proxy.check_seconds(len(proxies)),
         api_urls=api_urls,
         control_plane_urls=control_plane_urls,
         known_urls=list(dict.fromkeys([*api_urls, *([f"https://{endpoint}"] if endpoint else [])])),

@@ -11,6 +11,8 @@ Options:
     endpoint: DNS name of the API, such as `api.example.com:6443`. The port defaults to `api_port`.
     api_port: Port of the API at `vip`.
     bind_port: Port on which each API server listens.
+    local_proxy: Whether each node has a proxy on its loopback address.
+    local_proxy_port: Port of that proxy.
     leaving: Comma-separated hosts that are leaving the cluster. The result omits them.
     etcd_leaving: Comma-separated machines that are leaving an external etcd.
     version: The value of `kube_version` in the play, which may be the default of a role.
@@ -36,7 +38,10 @@ Results:
         software_roles: For each host, a list with the role that determines which parts of a release it needs.
         safety_check_hosts: For each control plane, the host that checks whether etcd can do without it.
         control_plane_urls: URL of each control plane's API server.
-        vip_url: URL of the API at `vip`.
+        vip_url: URL of the API at `vip`, or empty.
+        local_proxy_url: URL of the proxy on each node, or empty.
+        local_proxies: The nodes that run such a proxy.
+        local_proxy_check_seconds: The interval of their health checks.
         api_urls: URLs of the API, at `vip` and at each control plane.
         known_urls: `layout.api_urls`, and the URL of `endpoint` if it differs.
         etcd_urls: Client URLs of the etcd members.
@@ -58,6 +63,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import load_balancer_defaults
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import ClusterVersion
@@ -73,6 +79,8 @@ SPEC: dict[str, Any] = {
     "endpoint": {"type": "str", "default": ""},
     "api_port": {"type": "int", "default": 6443},
     "bind_port": {"type": "int", "default": 6443},
+    "local_proxy": {"type": "bool", "default": False},
+    "local_proxy_port": {"type": "int", "default": local_proxy.PORT},
     "leaving": {"type": "str", "default": ""},
     "etcd_leaving": {"type": "str", "default": ""},
     "version": {"type": "str", "default": ""},

@@ -1,9 +1,12 @@
 ---
 kube_version: 1.37.3
 kube_cluster_name: kubernetes
+kube_vip: ""
 kube_vip_interface: ""
 kube_api_port: 6443
 kube_api_bind_port: 6443
+kube_local_proxy: false
+kube_local_proxy_port: 7445
 kube_node_ip: "{{ ansible_host | default(inventory_hostname) }}"
 kube_node_address: "{{ kube_node_ip | quorum.kubeadm.as_list | first }}"
 kube_node_labels: {}

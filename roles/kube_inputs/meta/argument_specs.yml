@@ -19,11 +19,11 @@ argument_specs:
         default: kubernetes
       kube_vip:
         description:
-          - The VIP of the API, on the load balancers' network. There is no safe default.
+          - The VIP of the API, on the load balancers' network. It is required unless you set O(kube_local_proxy).
           - If C(kube_lb) has no hosts, set it to the address or DNS name of an external load balancer, or to the address of a
             single control plane.
         type: str
-        required: true
+        default: ""
       kube_vip_interface:
         description: Interface that carries the VIP. If empty, the interface whose network contains the VIP is used.
         type: str
@@ -36,6 +36,19 @@ argument_specs:
         description: Port that each API server listens on.
         type: int
         default: 6443
+      kube_local_proxy:
+        description:
+          - Run HAProxy on each node's loopback address, in front of all API servers. Nodes then do not depend on O(kube_vip),
+            which becomes optional and serves only clients outside the cluster.
+          - On a running cluster, apply a change with C(change_endpoint).
+        type: bool
+        default: false
+      kube_local_proxy_port:
+        description:
+          - Port of that proxy on 127.0.0.1. If it equals O(kube_api_bind_port), as in clusters from kubespray, control planes
+            run no proxy and use their own API server.
+        type: int
+        default: 7445
       kube_node_ip:
         description:
           - The machine's address inside the cluster. For dual-stack, give two, such as V(192.0.2.11,fd00::11). The first must

@@ -19,6 +19,18 @@ argument_specs:
         type: list
         elements: str
         required: true
+      kube_lb_serves_vip: &serves_vip
+        description: Set by the playbooks. Whether this host serves the VIP. If not, it gets no keepalived.
+        type: bool
+        default: true
+      kube_lb_local_port:
+        description: Set by the playbooks. The port on 127.0.0.1 at which HAProxy serves its own node, or V(0) for none.
+        type: int
+        default: 0
+      kube_lb_check_seconds:
+        description: Set by the playbooks. Interval of the health checks, which grows with the number of local proxies.
+        type: int
+        default: 1
       kube_lb_interface:
         description: Network interface that carries the VIP.
         type: str
@@ -84,6 +96,7 @@ argument_specs:
     options:
       kube_lb_os_family: *os_family
       kube_lb_installed_packages: *installed_packages
+      kube_lb_serves_vip: *serves_vip
   drain:
     short_description: Take an API server out of service on this load balancer
     description: HAProxy sends the server no new connections. A reload of HAProxy undoes this.

@@ -1,0 +1,19 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The HAProxy on each node's loopback address, which kube_local_proxy puts in front of the API servers. Pure."""
+
+from __future__ import annotations
+
+ADDRESS = "127.0.0.1"
+# The default of kube_local_proxy_port.
+PORT = 7445
+# How many health checks each API server gets per second, at most, from all proxies together.
+CHECKS_PER_SECOND = 100
+# Few steps, because a change reloads every proxy.
+CHECK_INTERVALS = (1, 2, 5, 10, 20, 50)
+
+
+def check_seconds(proxies: int) -> int:
+    """The interval at which each of this many proxies checks an API server."""
+    return next((seconds for seconds in CHECK_INTERVALS if proxies <= seconds * CHECKS_PER_SECOND), CHECK_INTERVALS[-1])
