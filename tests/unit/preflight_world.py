@@ -9,11 +9,13 @@ import tempfile
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.software_origin import KUBELET_UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
 
 GIB = 1 << 30
 VIP = "10.0.0.100"
+PROXY_PORT = 7445
 CA = "-----BEGIN CERTIFICATE-----\nb3Vycw==\n-----END CERTIFICATE-----\n"
 FOREIGN_CA = "-----BEGIN CERTIFICATE-----\ndGhlaXJz\n-----END CERTIFICATE-----\n"
 PLANES, WORKERS, BALANCERS = ("cp1", "cp2", "cp3"), ("w1", "w2"), ("lb1", "lb2")
@@ -270,6 +272,29 @@ class World:
             self.node_of(name)
         live = [self.hosts[name]["ansible_host"] for name in names if "control_plane" in self.hosts[name]["groups"]]
         self.answers(*live, *([VIP] if vip else []))
+        return self
+
+    def with_local_proxies(self, *, vip: bool = False, port: int = PROXY_PORT) -> World:
+        """Set kube_local_proxy, and give the hosts that are already nodes a current proxy. Call it last."""
+        self.cluster |= {"kube_local_proxy": True, "kube_local_proxy_port": port}
+        if not vip:
+            self.cluster["kube_vip"] = ""
+            for name in [name for name, host in self.hosts.items() if host["groups"] == ["lb"]]:
+                self.drop(name)
+            for name in self.nodes:
+                self.kubernetes(name)["api"].pop(f"https://{VIP}:6443", None)
+        planes = [name for name, host in self.hosts.items() if "control_plane" in host["groups"]]
+        backends = {name: f"{self.hosts[name]['ansible_host']}:6443" for name in planes}
+        for name, node in self.nodes.items():
+            kubelet = node["kubernetes"]["kubelet_conf"]
+            if not kubelet or (name in planes and port == 6443):
+                continue
+            if name not in planes:
+                kubelet["server"] = f"https://127.0.0.1:{port}"
+            config = {"local_port": port, "serves_vip": False, "backends": dict(backends), "ca_pem": kubelet["ca_pem"]}
+            node.setdefault("origin", {"marked_files": [KUBELET_UNIT]})["haproxy"] = config
+            node["units"] = {**node["units"], "haproxy": {"active": "active"}}
+            node["listening"].append({"port": port, "address": "127.0.0.1", "process": "haproxy"})
         return self
 
     def reordered(self, order: list[str]) -> World:

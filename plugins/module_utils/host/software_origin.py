@@ -58,6 +58,19 @@ KUBEADM = OtherTool("kubeadm", (), "kubeadm reset --force", has_kubeadm_layout=T
 
 
 @dataclass(frozen=True)
+class HaproxyConfig:
+    """What the kube_lb role has configured on a host. HAProxy may be stopped."""
+
+    # The port of the node's own proxy on 127.0.0.1, or 0.
+    local_port: int = 0
+    serves_vip: bool = False
+    # HOST:PORT of each API server, by name.
+    backends: Mapping[str, str] = field(default_factory=dict)
+    # The CAs against which the health checks verify the API servers.
+    ca_pem: str = ""
+
+
+@dataclass(frozen=True)
 class SoftwareOrigin:
     """Evidence of which tool set up Kubernetes and etcd on a host."""
 
@@ -74,6 +87,7 @@ class SoftwareOrigin:
     running: frozenset[str] = frozenset()
     # By service: what each load balancer serves from configuration files that this collection does not manage.
     served: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    haproxy: HaproxyConfig = field(default_factory=HaproxyConfig)
     # Names in /etc/cni/net.d.
     cni_files: tuple[str, ...] = ()
     # containerd and Kubernetes packages that are on hold.
@@ -104,6 +118,7 @@ def parse_origin(raw: Any, units: Any) -> SoftwareOrigin:
         installed=installed | running,
         running=running,
         served={str(service): tuple(names) for service, names in (raw.get("served") or {}).items()},
+        haproxy=HaproxyConfig(**(raw.get("haproxy") or {})),
         cni_files=tuple(raw.get("cni_files") or ()),
         held_packages=tuple(raw.get("held_packages") or ()),
         is_being_adopted=raw.get("adopting") is True,

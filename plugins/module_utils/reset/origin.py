@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from ..common import pem
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
 from ..host.software_origin import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
@@ -24,6 +25,9 @@ SERVED = {
     "haproxy": (owned.UNIT_FILES[owned.HAPROXY], re.compile(r"^\s*((?:frontend|listen)\s+\S+)", re.MULTILINE)),
     "keepalived": (owned.UNIT_FILES[owned.KEEPALIVED], re.compile(r"^\s*(vrrp_instance\s+[^\s{]+)", re.MULTILINE)),
 }
+HAPROXY_CA = "/etc/haproxy/kube-ca.crt"
+LOCAL_FRONTEND = re.compile(r"^frontend kube_api_local\n\s+bind \S+:(\d+)$", re.MULTILINE)
+BACKEND = re.compile(r"^\s+server (\S+) (\S+) track ", re.MULTILINE)
 
 
 def read_marked_files(host: Host) -> list[str]:
@@ -44,6 +48,20 @@ def read_served(host: Host) -> dict[str, list[str]]:
     return {name: SERVED[name][1].findall(text) for name, text in texts.items() if not owned.is_marked(text)}
 
 
+def read_haproxy(host: Host) -> dict[str, Any] | None:
+    """The configuration that the kube_lb role has written, if any."""
+    text = host.read_text(owned.UNIT_FILES[owned.HAPROXY]) or ""
+    if not owned.is_marked(text):
+        return None
+    local = LOCAL_FRONTEND.search(text)
+    return {
+        "local_port": int(local[1]) if local else 0,
+        "serves_vip": "\nfrontend kube_api\n" in text,
+        "backends": dict(BACKEND.findall(text)),
+        "ca_pem": pem.only_certificates(host.read_text(HAPROXY_CA)),
+    }
+
+
 def read_held(host: Host) -> list[str]:
     """The containerd and Kubernetes packages that are on hold. The long dpkg list is read only if there may be any."""
     if not any(host.exists(path) for path in PACKAGED_UNITS):
@@ -61,6 +79,7 @@ def read_origin(host: Host) -> dict[str, Any]:
         "tools": {name: paths for name, paths in traces.items() if paths},
         "names": read_names(host),
         "served": read_served(host),
+        "haproxy": read_haproxy(host),
         "cni_files": host.names(owned.CNI_DIR),
         "held_packages": read_held(host),
         **({"adopting": True} if host.exists(UNFINISHED_ADOPTION) else {}),

@@ -169,7 +169,9 @@ class Rehearsal:
                 own = {**variables(name), "kube_node_ip": host["ansible_host"], "ansible_host": host["ansible_host"]}
                 children.setdefault(GROUPS[group], {"hosts": {}})["hosts"][name] = own
         every = {
-            "kube_vip": self.world.cluster["kube_vip"],
+            "kube_vip": self.world.cluster["kube_vip"] or None,
+            "kube_local_proxy": self.world.cluster.get("kube_local_proxy"),
+            "kube_local_proxy_port": self.world.cluster.get("kube_local_proxy_port"),
             "kube_version": self.world.cluster["kube_version"],
             "kube_source": "bundle",
             "kube_control_plane_encryption_at_rest": False,
@@ -230,7 +232,7 @@ class Rehearsal:
         ]
         live = [f"https://{hosts[name]['ansible_host']}:6443" for name in planes if name != sick]
         answer = {"version": self.world.cluster["kube_version"], "error": ""}
-        versions = dict.fromkeys((f"https://{VIP}:6443", *live), answer)
+        versions = dict.fromkeys([f"https://{VIP}:6443", *live] if self.world.cluster["kube_vip"] else live, answer)
         ages = {name: 300.0 if name == sick else 3.0 for name in nodes}
         cluster = {"nodes": told, "leases": ages, "silent_nodes": [sick] if sick else [], "api_versions": versions}
         etcd = {"members": [self.world.member(name) for name in members], "voters": len(members)}
@@ -273,8 +275,8 @@ class Rehearsal:
         return [word for number, word in enumerate(words) if number == 0 or words[number - 1] != word]
 
 
-def serving(folder: Path) -> Rehearsal:
-    """A cluster that `verify` has nothing against. The first control plane leads etcd."""
+def serving(folder: Path, *, local_proxies: bool = False, vip: bool = True) -> Rehearsal:
+    """A cluster that `verify` has nothing against. The first control plane leads etcd. Only proxies need no VIP."""
     world, active = World(), {"active": "active"}
     text = self_signed(folder / "ca.pem").read_text()
     for name in (*PLANES, *WORKERS):
@@ -287,6 +289,8 @@ def serving(folder: Path) -> Rehearsal:
     members = [world.member(name, leader=name == PLANES[0]) for name in PLANES]
     world.etcd_runs(*PLANES, members=members)
     world.answers(VIP, *(world.hosts[name]["ansible_host"] for name in PLANES))
+    if local_proxies:
+        world.with_local_proxies(vip=vip)
     made = Rehearsal(folder / "rehearsal", world)
     made.settle(*PLANES)
     made.answers["etcd_info"]["*"]["etcd"]["members"] = members
