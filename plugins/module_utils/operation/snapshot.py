@@ -144,10 +144,15 @@ class ClusterSnapshot(Generic[MachineT_co]):
     etcd_hosts: tuple[str, ...] = ()
     balancers: tuple[LoadBalancer, ...] = ()
     workloads: WorkloadStatus = field(default_factory=WorkloadStatus)
+    # "" if the cluster has only local proxies.
     vip: str = ""
     control_plane_addresses: Mapping[str, str] = field(default_factory=dict)
     # Whether the inventory enables the eviction guard.
     wants_eviction_guard: bool = True
+    # Whether the nodes reach the API through their own proxies, so that only outside clients use the VIP.
+    has_local_proxies: bool = False
+    # The nodes that run a proxy. These are never in `balancers`, unless they also serve the VIP.
+    local_proxies: tuple[str, ...] = ()
 
     def extended(self, extend: Callable[[Machine], ExtendedT]) -> ClusterSnapshot[ExtendedT]:
         """The same cluster, with an operation's own facts added to each machine."""
@@ -179,7 +184,7 @@ class ClusterSnapshot(Generic[MachineT_co]):
     @property
     def endpoint_host(self) -> str:
         """The control plane whose name or address is the API endpoint, or ""."""
-        planes = [] if self.having(BALANCER) else self.having(CONTROL_PLANE)
+        planes = [] if self.having(BALANCER) or not self.vip else self.having(CONTROL_PLANE)
         addresses = {machine.name: self.control_plane_addresses.get(machine.name, "") for machine in planes}
         return endpoint_host(self.vip, addresses, resolved_on(machine.facts for machine in planes))
 

@@ -56,6 +56,8 @@ class Inspection:
     addons: Result = field(default_factory=dict)
     vip: str = ""
     wants_eviction_guard: bool = True
+    has_local_proxies: bool = False
+    local_proxies: Sequence[str] = ()
 
     def snapshot(self) -> ClusterSnapshot[Machine]:
         cluster = self.api.get("cluster") or {}
@@ -79,6 +81,8 @@ class Inspection:
             vip=first(self.vip) if self.vip else "",
             control_plane_addresses={name: endpoint_of(url)[0] for name, url in self.api_urls.items()},
             wants_eviction_guard=self.wants_eviction_guard,
+            has_local_proxies=self.has_local_proxies,
+            local_proxies=tuple(self.local_proxies),
         )
 
     def _machine(self, name: str, node: ApiNode | None) -> Machine:
@@ -150,6 +154,8 @@ def read_inspection(task_vars: Mapping[str, Any]) -> Inspection:
         blocked_pods=_registered(task_vars, registers.INSPECTED_DRAINS).get("blocked") or (),
         addons=_registered(task_vars, registers.ADDON_GATES),
         vip=endpoint_of(layout["vip_url"])[0],
+        has_local_proxies=bool(layout.get("local_proxy_url")),
+        local_proxies=plain(layout.get("local_proxies") or []),
         wants_eviction_guard=wants_eviction_guard(layout["control_plane_urls"], task_vars["hostvars"]),
     )
 
