@@ -144,6 +144,8 @@ class BenchCluster:
         self.names = list(names)
         self.work = WORK / settings.name
         self.label = label
+        # If set, clients run in this node's network namespace and use its local proxy instead of the VIP.
+        self.proxy_node = ""
         self._count = 0
 
     @property

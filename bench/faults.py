@@ -23,7 +23,7 @@ HOLD_SECONDS = 15.0
 Victim = Callable[[BenchCluster], str]
 
 
-def _loses_power(victim: Victim, cluster: BenchCluster) -> Action:
+def loses_power(victim: Victim, cluster: BenchCluster) -> Action:
     name = victim(cluster)
 
     def action() -> None:
@@ -35,7 +35,7 @@ def _loses_power(victim: Victim, cluster: BenchCluster) -> Action:
 
 def _returns(cluster: BenchCluster) -> Action:
     name = etcd_follower(cluster)
-    _loses_power(lambda _cluster: name, cluster)()
+    loses_power(lambda _cluster: name, cluster)()
 
     def action() -> None:
         faults.start(cluster.settings, [name])
@@ -44,8 +44,8 @@ def _returns(cluster: BenchCluster) -> Action:
     return action
 
 
-def _freezes(cluster: BenchCluster) -> Action:
-    name = etcd_follower(cluster)
+def freezes(victim: Victim, cluster: BenchCluster) -> Action:
+    name = victim(cluster)
 
     def action() -> None:
         faults.freeze(cluster.settings, [name])
@@ -75,13 +75,13 @@ def _scenario(
 
 
 SCENARIOS = (
-    _scenario("follower-killed", "an etcd follower's machine loses power", partial(_loses_power, etcd_follower)),
-    _scenario("leader-killed", "the etcd leader's machine loses power", partial(_loses_power, etcd_leader)),
-    _scenario("balancer-killed", "the load balancer with the VIP loses power", partial(_loses_power, vip_holder)),
+    _scenario("follower-killed", "an etcd follower's machine loses power", partial(loses_power, etcd_follower)),
+    _scenario("leader-killed", "the etcd leader's machine loses power", partial(loses_power, etcd_leader)),
+    _scenario("balancer-killed", "the load balancer with the VIP loses power", partial(loses_power, vip_holder)),
     _scenario("haproxy-killed", "the active HAProxy is killed", partial(_is_killed, "haproxy", vip_holder)),
     _scenario(
         "api-server-killed", "an API server is killed", partial(_is_killed, "kube-apiserver", etcd_follower), 1.5
     ),
-    _scenario("control-plane-frozen", "a control plane freezes and resumes", _freezes),
+    _scenario("control-plane-frozen", "a control plane freezes and resumes", partial(freezes, etcd_follower)),
     _scenario("control-plane-returns", "a control plane returns after a power loss", _returns),
 )

@@ -68,15 +68,15 @@ def _serves(cluster: BenchCluster, name: str) -> bool:
 
 def first_problem(cluster: BenchCluster) -> str:
     """Why the cluster is not healthy, or "". The cheapest checks come first."""
-    planes, balancers = cluster.groups["control_plane"], cluster.groups["lb"]
+    planes, balancers = cluster.groups["control_plane"], cluster.groups.get("lb", [])
     for name in planes:
         if not _serves(cluster, name):
             return f"{name} is not ready"
-    for name in balancers:
+    for name in [cluster.proxy_node] if cluster.proxy_node else balancers:
         # HAProxy also prints a line for the backend itself.
         if inside(cluster.settings, name, BACKENDS, check=False) != str(len(planes) + 1):
             return f"not all backends of {name} are up"
-    return "" if len(cluster.vip_holders(balancers)) == 1 else "the VIP is not on exactly one node"
+    return "" if not balancers or len(cluster.vip_holders(balancers)) == 1 else "the VIP is not on exactly one node"
 
 
 def wait_healthy(cluster: BenchCluster) -> None:

@@ -15,10 +15,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from bench.cluster import BenchCluster
 from bench.priority import PROBER_NICE, prioritizing, raise_priority
 from lab.settings import CHECKOUT
-from lab.shell import run, wait_for
+from lab.shell import output, run, wait_for
 
 # Every availability figure uses these kinds of probes, each on a new and a persistent connection.
 RATE = 10.0
@@ -36,8 +38,9 @@ def probing(
     The prober exits with this process, so that it never probes the next lab.
     """
     shutil.rmtree(out, ignore_errors=True)
-    argv = ["setpriv", "--pdeathsig", "INT", "nice", "-n", "-10", sys.executable, "-m", "lab", "probe"]
-    argv += ["--kubeconfig", str(cluster.kubeconfig)]
+    argv = [*_network_of(cluster), "setpriv", "--pdeathsig", "INT", "nice", "-n", "-10"]
+    argv += [sys.executable, "-m", "lab", "probe", "--kubeconfig", str(cluster.kubeconfig)]
+    argv += ["--server", https_url(local_proxy.ADDRESS, local_proxy.PORT)] if cluster.proxy_node else []
     argv += ["--out", str(out), "--rate", str(rate), *(f"--kind={kind}" for kind in kinds), *words]
     with (
         prioritizing(cluster.settings),
@@ -59,6 +62,14 @@ def probing(
                 prober.wait(timeout=120)
             except subprocess.TimeoutExpired:
                 prober.kill()
+
+
+def _network_of(cluster: BenchCluster) -> list[str]:
+    """Only the network is the node's. The prober keeps the host's files, cgroups and priority."""
+    if not cluster.proxy_node:
+        return []
+    pid = output(["podman", "inspect", "--format", "{{.State.Pid}}", cluster.settings.container(cluster.proxy_node)])
+    return ["nsenter", f"--net=/proc/{pid}/ns/net"]
 
 
 def report(out: Path) -> dict[str, Any]:

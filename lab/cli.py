@@ -45,6 +45,8 @@ from lab.shell import run, say
 
 Command = Callable[[Settings, argparse.Namespace], int]
 DEFAULT_TOPOLOGY = "lb=2,cp=3,w=2"
+ROUTED_TOPOLOGY = "cp=3,w=2"
+ROUTED_HELP = "put the nodes in two routed subnets that drop VRRP, and use local proxies instead of a VIP"
 MONITORS_HELP = "monitor the cluster with Prometheus on the load balancers"
 VM_HELP = "create virtual machines, with KVM if it works and User-Mode Linux otherwise"
 DELIVERED_HELP = "delivered: add the quirks of freshly provisioned machines; default: prepared"
@@ -129,6 +131,7 @@ def _machines(create: argparse.ArgumentParser) -> None:
     create.add_argument("--node", action="append", default=[], metavar="NODE", help="name of an additional node")
     create.add_argument("--machines", choices=("prepared", KIND), default="prepared", help=DELIVERED_HELP)
     create.add_argument("--monitors", action="store_true", help=MONITORS_HELP)
+    create.add_argument("--routed", action="store_true", help=ROUTED_HELP)
     families = ("ipv4", settings.IPV6, settings.DUAL)
     create.add_argument("--family", choices=families, default="ipv4", help="IP family; dual means dual-stack")
     _vm(_suite(create), "create all nodes as virtual machines; each needs 3 GB and a CPU")
@@ -159,7 +162,7 @@ def wanted_nodes(args: argparse.Namespace) -> list[str]:
     counts = {role: count for role, count in counts.items() if count is not None}
     text = args.topology
     if text is None and (counts or not args.node):
-        text = DEFAULT_TOPOLOGY
+        text = ROUTED_TOPOLOGY if args.routed else DEFAULT_TOPOLOGY
     if counts:
         counts = {**{part.partition("=")[0].strip(): part.partition("=")[2] for part in text.split(",")}, **counts}
         text = ",".join(f"{role}={count}" for role, count in counts.items())
@@ -246,7 +249,7 @@ def _up(lab: Settings, args: argparse.Namespace) -> int:
     names = wanted_nodes(args)
     if args.monitors and all(lab.node(name).role != inventory.MONITOR_ROLE for name in names):
         raise LabError("The load balancers are the monitors, and this lab has none.", "Add lb=2 to the topology")
-    wanted = replace(lab, machines=machines, monitored=args.monitors, family=family)
+    wanted = replace(lab, machines=machines, monitored=args.monitors, family=family, routed=args.routed)
     nodes.up(wanted, names, args.suite, names if args.vm else ())
     return 0
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 
 from lab import faults
+from lab.podman import like_existing
 from lab.settings import Settings
 
 
@@ -55,12 +56,12 @@ def _on_nodes(lab: Settings, args: argparse.Namespace) -> int:
         "thaw": faults.thaw,
         "heal": faults.heal,
     }
-    actions[args.fault](lab, args.nodes)
+    actions[args.fault](like_existing(lab), args.nodes)
     return 0
 
 
 def _partition(lab: Settings, args: argparse.Namespace) -> int:
-    faults.partition(lab, args.one.split(","), args.other.split(","))
+    faults.partition(like_existing(lab), args.one.split(","), args.other.split(","))
     return 0
 
 

@@ -62,7 +62,7 @@ def inventory(
                 "ansible_user": "root",
                 "ansible_ssh_private_key_file": str(key),
                 "ansible_ssh_common_args": SSH_ARGS,
-                "kube_vip": settings.vip,
+                **({"kube_local_proxy": True} if settings.routed else {"kube_vip": settings.vip}),
                 "lab_name": settings.name,
                 **NETWORKS.get(settings.family, {}),
                 **vmvars.cluster_variables(machines),

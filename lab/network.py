@@ -1,13 +1,14 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's network: one podman bridge, with fixed addresses."""
+"""The lab's network: one podman bridge, or two with a router between them, and fixed addresses."""
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import secrets
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from lab.cache import lock
@@ -37,58 +38,91 @@ table inet {table} {{
   }}
 }}
 """
+# The host routes between the two halves. podman masquerades whatever leaves a bridge, but not untracked packets.
+# A bridge exists only while one of its nodes runs. Without it, packets for that half would take the default route.
+ROUTED = """
+table inet {table} {{
+  chain untracked {{
+    type filter hook prerouting priority raw;
+    iifname {bridge} ip daddr {cidr} fib daddr type != local notrack
+  }}
+  chain forward {{
+    iifname {bridge} oifname != {bridge} counter reject
+  }}
+  chain output {{
+    type filter hook output priority -10;
+    ip daddr {cidr} oifname != {bridge} oifname != lo counter reject
+  }}
+}}
+table bridge {table} {{
+  chain prerouting {{
+    type filter hook prerouting priority -300;
+    ip saddr {cidr} ip protocol 112 counter drop comment "VRRP"
+  }}
+}}
+"""
 FROM_VM = f"ether saddr & ff:ff:ff:00:00:00 == {VM_MAC_PREFIX}:00:00:00"
 # nft deletes only a table that exists.
 NO_TABLE = "table inet {table}\ndelete table inet {table}\n"
+# Only a routed lab needs a kernel that has bridge tables.
+NO_BRIDGE_TABLE = NO_TABLE.replace("inet", "bridge")
 
 
-def ensure(settings: Settings) -> str:
-    """Create the lab's network if it is missing, and return its name.
+def ensure(settings: Settings, segment: str = "") -> str:
+    """Create the network of a segment, by default the first, if it is missing, and return its name.
 
     A network with another subnet is replaced if no container uses it. Each network gets a new name: if podman is killed
     while it starts a container, the container's address stays in use in a network with that name until the next reboot.
     """
+    segment = segment or settings.segments[0]
     # The lock is needed because podman assigns the same bridge to two networks that are created at the same moment.
     with lock(settings.cache / "locks" / "network.lock", "network"):
         for name, subnets in existing(settings).items():
-            if subnets == wanted(settings):
+            if subnets == wanted(settings, segment):
                 return name
+            if any(subnets == wanted(settings, other) for other in settings.segments):
+                continue
             if run(["podman", "network", "rm", name], check=False).returncode != 0:
                 raise LabError(
-                    f"The network {name} has {' and '.join(subnets)}, not {' and '.join(wanted(settings))}, and nodes "
-                    "are using it.",
+                    f"The network {name} has {' and '.join(subnets)}, not {' and '.join(wanted(settings, segment))}, "
+                    "and nodes are using it.",
                     "python3 -m lab down",
                 )
-        return _create(settings)
+        return _create(settings, segment)
 
 
-def keep_inside(settings: Settings, name: str) -> None:
-    """Keep packets for Services and pods, and all packets of VMs, in this network. The rules last until a reboot."""
-    (bridge,) = (one["network_interface"] for one in _networks() if one["name"] == name)
-    _nft(settings, NO_TABLE + KEEP_INSIDE, bridge)
+def keep_inside(settings: Settings, names: Collection[str]) -> None:
+    """Keep packets for Services and pods, and all packets of VMs and of a routed lab, in these networks.
+
+    The rules last until a reboot.
+    """
+    bridges = ", ".join(one["network_interface"] for one in _networks() if one["name"] in names)
+    routed = NO_BRIDGE_TABLE + ROUTED if settings.routed else ""
+    _nft(settings, NO_TABLE + KEEP_INSIDE + routed, f"{{ {bridges} }}")
 
 
 def _nft(settings: Settings, rules: str, bridge: str = "") -> None:
-    text = rules.format(table=f"{LABEL}.{settings.name}", bridge=bridge, from_vm=FROM_VM)
+    text = rules.format(table=f"{LABEL}.{settings.name}", bridge=bridge, from_vm=FROM_VM, cidr=settings.cidr)
     run(["nft", "-f", "-"], stdin=text.encode())
 
 
-def wanted(settings: Settings) -> list[str]:
-    """The subnets of the lab's network."""
-    return [settings.cidr, *([settings.ipv6_cidr] if settings.family else [])]
+def wanted(settings: Settings, segment: str) -> list[str]:
+    """The subnets of a segment's network."""
+    return [segment, *([settings.ipv6_cidr] if settings.family else [])]
 
 
-def _create(settings: Settings) -> str:
-    _remove_orphans(settings)
+def _create(settings: Settings, segment: str) -> str:
+    gateway = str(ipaddress.ip_network(segment)[1])
+    _remove_orphans(gateway)
     name = f"{settings.name}-{secrets.token_hex(3)}"
-    command = ["podman", "network", "create", "--label", f"{LABEL}={settings.name}", "--subnet", settings.cidr]
-    command += ["--gateway", settings.gateway]
+    command = ["podman", "network", "create", "--label", f"{LABEL}={settings.name}", "--subnet", segment]
+    command += ["--gateway", gateway]
     if settings.family:
         command += ["--ipv6", "--subnet", settings.ipv6_cidr, "--gateway", settings.ipv6(settings.gateway)]
     done = run([*command, name], check=False)
     if done.returncode != 0:
         raise LabError(
-            f"The network {name} ({settings.cidr}) could not be created: {done.stderr.strip()}",
+            f"The network {name} ({segment}) could not be created: {done.stderr.strip()}",
             "Set LAB_SUBNET to the first three numbers of a free /24",
         )
     return name
@@ -112,15 +146,15 @@ def orphans(links: Sequence[Mapping[str, Any]], networks: Sequence[Mapping[str, 
     ]
 
 
-def _remove_orphans(settings: Settings) -> None:
+def _remove_orphans(gateway: str) -> None:
     links = json.loads(output(["ip", "-j", "-d", "address", "show"]))
-    for name in orphans(links, _networks(), settings.gateway):
+    for name in orphans(links, _networks(), gateway):
         say(f"removed the bridge {name}, a leftover of a deleted podman network")
         run(["ip", "link", "delete", name], check=False)
 
 
 def existing(settings: Settings) -> dict[str, list[str]]:
-    """The subnets of the lab's networks by name, IPv4 first. Normally there is only one network."""
+    """The subnets of the lab's networks by name, IPv4 first. Only a routed lab has two networks."""
     labelled = [one for one in _networks() if (one.get("labels") or {}).get(LABEL) == settings.name]
     return {str(one["name"]): sorted((str(row["subnet"]) for row in one["subnets"]), key=_is_ipv6) for one in labelled}
 
@@ -149,8 +183,8 @@ def _networks() -> list[dict[str, Any]]:
 
 
 def remove(settings: Settings) -> None:
-    for name in existing(settings):
+    for name, subnets in existing(settings).items():
         run(["podman", "network", "rm", name])
-        _nft(settings, NO_TABLE)
+        _nft(settings, NO_TABLE + ("" if subnets[0].endswith("/24") else NO_BRIDGE_TABLE))
     if any(one["name"] == second_name(settings) for one in _networks()):
         run(["podman", "network", "rm", second_name(settings)])

@@ -23,6 +23,7 @@ from lab.podman import (
     IMAGE_LABEL,
     MACHINES_LABEL,
     MONITORED_LABEL,
+    ROUTED_LABEL,
     RUN,
     VM_LABEL,
     Container,
@@ -91,6 +92,7 @@ def _blanks(settings: Settings, nodes: Sequence[LabNode], suite: str, vms: Colle
     """Build or reuse what each node is created from, and the network."""
     if vms:
         vm.check_supported(settings, [settings.node(name) for name in vms], suite)
+    check_routed(settings, nodes)
     if suite == vmimage.SELINUX and len(vms) < len(nodes):
         raise LabError(f"--suite {suite} needs a kernel of its own.", "Add --vm")
     template = vm.template(settings, suite) if vms else None
@@ -98,11 +100,28 @@ def _blanks(settings: Settings, nodes: Sequence[LabNode], suite: str, vms: Colle
     repository = packages.repository(settings, suite) if settings.monitored else None
     sshkey.ensure(settings)
     (settings.cache / "bundles").mkdir(parents=True, exist_ok=True)
-    blank = Blank(image, network.ensure(settings), repository)
-    network.keep_inside(settings, blank.network)
+    networks = {segment: network.ensure(settings, segment) for segment in settings.segments}
+    network.keep_inside(settings, networks.values())
     if template and template.hypervisor == vmimage.UML:
         say("KVM is not available, so VMs use User-Mode Linux. Each has one CPU, and a control plane keeps it busy.")
-    return {node.name: blank._replace(template=template if node.name in vms else None) for node in nodes}
+    return {
+        node.name: Blank(
+            image, networks[settings.segment(node.address)], repository, template if node.name in vms else None
+        )
+        for node in nodes
+    }
+
+
+def check_routed(settings: Settings, nodes: Sequence[LabNode]) -> None:
+    """Refuse the lab features that need a single subnet."""
+    unsupported = {
+        "load balancers": any(node.role == "lb" for node in nodes),
+        f"--family {settings.family}": bool(settings.family),
+        f"--machines {settings.machines}": bool(settings.machines),
+    }
+    found = [name for name, used in unsupported.items() if used]
+    if settings.routed and found:
+        raise LabError(f"A routed lab does not support {' or '.join(found)}.", "Start a lab without --routed")
 
 
 def _wait_until_booted(settings: Settings, nodes: Sequence[LabNode], blanks: Mapping[str, Blank]) -> None:
@@ -214,6 +233,7 @@ def _create(settings: Settings, node: LabNode, blank: Blank) -> None:
         MACHINES_LABEL: settings.machines,
         MONITORED_LABEL: "yes" if settings.monitored else "",
         FAMILY_LABEL: settings.family,
+        ROUTED_LABEL: "yes" if settings.routed else "",
         VM_LABEL: blank.template.hypervisor if blank.template else "",
     }
     command = [*RUN, "--detach", "--name", settings.container(node.name), "--hostname", node.name]

@@ -20,7 +20,10 @@ from lab.settings import Settings
 from lab.shell import output, parallel, run
 
 # The packages that the roles kube_monitor and etcd_backup install, and two tools that make a disk slow or full.
-PACKAGES = ("prometheus", "prometheus-alertmanager", "prometheus-node-exporter", "rclone", "strace", "e2fsprogs")
+# The node image has HAProxy, but a test can remove it to see it installed.
+PACKAGES = (
+    "prometheus", "prometheus-alertmanager", "prometheus-node-exporter", "rclone", "strace", "e2fsprogs", "haproxy",
+)  # fmt: skip
 MIRROR = "http://deb.debian.org/debian"
 # These paths are inside the nodes.
 PLACE = "/srv/packages"

@@ -18,6 +18,7 @@ IMAGE_LABEL = "quorum.image"
 MACHINES_LABEL = "quorum.machines"
 MONITORED_LABEL = "quorum.monitored"
 FAMILY_LABEL = "quorum.family"
+ROUTED_LABEL = "quorum.routed"
 VM_LABEL = "quorum.vm"
 VM_CONNECT_SECONDS = 60
 # VMs refuse root. This user runs the lab's commands, and needs no password for sudo.
@@ -42,6 +43,7 @@ class Container:
     family: str = ""
     # For a VM, how it runs: "kvm" or "uml". Empty for a plain container.
     vm: str = ""
+    routed: bool = False
 
     @property
     def running(self) -> bool:
@@ -54,11 +56,12 @@ def containers(settings: Settings) -> dict[str, Container]:
     listing = output(["podman", "ps", "-a", "--filter", f"label={LABEL}={settings.name}", "--format", "json"])
     found = []
     for entry in json.loads(listing or "[]"):
-        node = settings.node(entry["Names"][0].removeprefix(f"{settings.name}-"))
         labels = entry["Labels"]
+        routed = ROUTED_LABEL in labels
+        node = replace(settings, routed=routed).node(entry["Names"][0].removeprefix(f"{settings.name}-"))
         image, *like = (labels.get(name, "") for name in (IMAGE_LABEL, MACHINES_LABEL))
         more = {"monitored": MONITORED_LABEL in labels, "family": labels.get(FAMILY_LABEL, "")}
-        more["vm"] = labels.get(VM_LABEL, "")
+        more |= {"vm": labels.get(VM_LABEL, ""), "routed": routed}
         found.append(Container(node, entry["Id"], entry["State"], image, entry["StartedAt"], *like, **more))
     return {one.node.name: one for one in sorted(found, key=lambda one: int(one.node.address.rpartition(".")[2]))}
 
@@ -74,7 +77,9 @@ def like_existing(settings: Settings) -> Settings:
     machines, family = (max((getattr(one, name) for one in existing), default="") for name in ("machines", "family"))
     # Nodes outside the inventory, such as the S3 server, may outlive the cluster that they were created for.
     monitored = any(one.monitored for one in existing if one.node.group)
-    return replace(settings, machines=machines, family=family, monitored=monitored)
+    return replace(
+        settings, machines=machines, family=family, monitored=monitored, routed=any(one.routed for one in existing)
+    )
 
 
 def exec_argv(settings: Settings, node: str, command: list[str], interactive: bool = False) -> list[str]:

@@ -22,6 +22,8 @@ DEFAULT_SUBNET = "10.199.0"
 # Other labs use 10.200.0.0 to 10.239.255.0, which does not overlap with the default networks of pods and Services.
 FIRST_SECOND_OCTET, SECOND_OCTETS = 200, 40
 VIP_HOST = 100
+# A routed lab splits its /24 in two. Nodes with even numbers are in the upper half.
+HALF = 128
 IPV6, DUAL = "ipv6", "dual"
 ZONES = ("zone-a", "zone-b", "zone-c")
 
@@ -78,10 +80,21 @@ class Settings:
     monitored: bool = False
     # The cluster's IP family: "" for IPv4, "ipv6", or "dual" for dual-stack. Nodes always have IPv4 for SSH.
     family: str = ""
+    # Whether the nodes are in two subnets with a router between them, and without a VIP.
+    routed: bool = False
 
     @property
     def cidr(self) -> str:
         return f"{self.subnet}.0/24"
+
+    @property
+    def segments(self) -> list[str]:
+        """The IPv4 subnets, each of which has its own bridge."""
+        return [f"{self.subnet}.0/25", f"{self.subnet}.{HALF}/25"] if self.routed else [self.cidr]
+
+    def segment(self, address: str) -> str:
+        """The subnet that contains this IPv4 address."""
+        return next(one for one in self.segments if ipaddress.ip_address(address) in ipaddress.ip_network(one))
 
     @property
     def gateway(self) -> str:
@@ -120,7 +133,8 @@ class Settings:
         role, index = match[1], int(match[2])
         if index > MAX_PER_ROLE[role]:
             raise LabError(f"{name!r} is not possible: a lab can have {role}1 to {role}{MAX_PER_ROLE[role]}.")
-        return LabNode(name, role, index, f"{self.subnet}.{ROLES[role][1] + index}")
+        offset = HALF if self.routed and index % 2 == 0 else 0
+        return LabNode(name, role, index, f"{self.subnet}.{offset + ROLES[role][1] + index}")
 
 
 def subnet_of(name: str) -> str:

@@ -40,6 +40,7 @@ def check_supported(settings: Settings, nodes: Sequence[LabNode], suite: str) ->
     unsupported = {
         f"--suite {suite}": suite not in vmimage.SYSTEMS,
         "--monitors": settings.monitored,
+        "--routed": settings.routed,
         f"--machines {settings.machines}": bool(settings.machines),
         "the upstream stand-in": any(not node.group for node in nodes),
     }
