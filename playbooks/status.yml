@@ -64,6 +64,7 @@
             kubeconfig: "{{ __status_plan.api.kubeconfig }}"
             endpoints: "{{ __status_plan.api.endpoints }}"
             vip_url: "{{ __cluster.vip_url }}"
+            name_url: "{{ __cluster.known_urls | reject('in', __cluster.api_urls) | first | default(omit) }}"
             api_port: "{{ kube_api_bind_port }}"
             version: "{{ __status_plan.version }}"
             control_planes: "{{ __cluster.control_planes }}"

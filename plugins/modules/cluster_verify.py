@@ -55,9 +55,13 @@ options:
     elements: str
     default: []
   vip_url:
-    description: URL of the API server at the VIP.
+    description: URL of the API server at the VIP. Empty if the cluster has none.
     type: str
     required: true
+  name_url:
+    description: URL of the API with a DNS name. Without O(vip_url), each address of that name is checked.
+    type: str
+    default: ""
   api_port:
     description: Port of the API servers at their own addresses.
     type: int
@@ -158,7 +162,7 @@ rows:
     check:
       description: Name of the check, one of C(nodes), C(zones), C(leases), C(api), C(probe pods), C(pod network),
         C(service), C(dns), C(add-ons), C(webhooks), C(drills), C(tokens), C(kubeadm-certs), C(api latency),
-        C(pod startup), or one of O(diagnosis).
+        C(pod startup), C(endpoint name), or one of O(diagnosis).
       type: str
     subject:
       description: The node or address that was checked, or all nodes if the check passed.
@@ -203,13 +207,17 @@ import contextlib
 import secrets
 import time
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any
+from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import resolve
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import (
     causes,
@@ -224,6 +232,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster_heal
     check_cluster_health,
     check_upstream_dns,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.endpoint_name import check_endpoint_name
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.kubelet_api import KubeletProbe
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_workload import probe_workload
 
@@ -256,6 +265,19 @@ def read_once(clients: ApiClients, expected: ExpectedCluster, depth: str) -> lis
         return causes.advisory(check_cluster_health(clients.client(), expected))
     # The shared client would wait for an unreachable kubelet once at every endpoint.
     return check_upstream_dns(clients.new_client()) if depth == causes.FULL else []
+
+
+def check_name(clients: ApiClients, url: str, checks: cluster.ClusterChecks) -> list[Row]:
+    """A client may try any address of the name first, so each one gets a request."""
+    parts = urlsplit(url)
+    name = parts.hostname or ""
+    if checks.vip_url or name in ("", "localhost", "127.0.0.1"):
+        return []
+    urls = {address: https_url(address, parts.port or 443) for address in resolve(name)}
+    with ThreadPoolExecutor() as pool:
+        responses = dict(zip(urls, pool.map(lambda one: clients.check_readyz(name, one, name), urls.values())))
+    planes = {node.name: node.address for node in checks.nodes if node.name in checks.expected.control_planes}
+    return check_endpoint_name(name, responses, planes)
 
 
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -302,6 +324,7 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])
         rows = result.rows + (read_once(clients, expected, params["diagnosis"]) if checks.nodes else [])
+        rows += check_name(clients, params["name_url"], checks)
         rows += measure(clients, probe) if params["performance"] and checks.nodes else []
     finally:
         if probe is not None:
@@ -325,6 +348,7 @@ SPEC: dict[str, Any] = {
     "absent": {"type": "list", "elements": "str", "default": []},
     "concerned": {"type": "list", "elements": "str", "default": []},
     "vip_url": {"type": "str", "required": True},
+    "name_url": {"type": "str", "default": ""},
     "api_port": {"type": "int", "default": 6443},
     "pod_network": {"type": "bool", "default": True},
     "addons": {"type": "dict", "default": {}},

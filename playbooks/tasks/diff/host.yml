@@ -88,15 +88,8 @@
           when: __plan.etcd[inventory_hostname] | default('') == 'keep' and inventory_hostname in __cluster.etcd_machines
 
         - name: diff | host | Compare HAProxy and keepalived
-          ansible.builtin.include_role:
-            name: quorum.kubeadm.kube_lb
-            rolespec_validate: false
+          ansible.builtin.include_tasks: ../cluster/configure_haproxy.yml
           vars:
-            kube_lb_os_family: *os_family
-            kube_lb_ca: "{{ __plan.ca_pem }}"
-            kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
-            kube_lb_second_endpoint: "{{ __plan.second_endpoint }}"
-            kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
-            kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
-            kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
-          when: inventory_hostname in __cluster.load_balancers and __plan.ca_pem is truthy
+            haproxy_ca: "{{ __plan.ca_pem }}"
+            haproxy_second_endpoint: "{{ __plan.second_endpoint }}"
+          when: inventory_hostname in __cluster.load_balancers + __cluster.local_proxies and __plan.ca_pem is truthy

@@ -8,6 +8,7 @@ from __future__ import annotations
 import glob
 import os
 import re
+import socket
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -33,6 +34,7 @@ KUBELET_FIELDS = ("evictionHard", "mergeDefaultEvictionSettings", "failSwapOn")
 KUBELET_URL, PROXY_URL = "http://127.0.0.1:10248/healthz", "http://127.0.0.1:10256/livez"
 # A daemon on a busy machine can take seconds, so only a long silence counts.
 PROBE_SECONDS = 10.0
+HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 LOG_BYTES = 1 << 16
 # The kubelet also logs the failures of the user's applications.
 _POD_ERRORS = re.compile(r'^.*\bpod=".*$', re.MULTILINE)
@@ -51,7 +53,9 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
     daemons = read_daemons(host, {name: unit["main_pid"] for name, unit in node["units"].items()})
     running = set(daemons)
     probes = _probes(host, node, static_pods, running)
-    with ThreadPoolExecutor(max_workers=len(probes) + 1) as pool:
+    has_proxy = (node.get("origin", {}).get("haproxy") or {}).get("local_port")
+    with ThreadPoolExecutor(max_workers=len(probes) + 2) as pool:
+        servers = pool.submit(read_proxy_servers, host) if has_proxy else None
         metrics = pool.submit(read_etcd_metrics, static_pods.get("etcd", "")) if "etcd" in running else None
         errors = dict(zip(probes, pool.map(lambda run: run(), probes.values())))
     errors |= {name: "is not running" for name in static_pods if name not in running}
@@ -71,7 +75,20 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
         "old_log_bytes": old_log_bytes(host),
         "logs": _read_logs(host, units, errors, [name for name in static_pods if name in errors]),
         "etcd_metrics": metrics.result() if metrics else {},
+        **({"haproxy_servers": servers.result()} if servers else {}),
     }
+
+
+def read_proxy_servers(host: Host) -> str:
+    """The local proxy's list of API servers, or "". AdminSocket would add its package to every call of node_info."""
+    try:
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.settimeout(PROBE_SECONDS)
+            connection.connect(host.real(HAPROXY_SOCKET))
+            connection.sendall(b"show servers state kube_api\n")
+            return b"".join(iter(lambda: connection.recv(LOG_BYTES), b"")).decode("utf-8", "replace")
+    except OSError:
+        return ""
 
 
 def _probes(

@@ -43,6 +43,28 @@ class BackendServer:
         return {key: value for key, value in asdict(self).items() if key != "name"}
 
 
+@dataclass(frozen=True)
+class RunningServer:
+    """Where a running HAProxy sends the connections of one server, and whether its health check passes."""
+
+    address: str
+    up: bool
+
+
+def parse_running_servers(response: str) -> dict[str, RunningServer]:
+    """Parse the response to `show servers state BACKEND`. Empty if HAProxy has not listed any."""
+    try:
+        states = _states(response, "")
+    except RefusedError:
+        return {}
+    return {
+        name: RunningServer(
+            state["srv_addr"] if state["srv_fqdn"] == "-" else state["srv_fqdn"], state["srv_op_state"] == OPERATIONAL
+        )
+        for name, state in states.items()
+    }
+
+
 def read_servers(send: SendCommand, backend: str) -> dict[str, BackendServer]:
     """All servers of this backend, by name."""
     states = _states(send(f"show servers state {backend}"), backend)

@@ -12,7 +12,7 @@ from typing import Any
 from ..common.findings import Finding, warning
 from ..common.light_repair import RESTART, RESTART_AGENT, TITLES, LightRepair
 from ..common.next_steps import NextStep, Playbook
-from ..common.report_rows import counted
+from ..common.report_rows import Row, counted
 from ..common.text_tables import host_list
 from ..operation import checks
 from ..operation.checks import Snapshot
@@ -22,6 +22,7 @@ from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
 from ..site.maintenance import KUBELET
 from ..verify.checks import HostResults, check_services
 from ..verify.hosts import diagnose_hosts
+from ..verify.local_proxies import check_local_proxies
 
 # The finding that calls for each repair.
 Repairs = dict[LightRepair, str]
@@ -29,16 +30,23 @@ Repairs = dict[LightRepair, str]
 VERIFIED_GROUP = "kube_repair_verified"
 
 
-def _diagnose(snapshot: Snapshot, reports: Mapping[str, Any]) -> dict[str, Repairs]:
+def _diagnose(snapshot: Snapshot, reports: Mapping[str, Any], proxies: Sequence[Row]) -> dict[str, Repairs]:
     external_etcd = [name for name in snapshot.names(ETCD) if name not in snapshot.names(CONTROL_PLANE)]
     nodes = tuple(machine.name for machine in snapshot.nodes)
     hosts = HostResults(reports, nodes, tuple(snapshot.names(BALANCER)), etcd=tuple(external_etcd))
     rows = check_services(hosts) + diagnose_hosts(hosts, snapshot.names(CONTROL_PLANE), snapshot.etcd_hosts)
     needed: dict[str, Repairs] = {}
-    for row in rows:
+    for row in (*rows, *proxies):
         if row.repair:
             needed.setdefault(row.subject, {})[row.repair] = row.found
     return needed
+
+
+def _broken_proxies(snapshot: Snapshot, reports: Mapping[str, Any]) -> list[Row]:
+    hosts = HostResults(
+        reports, local_proxies=snapshot.local_proxies, control_plane_addresses=snapshot.control_plane_addresses
+    )
+    return [row for row in check_local_proxies(hosts) if row.status == "fail"]
 
 
 def _for_silent_node(machine: Machine) -> Repairs:
@@ -75,10 +83,13 @@ def _unreachable(snapshot: Snapshot, selected: Sequence[str], named: Sequence[st
 def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str, Any]) -> OperationPlan:
     """reports: the `node` of node_info with `health`, by host."""
     selected, named = select(list(snapshot.by_name), options.nodes, options.pools), options.nodes or ()
-    diagnosed = _diagnose(snapshot, reports)
+    proxies = _broken_proxies(snapshot, reports)
+    diagnosed = _diagnose(snapshot, reports, proxies)
+    # No restart helps a node whose proxy reaches no API server.
+    guessed = set(named) - {row.subject for row in proxies}
     machines = [machine for machine in snapshot.responding if machine.name in selected]
     needed = {
-        machine.name: diagnosed.get(machine.name) or (_for_silent_node(machine) if machine.name in named else {})
+        machine.name: diagnosed.get(machine.name) or (_for_silent_node(machine) if machine.name in guessed else {})
         for machine in machines
     }
     sick = [machine for machine in machines if needed[machine.name]]
@@ -93,6 +104,11 @@ def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str,
         lines.append(
             NextStep(f"No light repair applies to {host_list(others)}. For other causes, run ", Playbook("verify"))
         )
+    lines += [
+        NextStep(f"{row.subject}: {row.found}. ", row.next_step)
+        for row in proxies
+        if row.subject in needed and not row.repair
+    ]
     essential = [machine.name for machine in snapshot.responding if checks.is_essential(machine)]
     return OperationPlan(
         findings=sorted([*_unreachable(snapshot, selected, named), *checks.check_identities(snapshot)]),

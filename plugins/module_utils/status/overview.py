@@ -123,6 +123,16 @@ def summarize(
     }
 
 
+def with_proxy_line(summary: Mapping[str, str], checked: Sequence[Facts], *, has_vip: bool) -> dict[str, str]:
+    """The summary of a cluster with local proxies. Their line follows that of the VIP, or takes its place."""
+    proxies = _found(checked, "local proxy")
+    troubled = [row["subject"] for row in proxies if row["status"] != "ok"]
+    line = f"problems on {names(troubled)}" if troubled else next((row["found"] for row in proxies), UNKNOWN)
+    lines = list(summary.items())
+    place = list(summary).index("VIP")
+    return dict([*lines[: place + 1 if has_vip else place], ("Proxies", line), *lines[place + 1 :]])
+
+
 def _host_row(host: Facts) -> list[str]:
     ready = {True: "Ready", False: "NotReady"}.get(host["ready"], "")
     etcd = f"{host['etcd_bytes'] / MIB:.0f} MiB" if host["etcd_bytes"] else ""

@@ -54,7 +54,10 @@ MACHINE = ("balancer services", "runtime service", "services", *NODE)
 LEADERS = ("controllers", "scheduling")
 NEW_PODS = ("workload", "probe pods", *ADDONS)
 WRITES = ("kube-controller-manager", "kube-scheduler", *LEADERS, "nodes", "system pods", "coredns", *NEW_PODS)
-API = ("kube-apiserver", "api", "api endpoint", "api access", "vip", "vip endpoint", *WRITES)
+VIP = ("vip", "vip endpoint", "outside vip", "outside endpoint")
+API = ("kube-apiserver", "api", "api endpoint", "api access", "endpoint name", "proxy upstream", *VIP, *WRITES)
+PROXY_CLIENTS = ("api access", "kube-proxy", "proxy pods", *PODS)
+ONLY_OUTSIDE, NO_API_SERVER = "only clients outside the cluster are affected", "no API server"
 # One that only expires soon breaks nothing yet.
 INVALID_CERTIFICATE = "expired|not valid before|is absent|is damaged|not signed"
 
@@ -68,8 +71,8 @@ LAYERS = (
     Layer("clocks", ("certificates", *MACHINE), LEADERS),
     Layer("kernel", ("probe pods", *TRAFFIC)),
     Layer("certificates", ("services", *NODE), ("api endpoint",), pattern=INVALID_CERTIFICATE),
-    Layer("balancer services", (), ("vip", "vip endpoint"), "services", "haproxy|keepalived"),
-    Layer("suspended balancer", (), ("vip", "vip endpoint"), "daemons", "haproxy|keepalived"),
+    Layer("balancer services", ("local proxy",), VIP, "services", "haproxy|keepalived"),
+    Layer("suspended balancer", ("local proxy",), VIP, "daemons", "haproxy|keepalived"),
     Layer("runtime service", ("services", *NODE), check="services", pattern="containerd"),
     # Nothing starts a service that was stopped, so no other failure explains it.
     Layer("stopped services", NODE, check="services", pattern="is inactive|is not installed"),
@@ -91,9 +94,14 @@ LAYERS = (
     Layer("kube-apiserver", (*CONTROL_PLANE, "api access", "nodes"), ("api endpoint",)),
     Layer("api", (*CONTROL_PLANE, "api access", "nodes"), ("api endpoint",), pattern=r"^(?!VIP: |cluster: )[^\s/]+: "),
     Layer("api endpoint", (), API, "api", "^(?!VIP: .*the VIP does not work)"),
+    Layer("outside vip", (), ("outside endpoint",), "vip", ONLY_OUTSIDE),
+    Layer("outside endpoint", check="api", pattern=ONLY_OUTSIDE),
+    Layer("endpoint name"),
     Layer("vip", (), ("vip endpoint", "api access")),
     Layer("vip endpoint", (), ("api access", "nodes"), "api"),
     Layer("backends", (), ("api access",)),
+    Layer("proxy upstream", PROXY_CLIENTS, check="local proxy", pattern=NO_API_SERVER),
+    Layer("local proxy", PROXY_CLIENTS),
     Layer("api access", PODS),
     Layer("kube-controller-manager", (), ("controllers", "workload")),
     Layer("kube-scheduler", (), ("scheduling", "workload")),

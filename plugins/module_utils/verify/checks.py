@@ -107,6 +107,10 @@ class HostResults:
     etcd: tuple[str, ...] = ()
     clocks: Mapping[str, Offset] = field(default_factory=dict)
     wants_eviction_guard: bool = True
+    # The nodes whose proxy is checked, and the addresses that it must send to.
+    local_proxies: tuple[str, ...] = ()
+    control_plane_addresses: Mapping[str, str] = field(default_factory=dict)
+    nodes_use_vip: bool = True
 
     def required_services(self, name: str) -> tuple[str, ...]:
         every = ((self.nodes, NODE_UNITS), (self.balancers, LB_UNITS), (self.etcd, ("etcd",)))
@@ -209,11 +213,11 @@ def check_services(hosts: HostResults, registered: Collection[str] = (), etcd_me
             state = str((units.get(unit) or {}).get("active") or "unknown").replace("unknown", "not installed")
             if state not in RUNNING:
                 source = LogSource(unit, name, etcd_members, is_unit=True)
-                rows.append(_service_row(source, node or {}, state, has_joined=name in registered))
+                rows.append(service_row(source, node or {}, state, has_joined=name in registered))
     return rows or [Row("services", "hosts", "ok", f"{checked} active")]
 
 
-def _service_row(source: LogSource, node: Mapping[str, Any], state: str, *, has_joined: bool) -> Row:
+def service_row(source: LogSource, node: Mapping[str, Any], state: str, *, has_joined: bool) -> Row:
     name, unit = source.host, source.daemon
     # The errors of a service that was stopped are not why it is down.
     log = () if state == "inactive" else read_log(node, unit)

@@ -60,11 +60,11 @@ class ApiClients:
         """Return a client that retries on all endpoints, for requests that must succeed."""
         return self._open(self._endpoints, DELETE_RETRY_SECONDS)
 
-    def check_readyz(self, subject: str, url: str) -> ReadyzResponse:
-        """Request /readyz at exactly this address."""
+    def check_readyz(self, subject: str, url: str, server_name: str = "") -> ReadyzResponse:
+        """Request /readyz at exactly this address. server_name: the name that the certificate must have."""
         started = time.monotonic()
         try:
-            response = self._open([url], 0).raw("GET", "/readyz", retry=False)
+            response = self._open([url], 0, server_name).raw("GET", "/readyz", retry=False)
         except KubeadmError as exc:
             return ReadyzResponse(subject, url, 0, exc.found.replace(f"{url}: ", "") or exc.what)
         duration = f"{1000 * (time.monotonic() - started):.0f} ms"
@@ -81,8 +81,8 @@ class ApiClients:
         """The API server's time, which decides whether a token has expired."""
         return self.api.now().timestamp()
 
-    def _open(self, endpoints: Sequence[str], timeout: float) -> KubeApi:
-        transport = HttpsTransport(self._context, self._config.tls_server_name)
+    def _open(self, endpoints: Sequence[str], timeout: float, server_name: str = "") -> KubeApi:
+        transport = HttpsTransport(self._context, server_name or self._config.tls_server_name)
         return api_for(self._config, endpoints, transport, timeout=timeout, dry_run=False)
 
 

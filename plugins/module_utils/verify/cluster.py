@@ -107,12 +107,12 @@ class ClusterChecks:
     def _apis(self) -> list[Row]:
         addresses = {node.name: node.address for node in self.nodes if node.name in self.expected.control_planes}
         urls = [(name, https_url(address, self.api_port)) for name, address in sorted(addresses.items()) if address]
-        urls.append(("VIP", self.vip_url))
-        with ThreadPoolExecutor(max_workers=len(urls)) as pool:
+        with ThreadPoolExecutor(max_workers=len(urls) + 1) as pool:
+            vip = pool.submit(self.check_readyz, "VIP", self.vip_url) if self.vip_url else None
             responses = list(pool.map(lambda item: self.check_readyz(*item), urls))
-            ready = {response.subject: response.url for response in responses[:-1] if response.status == 200}
+            ready = {response.subject: response.url for response in responses if response.status == 200}
             versions = dict(zip(ready, pool.map(self.read_version, ready.values())))
-        rows = check_api_servers(responses[:-1], responses[-1])
+        rows = check_api_servers(responses, vip.result() if vip else None)
         return [*rows, *check_api_versions(versions, self.nodes, self.expected.version)]
 
     def _ask(self, path: str) -> str:

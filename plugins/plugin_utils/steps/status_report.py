@@ -31,7 +31,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.status impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import counted
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
-from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview import describe_host, screen, summarize
+from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview import (
+    describe_host,
+    screen,
+    summarize,
+    with_proxy_line,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import causes_first, problems
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
@@ -132,7 +137,7 @@ class Step(PlanAction):
         balancers, machines = tuple(layout["load_balancers"]), tuple(layout["etcd_machines"])
         guarded = wants_eviction_guard(layout["control_planes"], hostvars)
         results = HostResults(nodes, tuple(layout["nodes"]), balancers, errors, machines, clocks, guarded)
-        rows, notes = diagnose(options, results, task_vars)
+        rows, notes = diagnose(options, verify_report.with_local_proxies(results, layout), task_vars)
         etcd, current = best_etcd_view(nodes).get("etcd") or {}, problems(rows)
         api_nodes = {node["name"]: node for node in options["cluster"].get("nodes") or ()}
         hosts = [
@@ -141,12 +146,15 @@ class Step(PlanAction):
         ]
         certificates, _missing = certificates_of(names, hostvars, STATUS_CERTIFICATES)
         expiry = first_end(certificates, datetime.now(timezone.utc)) if certificates else ""
+        summary = summarize(hosts, nodes, etcd, rows, expiry=expiry, backup=backup_line(layout, nodes, hostvars))
+        if layout.get("local_proxy_url"):
+            summary = with_proxy_line(summary, rows, has_vip=bool(options["vip"]))
         status = {
             "collection_version": collection_version(),
             "cluster": options["cluster_name"],
             "time": format_time(time.time()),
             "ok": not any(row["status"] == "fail" for row in rows),
-            "summary": summarize(hosts, nodes, etcd, rows, expiry=expiry, backup=backup_line(layout, nodes, hostvars)),
+            "summary": summary,
             "hosts": [asdict(host) for host in hosts],
             "problems": current,
             "notes": notes,

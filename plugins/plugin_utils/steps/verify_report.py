@@ -18,7 +18,9 @@ Options:
     backup_register: Name of the variable with the registered result of `etcd_backup` on backup hosts.
     etcd_members: Names of the expected etcd members.
     etcd_machines: Names of the external etcd hosts. Empty if etcd runs on the control planes.
-    vip: Virtual IP address of the API. It must be on exactly one machine.
+    vip: Virtual IP address of the API, or empty. It must be on exactly one machine.
+    layout: The `layout` result of `cluster_layout`, for the local proxies.
+    read_hosts: The hosts that were read again, if not all. The facts of the others may predate a change of their proxy.
     cluster: Registered result of `cluster_verify`, even if it failed.
     addons: Registered result of `addon_verify`, even if it failed or was skipped.
     etcd: Registered result of `etcd_info`, even if it failed or was skipped.
@@ -69,6 +71,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import check_backends, fail_removed
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.local_proxies import (
+    check_local_proxies,
+    mark_outside_failures,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
@@ -105,6 +111,8 @@ SPEC: dict[str, Any] = {
     "etcd_machines": {"type": "list", "elements": "str", "default": []},
     "etcd_members": {"type": "list", "elements": "str", "required": True},
     "vip": {"type": "str", "required": True},
+    "layout": {"type": "dict", "default": {}},
+    "read_hosts": {"type": "list", "elements": "str"},
     "cluster": {"type": "dict", "required": True},
     "addons": {"type": "dict", "default": {}},
     "etcd": {"type": "dict", "required": True},
@@ -146,6 +154,26 @@ def collect_clocks(play_hosts: list[str], hostvars: Mapping[str, Any], registers
     return offsets
 
 
+def with_local_proxies(hosts: HostResults, layout: Result, read_hosts: Iterable[str] | None = None) -> HostResults:
+    if not layout.get("local_proxy_url"):
+        return hosts
+    current = set(hosts.results if read_hosts is None else read_hosts)
+    return replace(
+        hosts,
+        local_proxies=tuple(name for name in layout["local_proxies"] if name in current),
+        control_plane_addresses=layout["control_plane_addresses"],
+        nodes_use_vip=False,
+    )
+
+
+def _proxy_rows(hosts: HostResults, depth: str) -> list[Row]:
+    """A worker that has missed a change must not fail another playbook, unless that needs the worker."""
+    rows = check_local_proxies(hosts)
+    if depth != causes.ADVISORY:
+        return rows
+    return [replace(row, status="warn", suspect=True) if row.status == "fail" else row for row in rows]
+
+
 def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dict[str, Any]], list[str]]:
     """All rows, and notes about what was not checked. Pass the rows through causes_first before they are shown."""
     cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
@@ -168,7 +196,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     depth = args.get("diagnosis", causes.NONE)
     diagnosis = [] if depth == causes.NONE else diagnose_hosts(hosts, args["control_planes"], args["etcd_members"])
     rows += causes.advisory(diagnosis) if depth == causes.ADVISORY else diagnosis
-    listed = [row.result() for row in rows]
+    listed = [row.result() for row in (*rows, *_proxy_rows(hosts, depth))]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
     listed += [with_kubelet_log({**row, **{key: str(row[key]) for key in COLUMNS}}, hosts) for row in returned]
     expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
@@ -176,7 +204,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     notes = [str(note) for result in (cluster, addons) for note in result.get("notes") or []]
     if unchecked:
         notes.append(f"hosts not checked, because this run was limited: {names(unchecked)}")
-    return listed, notes
+    return listed if hosts.nodes_use_vip else mark_outside_failures(listed), notes
 
 
 def judge_certificates(
@@ -244,7 +272,7 @@ class Step(PlanAction):
         clocks = collect_clocks(task_vars["ansible_play_hosts_all"], task_vars["hostvars"], options["node_register"])
         guarded = wants_eviction_guard(options["control_planes"], task_vars["hostvars"])
         hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks, guarded)
-        rows, notes = check_cluster(options, hosts)
+        rows, notes = check_cluster(options, with_local_proxies(hosts, options["layout"], options["read_hosts"]))
         rows += check_addresses(nodes, results, task_vars)
         if options["diagnosis"] != causes.FULL:
             run = ClosingRun(_playbook(task_vars), list(results), options["joined"])

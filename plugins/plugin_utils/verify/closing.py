@@ -69,7 +69,7 @@ def excuse_unmanaged(rows: Sequence[Result], playbook: str, *, has_balancers: bo
 
     def is_excused(row: Result) -> bool:
         is_endpoint = row["check"] == "api" and "the VIP does not work" in row["found"]
-        if is_endpoint and not has_balancers:
+        if (is_endpoint and not has_balancers) or row["check"] == "endpoint name":
             return playbook not in ("verify", "drill")
         return playbook == "adopt" and row["check"] in LEFT_BY_ADOPT
 
