@@ -211,6 +211,7 @@
     - name: Cluster | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
+        servers: "{{ __cluster.client_servers }}"
       run_once: true
       no_log: true
 

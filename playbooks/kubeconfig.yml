@@ -31,6 +31,7 @@
       quorum.kubeadm.user_kubeconfig:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
+        servers: "{{ __cluster.client_servers }}"
         action: "{{ lookup('quorum.kubeadm.option', 'kubeconfig_action') }}"
         user: "{{ lookup('quorum.kubeadm.option', 'kubeconfig_user', default=omit) }}"
         role: "{{ lookup('quorum.kubeadm.option', 'kubeconfig_role', default=omit) }}"

@@ -62,7 +62,7 @@
             force: "{{ lookup('quorum.kubeadm.option', 'rotate_force') }}"
             reissue_secrets: "{{ lookup('quorum.kubeadm.option', 'rotate_token_secrets') }}"
             kubeconfig: "{{ kube_kubeconfig }}"
-            endpoints: ["{{ kube_vip | default('') }}", "{{ kube_api_endpoint }}"]
+            endpoints: "{{ [kube_vip, kube_api_endpoint] + (__cluster.api_urls if __cluster.local_proxy_url else []) }}"
           shut_out: true
       register: __rotation_leak
       run_once: true
@@ -95,6 +95,7 @@
     - name: Leak | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
         dest: "{{ __rotation_leak.plan.kubeconfig }}"
+        servers: "{{ __cluster.client_servers }}"
       run_once: true
       no_log: true
 
@@ -242,6 +243,7 @@
     - name: Leak | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
         dest: "{{ __rotation.plan.kubeconfig }}"
+        servers: "{{ __cluster.client_servers }}"
       run_once: true
       no_log: true
 

@@ -98,6 +98,7 @@
     - name: Cluster | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
         dest: "{{ __rotation.plan.kubeconfig }}"
+        servers: "{{ __cluster.client_servers }}"
       no_log: true
 
     - name: Cluster | Update the objects

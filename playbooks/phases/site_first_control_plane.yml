@@ -116,6 +116,7 @@
     - name: Cluster | Copy the kubeconfig to the controller
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
+        servers: "{{ __cluster.client_servers }}"
         ca_pem: *ca_pem
         endpoints: "{{ __cluster.api_urls if kube_api_via == 'localhost' else [] }}"
       delegate_to: "{{ __site.seed }}"

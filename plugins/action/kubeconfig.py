@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import base64
+import functools
 import hashlib
 import os
+from collections.abc import Collection, Mapping
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
@@ -15,22 +17,32 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import api_for, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import HttpsTransport, tls_context
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load
 from ansible_collections.quorum.kubeadm.plugins.modules.kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import PasteableAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
+    content_of,
+    for_controller,
     parse_admin,
     read_replaceable,
     refreshed,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import (
+    ClientServers,
+    IsDown,
+    for_clients,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import ignore_in_git, write_private
 
 # A certificate that expires sooner is fetched again, because it may have been renewed on the control plane.
 RENEWED_SOON = timedelta(days=60)
 ADMINISTRATORS_ONLY = "/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-admin"
+AS_ON_THE_HOST = ClientServers()
 
 
 def current(path: str) -> bytes | None:
@@ -63,18 +75,60 @@ def is_proven(path: str, ca_pem: str, endpoints: list[str]) -> bool:
         return False
 
 
-def store(dest: str, admin: bytes, *, effects: bool) -> dict[str, Any]:
+def is_ready(config: KubeConfig, url: str) -> bool:
+    try:
+        transport = HttpsTransport(tls_context(config), config.tls_server_name)
+        return api_for(config, [url], transport, timeout=0, dry_run=True).raw("GET", "/readyz").status == 200
+    except KubeadmError:
+        return False
+
+
+def health_check(config: KubeConfig, reachable: Collection[str]) -> IsDown:
+    """A server that the controller cannot reach is assumed to be healthy."""
+    return functools.cache(lambda url: url in reachable and not is_ready(config, url))
+
+
+def update_contexts(dest: str, servers: ClientServers, endpoints: Collection[str], *, effects: bool) -> dict[str, Any]:
+    """Make the contexts follow the control planes. Leaves any file alone that is not this cluster's admin.conf."""
+    if not servers.local_proxy or current(dest) is None:
+        return {"changed": False}
+    try:
+        config = load(dest)
+        stored = read_replaceable(dest, config.ca_pem, servers.urls)
+    except KubeadmError:
+        return {"changed": False}
+    is_down = health_check(config, endpoints)
+    if not (stored and stored.is_administrators) or (
+        not stored.points_to(servers.urls) and all(map(is_down, endpoints))
+    ):
+        return {"changed": False}
+    content = content_of(dest, stored, for_clients(stored.tree, servers, is_down))
+    if content == current(dest):
+        return {"changed": False}
+    if obstacle := write_obstacle(os.path.dirname(os.path.realpath(dest))):
+        return {"changed": False, "warnings": [f"The contexts in {dest} were not updated, because {obstacle}"]}
+    if effects:
+        write_private(dest, content)
+    return {"changed": dest != run_kubeconfig.path()}
+
+
+def store(
+    dest: str, admin: bytes, servers: ClientServers = AS_ON_THE_HOST, endpoints: Collection[str] = (), *, effects: bool
+) -> dict[str, Any]:
     """Write the control plane's kubeconfig to dest without losing anything that dest already holds."""
     source = parse_admin(admin)
-    stored = read_replaceable(dest, source.ca_pem, [source.server])
-    content = admin
+    is_down = health_check(source, endpoints)
+    # Every cluster with local proxies has the same server in admin.conf, so that identifies none of them.
+    stored = read_replaceable(dest, source.ca_pem, servers.urls if servers.replace(source.server) else [source.server])
     files: dict[str, bytes] = {}
     result: dict[str, Any] = {}
     if stored and stored.holds(source.ca_pem):
         if not stored.is_user_of(source):
             return {"changed": False, "warnings": [f"{dest} was not updated: its current context has another user"]}
-        content = refreshed(dest, stored, admin)
-    elif stored:
+        content = refreshed(dest, stored, admin, servers, is_down)
+    else:
+        content = for_controller(admin, servers, is_down)
+    if stored and not stored.holds(source.ca_pem):
         old = Path(dest).read_bytes()
         result["archived"] = f"{dest}.{hashlib.sha256(old).hexdigest()[:8]}.old"
         result["warnings"] = [
@@ -88,6 +142,10 @@ def store(dest: str, admin: bytes, *, effects: bool) -> dict[str, Any]:
     return {"changed": bool(files), **result}
 
 
+def _servers(options: Mapping[str, Any]) -> tuple[ClientServers, list[str]]:
+    return ClientServers(**options["servers"] or {}), options["endpoints"] or []
+
+
 class ActionModule(PasteableAction):
     """Copies the file from the host unless the local copy still works. The result never includes its content."""
 
@@ -96,18 +154,15 @@ class ActionModule(PasteableAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         # Validation would expand `src` on the controller, so the raw arguments are used.
-        self.validate_argument_spec(SPEC)
+        validated = plain(self.validate_argument_spec(SPEC)[1])
         arguments = plain(self._task.args)
         dest, effects = os.path.expanduser(arguments["dest"]), not self._task.check_mode
         try:
-            outcome: dict[str, Any] = {"changed": False}
-            admin = None
-            ignored = ignore_in_git(dest, effects=effects)
-            if not is_proven(dest, arguments.get("ca_pem") or "", arguments.get("endpoints") or []):
-                admin = self._read(arguments.get("src", "/etc/kubernetes/admin.conf"), task_vars)
-                outcome = {"changed": False} if dest == run_kubeconfig.path() else store(dest, admin, effects=effects)
-            if effects:
-                run_kubeconfig.follow(dest, admin)
+            if validated["contexts_only"]:
+                ignored, outcome = False, update_contexts(dest, *_servers(validated), effects=effects)
+            else:
+                ignored = ignore_in_git(dest, effects=effects)
+                outcome = self._copy(arguments.get("src", "/etc/kubernetes/admin.conf"), dest, validated, task_vars)
         except OSError as exc:
             step = NextStep(SetVariable("kube_kubeconfig"), " to a path that you can write")
             error = KubeadmError("The kubeconfig cannot be written", where=dest, found=str(exc), next_step=step)
@@ -117,6 +172,21 @@ class ActionModule(PasteableAction):
         for text in outcome.pop("warnings", []):
             self.messages.warning(text)
         return result | outcome | {"changed": outcome["changed"] or ignored, "path": dest}
+
+    def _copy(
+        self, src: str, dest: str, options: Mapping[str, Any], task_vars: dict[str, Any] | None
+    ) -> dict[str, Any]:
+        (servers, endpoints), effects = _servers(options), not self._task.check_mode
+        admin = None
+        if is_proven(dest, options["ca_pem"] or "", endpoints):
+            outcome = update_contexts(dest, servers, endpoints, effects=effects)
+        else:
+            admin = self._read(src, task_vars)
+            is_temporary = dest == run_kubeconfig.path()
+            outcome = {"changed": False} if is_temporary else store(dest, admin, servers, endpoints, effects=effects)
+        if effects:
+            run_kubeconfig.follow(dest, admin)
+        return outcome
 
     def _read(self, src: str, task_vars: dict[str, Any] | None) -> bytes:
         read = self._execute_module(module_name="ansible.legacy.slurp", module_args={"src": src}, task_vars=task_vars)

@@ -10,8 +10,10 @@ import hashlib
 import os
 import re
 import secrets
+import shlex
 import socket
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -38,9 +40,11 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.request impo
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import ControllerApiAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, name_for
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import ignore_in_git, write_private
 
 CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
+KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
 WIDTH = 160
 Say = Callable[[str], None]
 
@@ -49,6 +53,17 @@ def read_cluster(api: KubeApi) -> dict[str, str]:
     """The endpoint and the CA that kubeadm publishes for clients."""
     cluster = yaml.safe_load(api.get(CLUSTER_INFO)["data"]["kubeconfig"])["clusters"][0]["cluster"]
     return {key: cluster[key] for key in ("server", "certificate-authority-data")}
+
+
+def read_target(api: KubeApi, path: str, options: Mapping[str, Any]) -> KubeconfigTarget:
+    target = KubeconfigTarget(path, options["cluster"], read_cluster(api), options["merge"])
+    servers = ClientServers(**options["servers"])
+    if not servers.replace(target.cluster["server"]):
+        return target
+    # Without an endpoint, the file gets the control plane that has just responded.
+    server = servers.usual_server(api.endpoint, lambda _url: False)
+    uid = "" if servers.endpoint else api.get(KUBE_SYSTEM)["metadata"]["uid"]
+    return replace(target, cluster={**target.cluster, "server": server}, control_planes=servers.control_planes, uid=uid)
 
 
 def file_error(path: str, found: str) -> InputError:
@@ -86,7 +101,7 @@ def issue(api: KubeApi, request: AccessRequest, options: Mapping[str, Any], say:
     path = os.path.abspath(options["path"] or os.path.join(options["directory"], f"{request.user}.kubeconfig"))
     old = read_file(path, options["admin_kubeconfig"])
     kind = credentials.role_kind(api, request)
-    target = KubeconfigTarget(path, options["cluster"], read_cluster(api), options["merge"])
+    target = read_target(api, path, options)
     issuer = f"{getpass.getuser()}@{socket.gethostname()}"
     credential = credentials.new_credential(api, request, issuer, secrets.token_hex(4))
     # This refuses an unsuitable file before anything is created.
@@ -103,6 +118,11 @@ def issue(api: KubeApi, request: AccessRequest, options: Mapping[str, Any], say:
     grant = f"{kind} {credential.role} in {credential.scope}, until {credential.expires}"
     say(f"{'Would issue' if api.dry_run else 'Issued'} a credential for {credential.user}: {grant}.")
     say(f"  file:    {path}\n  context: {context}")
+    if target.control_planes:
+        say(
+            f"If {target.cluster['server']} is down, switch to a control plane ({', '.join(target.control_planes)}):\n"
+            f"  kubectl --kubeconfig {shlex.quote(path)} config use-context {name_for(context, 'NAME')}"
+        )
     report_others(api, credential, say)
     return {"changed": True, "credentials": [vars(credential)], "path": path, "context": context}
 

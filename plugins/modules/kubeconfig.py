@@ -39,6 +39,31 @@ options:
     type: list
     elements: str
     default: []
+  servers:
+    description:
+      - The servers for clients, which replace the one in O(src) if the nodes use local proxies.
+      - The usual context then points at the endpoint, or else at a control plane. That one changes only if it is gone,
+        or if it is among O(endpoints) and not ready. Each control plane also gets a context, C(CONTEXT/NAME).
+    type: dict
+    version_added: 0.4.0
+    suboptions:
+      endpoint:
+        description: URL of the cluster's VIP or DNS name, if it has one.
+        type: str
+        default: ""
+      control_planes:
+        description: URL of the API server on each control plane, by name.
+        type: dict
+        default: {}
+      local_proxy:
+        description: Whether the nodes use local proxies.
+        type: bool
+        default: false
+  contexts_only:
+    description: Only apply O(servers) to an existing O(dest) of this cluster, without connecting to the host.
+    type: bool
+    default: false
+    version_added: 0.4.0
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -76,6 +101,15 @@ SPEC = {
     "ca_pem": {"type": "str"},
     "endpoints": {"type": "list", "elements": "str", "default": []},
     "dest": {"type": "path", "required": True},
+    "servers": {
+        "type": "dict",
+        "options": {
+            "endpoint": {"type": "str", "default": ""},
+            "control_planes": {"type": "dict", "default": {}},
+            "local_proxy": {"type": "bool", "default": False},
+        },
+    },
+    "contexts_only": {"type": "bool", "default": False},
 }
 
 

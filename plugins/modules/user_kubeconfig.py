@@ -53,6 +53,10 @@ options:
   admin_kubeconfig:
     description: The path that is reserved for the administrator's kubeconfig.
     type: path
+  servers:
+    description: The servers for clients, as in M(quorum.kubeadm.kubeconfig).
+    type: dict
+    default: {}
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -103,6 +107,7 @@ SPEC: dict[str, Any] = {
     "merge": {"type": "bool", "default": False},
     "cluster": {"type": "str", "default": "kubernetes"},
     "admin_kubeconfig": {"type": "path"},
+    "servers": {"type": "dict", "default": {}},
 }
 
 

@@ -31,6 +31,7 @@
 - name: renewal | control_plane | Copy the kubeconfig to the controller
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
+    servers: "{{ __cluster.client_servers }}"
     ca_pem: "{{ '' if 'admin.conf' in __kube_control_plane_renewal.plan.renew else __kube_control_plane_renewal.ca_pem }}"
     endpoints: "{{ __cluster.api_urls }}"
   no_log: true

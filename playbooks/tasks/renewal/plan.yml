@@ -84,6 +84,7 @@
 - name: renewal | plan | Check that the kubeconfig on the controller may be updated
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
+    servers: "{{ __cluster.client_servers }}"
   delegate_to: "{{ __renewal.kubeconfig_host | default('localhost', true) }}"
   check_mode: true
   changed_when: false # nothing is written here

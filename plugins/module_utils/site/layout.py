@@ -80,6 +80,8 @@ class ClusterLayout:
     control_plane_urls: dict[str, str]
     # api_urls, plus the URL of kube_control_plane_endpoint.
     known_urls: list[str]
+    # The servers for kubeconfigs that are used outside the nodes: endpoint, control_planes and local_proxy.
+    client_servers: dict[str, Any]
     etcd_urls: list[str]
     etcd_peer_urls: list[str]
     # The inputs of the etcd_backup role for each control plane and etcd member.
@@ -170,8 +172,10 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
     api_urls = [*filter(None, [vip_url]), *control_plane_urls.values()]
     etcd_urls = [client_url(addresses[name]) for name in members]
     host_roles = _host_roles(groups, etcd_leaving)
-    endpoint = with_port(str(given.get("endpoint") or ""), _port(given.get("api_port")))
     proxy_url, proxies = _local_proxies(given, control_planes, workers)
+    # Without a VIP, the name resolves to the control planes themselves.
+    endpoint_port = bind_port if proxy_url and not vip_url else _port(given.get("api_port"))
+    endpoint = with_port(str(given.get("endpoint") or ""), endpoint_port)
     return ClusterLayout(
         control_planes=control_planes,
         workers=workers,
@@ -210,6 +214,11 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
         api_urls=api_urls,
         control_plane_urls=control_plane_urls,
         known_urls=list(dict.fromkeys([*api_urls, *([f"https://{endpoint}"] if endpoint else [])])),
+        client_servers={
+            "endpoint": f"https://{endpoint}" if endpoint else vip_url,
+            "control_planes": control_plane_urls,
+            "local_proxy": bool(proxy_url),
+        },
         etcd_urls=etcd_urls,
         etcd_peer_urls=[peer_url(addresses[name]) for name in members],
         backups=_backups(control_planes, members, etcd_urls),

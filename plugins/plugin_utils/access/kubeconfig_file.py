@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
 import yaml
@@ -15,6 +15,7 @@ import yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Rerun, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.credentials import IssuedCredential
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import name_for
 
 EMPTY = "apiVersion: v1\nkind: Config\n"
 SECTIONS = ("clusters", "contexts", "users")
@@ -31,13 +32,21 @@ class KubeconfigTarget:
     cluster_name: str
     cluster: Mapping[str, str]
     merge: bool
+    # The URL of each control plane that gets a context.
+    control_planes: Mapping[str, str] = field(default_factory=dict)
+    # The UID of kube-system, if the server is a control plane. Unlike that, it outlives replacements and restores.
+    uid: str = ""
+
+    @property
+    def identity(self) -> dict[str, str]:
+        return {"cluster": self.uid} if self.uid else {"server": self.cluster["server"]}
 
 
 def with_credential(text: str, target: KubeconfigTarget, credential: IssuedCredential, token: str) -> tuple[str, str]:
     """The new content of the file, and the name of the credential's context."""
     document, tree = _parse(text if text.strip() else EMPTY, target.path)
     clusters, contexts, users = (tree.get(section) or [] for section in SECTIONS)
-    owner = {"user": credential.user, "server": target.cluster["server"]}
+    owner = {"user": credential.user, **target.identity}
     mark = owner | {"role": credential.role, "namespace": credential.namespace}
     is_shared = any(not owner.items() <= _mark(user).items() for user in users) or bool(clusters and not users)
     if is_shared and not target.merge:
@@ -68,12 +77,36 @@ def with_credential(text: str, target: KubeconfigTarget, credential: IssuedCrede
     earlier = next((entry.get("context") or {} for entry in contexts if entry["name"] == name), {})
     context = {**({"namespace": credential.namespace} if credential.namespace else {}), **earlier}
     user = {"token": token, "extensions": [{"name": EXTENSION, "extension": mark}]}
-    _put(document, "clusters", clusters, {"name": cluster, "cluster": dict(target.cluster)})
-    _put(document, "contexts", contexts, {"name": name, "context": context | {"cluster": cluster, "user": name}})
-    _put(document, "users", users, {"name": name, "user": user})
-    if not (target.merge and tree.get("current-context")):
+    new_clusters, new_contexts = _entries(target, context | {"cluster": cluster, "user": name}, clusters, contexts)
+    earlier_names = {entry["name"] for entry in contexts if _is_for_control_plane(entry, name)}
+    gone = earlier_names - {entry["name"] for entry in new_contexts}
+    _put(document, "clusters", clusters, new_clusters)
+    _put(document, "contexts", contexts, new_contexts, gone)
+    _put(document, "users", users, [{"name": name, "user": user}])
+    if not (target.merge and tree.get("current-context")) or tree["current-context"] in gone:
         _set(document, "current-context", _node(name))
     return str(yaml.serialize(document, allow_unicode=True, width=2**16)), name
+
+
+def _entries(
+    target: KubeconfigTarget, context: Entry, clusters: list[Entry], contexts: list[Entry]
+) -> tuple[list[Entry], list[Entry]]:
+    """The credential's clusters and contexts: the usual one, which is named after its user, and the control planes'."""
+    name = context["user"]
+    new_clusters = [{"name": context["cluster"], "cluster": dict(target.cluster)}]
+    new_contexts = [{"name": name, "context": context}]
+    for control_plane, url in target.control_planes.items():
+        cluster = {**target.cluster, "server": url}
+        others = [entry for entry in clusters if entry.get("cluster") != cluster]
+        cluster_name = _free_name(name_for(context["cluster"], control_plane), others, lambda _entry: False)
+        own = _free_name(name_for(name, control_plane), contexts, lambda entry: _is_for_control_plane(entry, name))
+        new_clusters.append({"name": cluster_name, "cluster": cluster})
+        new_contexts.append({"name": own, "context": context | {"cluster": cluster_name}})
+    return new_clusters, new_contexts
+
+
+def _is_for_control_plane(entry: Entry, name: str) -> bool:
+    return str(entry["name"]).startswith(name_for(name, "")) and (entry.get("context") or {}).get("user") == name
 
 
 def _parse(text: str, path: str) -> tuple[yaml.MappingNode, dict[str, Any]]:
@@ -124,8 +157,11 @@ def _set(document: yaml.MappingNode, key: str, value: yaml.Node) -> None:
     document.value = pairs if any(name.value == key for name, _value in pairs) else [*pairs, (_node(key), value)]
 
 
-def _put(document: yaml.MappingNode, section: str, entries: list[Entry], new: Entry) -> None:
-    """Replace the entry of the same name, or append one. entries: the parsed section."""
+def _put(
+    document: yaml.MappingNode, section: str, entries: list[Entry], new: list[Entry], gone: Collection[str] = ()
+) -> None:
+    """Replace the entries of the same names, or append them. entries: the parsed section. gone: names to remove."""
+    replaced = [*gone, *(entry["name"] for entry in new)]
     nodes = [node.value for name, node in document.value if name.value == section][-1] if entries else []
-    kept = [node for node, entry in zip(nodes, entries) if entry["name"] != new["name"]]
-    _set(document, section, yaml.SequenceNode("tag:yaml.org,2002:seq", [*kept, _node(new)], flow_style=False))
+    kept = [node for node, entry in zip(nodes, entries) if entry["name"] not in replaced]
+    _set(document, section, yaml.SequenceNode("tag:yaml.org,2002:seq", [*kept, *map(_node, new)], flow_style=False))

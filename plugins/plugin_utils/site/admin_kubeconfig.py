@@ -23,6 +23,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, load_yaml, parse
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import client_servers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, IsDown, Tree
 
 # Hidden, because Ansible would read a visible file next to the inventory as part of it.
 DIRECTORY = ".kube"
@@ -42,7 +44,18 @@ class StoredKubeconfig:
 
     @property
     def has_other_entries(self) -> bool:
-        return any(len(self.tree[section]) > 1 for section in SECTIONS)
+        without_control_planes = client_servers.with_servers(self.tree, self.current.server, {})
+        return any(len(without_control_planes[section]) > 1 for section in SECTIONS)
+
+    @property
+    def is_administrators(self) -> bool:
+        return _user_name(self.current) == ADMINISTRATOR
+
+    def points_to(self, endpoints: Collection[str]) -> bool:
+        """Whether its usual context, or that of any control plane, has one of these hosts."""
+        usual = client_servers.usual_context(self.tree)
+        control_planes = client_servers.listed_control_planes(self.tree, usual).values()
+        return any(_is_among(url, endpoints) for url in (client_servers.server_of(self.tree, usual), *control_planes))
 
     def is_user_of(self, source: KubeConfig) -> bool:
         return _user_name(self.current) == _user_name(source)
@@ -71,13 +84,13 @@ def default_path(inventory_file: str, sources: Sequence[str], endpoints: Collect
         return str(named)
     # Earlier releases always wrote .kube/config, and users have exported that path.
     try:
-        return str(shared if _points_to(load(str(shared)), endpoints) else named)
+        return str(shared if _is_among(load(str(shared)).server, endpoints) else named)
     except KubeadmError:
         return str(named)
 
 
-def _points_to(config: KubeConfig, endpoints: Collection[str]) -> bool:
-    return host_of(config.server) in {host_of(endpoint) for endpoint in endpoints if endpoint}
+def _is_among(server: str, endpoints: Collection[str]) -> bool:
+    return host_of(server) in {host_of(endpoint) for endpoint in endpoints if endpoint}
 
 
 def _refusal(path: str, found: str) -> RefusedError:
@@ -108,22 +121,39 @@ def read_replaceable(path: str, ca_pem: str, endpoints: Collection[str]) -> Stor
         return stored
     if stored.has_other_entries:
         raise _refusal(path, "it has several contexts, and the current one is not for this cluster")
-    if not _points_to(stored.current, endpoints):
+    if not stored.points_to(endpoints):
         raise _refusal(path, f"it is for another cluster, at {stored.current.server}")
     return stored
 
 
-def refreshed(path: str, stored: StoredKubeconfig, admin: bytes) -> bytes:
+def for_controller(admin: bytes, servers: ClientServers, is_down: IsDown) -> bytes:
+    """A control plane's kubeconfig with servers that the controller can use."""
+    if not servers.replace(parse_admin(admin).server):
+        return admin
+    return _dump(client_servers.for_clients(load_yaml(admin.decode()), servers, is_down))
+
+
+def refreshed(path: str, stored: StoredKubeconfig, admin: bytes, servers: ClientServers, is_down: IsDown) -> bytes:
     """This cluster's file with the credentials from the control plane. Whatever the user has added is kept."""
     source = parse_admin(admin)
     tree, wanted = copy.deepcopy(stored.tree), load_yaml(admin.decode())
-    _update(_current(tree, "cluster"), "certificate-authority", source.ca_pem)
-    _current(tree, "cluster")["server"] = source.server
+    _update(_usual(tree, "cluster"), "certificate-authority", source.ca_pem)
     for key, pem in zip(CREDENTIALS, (source.client_cert_pem, source.client_key_pem)):
-        _update(_current(tree, "user"), key, pem)
-    if tree == wanted:
-        return admin
-    return Path(path).read_bytes() if tree == stored.tree else str(yaml.safe_dump(tree, allow_unicode=True)).encode()
+        _update(_usual(tree, "user"), key, pem)
+    if servers.replace(source.server):
+        tree = client_servers.for_clients(tree, servers, is_down)
+    else:
+        tree = client_servers.with_servers(tree, source.server, {})
+    return admin if tree == wanted else content_of(path, stored, tree)
+
+
+def content_of(path: str, stored: StoredKubeconfig, tree: Tree) -> bytes:
+    """An unchanged file keeps its comments and its formatting."""
+    return Path(path).read_bytes() if tree == stored.tree else _dump(tree)
+
+
+def _dump(tree: Tree) -> bytes:
+    return str(yaml.safe_dump(tree, allow_unicode=True)).encode()
 
 
 def parse_admin(content: bytes) -> KubeConfig:
@@ -135,10 +165,9 @@ def _user_name(config: KubeConfig) -> str:
     return next((x509.common_name(der) for der in x509.certificates(config.client_cert_pem)), "")
 
 
-def _current(tree: dict[str, Any], kind: str) -> dict[str, Any]:
-    name = tree["current-context"] if kind == "context" else _current(tree, "context")[kind]
-    entry: dict[str, Any] = next(one[kind] for one in tree[f"{kind}s"] if one.get("name") == name)
-    return entry
+def _usual(tree: Tree, kind: str) -> dict[str, Any]:
+    context = client_servers.entry(tree, "context", client_servers.usual_context(tree))
+    return client_servers.entry(tree, kind, context[kind])
 
 
 def _update(entry: dict[str, Any], key: str, pem: str) -> None:
@@ -155,7 +184,7 @@ def check_destination(path: str, ca_pem: str, endpoints: Collection[str], *, rew
         stored = read_replaceable(path, ca_pem, endpoints)
     except RefusedError as exc:
         return [fatal("", "kubeconfig", f"{path} will not be overwritten: {exc.found}", exc.next_step)]
-    if stored and stored.holds(ca_pem) and _user_name(stored.current) != ADMINISTRATOR:
+    if stored and stored.holds(ca_pem) and not stored.is_administrators:
         found = f"the current context of {path} is not {ADMINISTRATOR}. Playbooks use it as it is, and never renew it"
         return [warning("", "kubeconfig", found, "Unless that user is a cluster administrator, move the file away")]
     obstacle = write_obstacle(os.path.dirname(os.path.realpath(path)))

@@ -4,7 +4,7 @@
 """The run's temporary kubeconfig, for a controller that has no working one or nowhere to keep it.
 
 It is stored in Ansible's private per-run directory, which Ansible deletes when it exits. While it exists, it replaces
-kube_kubeconfig for all API requests.
+kube_kubeconfig for all API requests. Only its credentials are used: every task names the servers itself.
 """
 
 from __future__ import annotations

@@ -44,6 +44,7 @@ Results:
         local_proxy_check_seconds: The interval of their health checks.
         api_urls: URLs of the API, at `vip` and at each control plane.
         known_urls: `layout.api_urls`, and the URL of `endpoint` if it differs.
+        client_servers: The option `servers` of the modules that write kubeconfigs.
         etcd_urls: Client URLs of the etcd members.
         etcd_peer_urls: Peer URLs of the etcd members.
         backups: The inputs of the `etcd_backup` role for each control plane and etcd member.

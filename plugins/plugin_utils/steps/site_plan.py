@@ -105,6 +105,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
     run_kubeconfig,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 HOST_VARIABLES = (
@@ -159,9 +160,9 @@ def api_version(path: str, endpoints: list[str]) -> str:
 
 
 def api_endpoints(cluster: Mapping[str, Any], hosts: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """The API at the VIP, and at each control plane of the inventory."""
+    """The API at the VIP, if there is one, and at each control plane of the inventory."""
     addresses = [address_of(name, host) for name, host in hosts.items() if "control_plane" in host["groups"]]
-    endpoints = [https_url(str(cluster.get("kube_vip")), str(cluster.get("kube_api_port")))]
+    endpoints = [https_url(str(vip), str(cluster.get("kube_api_port"))) for vip in [cluster.get("kube_vip")] if vip]
     return endpoints + [https_url(address, str(cluster.get("kube_api_bind_port"))) for address in addresses]
 
 
@@ -286,6 +287,8 @@ def with_kubeconfig_findings(
     if path in ("", run_kubeconfig.path()) or (not ca_pem and (rules.get("restores") or preflight.plan.state != NEW)):
         return preflight
     endpoints = [str(cluster.get("kube_vip") or ""), str(own.get("kube_control_plane_endpoint") or "")]
+    servers = ClientServers(**plain(own.get("__cluster", {}).get("client_servers", {})))
+    endpoints += servers.urls if servers.local_proxy else []
     return preflight.with_findings(check_destination(path, ca_pem, endpoints))
 
 

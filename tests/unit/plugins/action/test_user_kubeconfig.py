@@ -212,3 +212,39 @@ def test_merging_keeps_values_as_written_and_saves_a_file_with_comments(cluster:
 def test_a_file_that_kubectl_has_emptied_gets_a_current_context(cluster: Cluster) -> None:
     cluster.file.write_text('kind: Config\nclusters: null\ncontexts: []\ncurrent-context: ""\nusers: null\n')
     assert cluster.issue(merge=True)["context"] == cluster.tree()["current-context"] == "alice-view@kubernetes"
+
+
+def with_proxies(cluster: Cluster, *numbers: int, endpoint: str = "", uid: str = "one") -> dict[str, Any]:
+    published = {"clusters": [{"cluster": CLUSTER | {"server": "https://127.0.0.1:7445"}}]}
+    cluster.objects[user_kubeconfig.CLUSTER_INFO] = {"data": {"kubeconfig": yaml.safe_dump(published)}}
+    cluster.objects[user_kubeconfig.KUBE_SYSTEM] = {"metadata": {"uid": uid}}
+    urls = {f"cp{number}": f"https://192.0.2.{number}:6443" for number in numbers}
+    return {"endpoint": endpoint, "control_planes": urls, "local_proxy": True}
+
+
+def servers_of(cluster: Cluster) -> dict[str, str]:
+    urls = {entry["name"]: entry["cluster"]["server"] for entry in cluster.tree()["clusters"]}
+    return {entry["name"]: urls[entry["context"]["cluster"]] for entry in cluster.tree()["contexts"]}
+
+
+@pytest.mark.parametrize("endpoint", ["", "https://api.example.com:6443"])
+def test_with_local_proxies_each_control_plane_has_a_context(cluster: Cluster, endpoint: str) -> None:
+    name = cluster.issue(servers=with_proxies(cluster, 1, 2, endpoint=endpoint))["context"]
+    one, two = "https://192.0.2.1:6443", "https://192.0.2.2:6443"
+    assert servers_of(cluster) == {name: endpoint or one, f"{name}/cp1": one, f"{name}/cp2": two}
+    assert f"config use-context {name}/NAME" in "".join(cluster.said)
+
+
+@pytest.mark.parametrize("merge", [False, True])
+def test_a_file_is_reissued_after_its_control_planes_were_replaced(cluster: Cluster, merge: bool) -> None:
+    name = cluster.issue(servers=with_proxies(cluster, 1, 2))["context"]
+    cluster.file.write_text(yaml.safe_dump(cluster.tree() | {"current-context": f"{name}/cp1"}))
+    cluster.issue(servers=with_proxies(cluster, 3), merge=merge)
+    assert servers_of(cluster) == dict.fromkeys([name, f"{name}/cp3"], "https://192.0.2.3:6443")
+    assert cluster.tree()["current-context"] == name
+
+
+def test_the_file_of_another_cluster_with_local_proxies_is_kept(cluster: Cluster) -> None:
+    cluster.issue(servers=with_proxies(cluster, 1))
+    with pytest.raises(KubeadmError, match="will not be overwritten"):
+        cluster.issue(servers=with_proxies(cluster, 7, uid="two"))
