@@ -29,7 +29,7 @@
       vars:
         kube_certificates_host_roles: "{{ __cluster.host_roles[inventory_hostname] }}"
         kube_certificates_address: "{{ kube_node_address }}"
-        kube_certificates_api_names: ["{{ kube_vip }}"]
+        kube_certificates_api_names: "{{ [kube_vip] + (['127.0.0.1'] if __cluster.local_proxy_url else []) }}"
 
     - name: Certificates | Report
       ansible.builtin.import_role:

@@ -17,6 +17,20 @@
         step: apply
         part: load_balancer
 
+- name: Local proxies | Update the CA of HAProxy
+  hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_local_proxy'] | default([]) }}"
+  gather_facts: false
+  serial: &batches
+    - 1
+    - "{{ lookup('quorum.kubeadm.option', 'roll_batch', playbook='rotate_ca') }}"
+  any_errors_fatal: true
+  module_defaults: *host
+  tasks:
+    - name: Local proxies | Replace the file, and reload HAProxy
+      quorum.kubeadm.ca_rotation_host:
+        step: apply
+        part: load_balancer
+
 - name: Monitors | Update the certificates of the monitors
   hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_monitor'] | default([]) }}"
   gather_facts: false
@@ -78,9 +92,7 @@
 - name: Kubelets | Restart the kubelets
   hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_kubelet'] | default([]) }}"
   gather_facts: false
-  serial:
-    - 1
-    - "{{ lookup('quorum.kubeadm.option', 'roll_batch', playbook='rotate_ca') }}"
+  serial: *batches
   any_errors_fatal: true
   module_defaults: *host
   tasks:

@@ -92,8 +92,9 @@
   gather_facts: false
   vars:
     kube_certificates_host_roles: "{{ __cluster.host_roles[inventory_hostname] }}"
-    kube_certificates_renewal_endpoints: "{{ __cluster.api_urls }}"
-    kube_certificates_renewal_balanced: "{{ __cluster.load_balancers is truthy }}"
+    kube_certificates_renewal_endpoints: >-
+      {{ ([__cluster.local_proxy_url] if inventory_hostname in __cluster.local_proxies else []) + __cluster.api_urls }}
+    kube_certificates_renewal_balanced: "{{ __cluster.load_balancers is truthy or inventory_hostname in __cluster.local_proxies }}"
   tasks:
     - name: Timers | Configure the renewal timer
       ansible.builtin.include_role:

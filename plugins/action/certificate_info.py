@@ -10,7 +10,10 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import metrics
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import certificate_locations
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
+    certificate_locations,
+    reported_roles,
+)
 from ansible_collections.quorum.kubeadm.plugins.modules.certificate_info import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -19,7 +22,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse 
 
 def parse(options: Mapping[str, Any], files: list[dict[str, Any]], now: datetime) -> dict[str, Any]:
     parser = CertificateParser(options["name"], (options["name"], options["address"]), options["api_names"], now)
-    certificates = parser.read(certificate_locations(options["roles"], options["api_port"]), files)
+    roles = reported_roles(options["roles"], [file["name"] for file in files])
+    certificates = parser.read(certificate_locations(roles, options["api_port"]), files)
     return {"certificates": [one.result() for one in certificates], "metrics": metrics(certificates)}
 
 

@@ -120,6 +120,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     API_PORT,
     ROLES,
     certificate_locations,
+    roles_on_host,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.read import read_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -137,10 +138,9 @@ SPEC = {
 def main() -> None:
     """Return the raw data read on the host. The action plugin of the same name parses it."""
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
-    options = module.params
-    files = read_certificates(
-        Host(), certificate_locations(options["roles"], options["api_port"]), options["address"], options["timeout"]
-    )
+    options, host = module.params, Host()
+    locations = certificate_locations(roles_on_host(options["roles"], host.read_text), options["api_port"])
+    files = read_certificates(host, locations, options["address"], options["timeout"])
     module.exit_json(changed=False, certificates=files)
 
 

@@ -37,7 +37,7 @@ options:
     type: list
     elements: dict
   endpoint:
-    description: For V(reconciled), the inventory's API endpoint, with C(vip), C(port) and C(server).
+    description: For V(reconciled), the inventory's API endpoint, with C(vip), C(port), C(server) and C(proxy_port).
     type: dict
   network:
     description: For V(finished), the pod network whose CNI configuration stays. If empty, all files stay.

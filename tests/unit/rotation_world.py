@@ -179,6 +179,14 @@ class World:
             for slot in slots.slots_of(machine.roles):
                 self._fill(name, machine, slot)
 
+    def with_local_proxies(self):
+        for machine in self.machines.values():
+            if {"control_plane", "worker"} & set(machine.roles):
+                machine.put("/etc/haproxy/haproxy.cfg", "global\n\nfrontend kube_api_local\n")
+                machine.put("/etc/haproxy/kube-ca.crt", self.cas["ca"].cert)
+                machine.steps.files = type(machine.steps.files)(machine, machine.roles)
+        return self
+
     def _fill(self, name, machine, slot):
         ca = self.cas[slot.subject]
         if slot.form == slots.BUNDLE:
@@ -254,7 +262,10 @@ class World:
         for machine in hosts("revive"):
             apply(machine, next(iter(stages.values())), slots.KUBELET)
         for name, stage in stages.items():
-            for part, machine in ((kind, one) for kind in slots.PARTS for one in hosts(f"{name}_{kind}")):
+            plays = {"load_balancer": "load_balancer", "local_proxy": "load_balancer"} | {
+                one: one for one in slots.PARTS
+            }
+            for part, machine in ((plays[group], one) for group in plays for one in hosts(f"{name}_{group}")):
                 apply(machine, stage, part)
                 after_step()
             for machine in hosts(f"{name}_all"):

@@ -40,8 +40,9 @@
         rolespec_validate: false
       vars:
         kube_certificates_host_roles: "{{ __cluster.host_roles[inventory_hostname] }}"
-        kube_certificates_renewal_endpoints: "{{ __cluster.api_urls }}"
-        kube_certificates_renewal_balanced: "{{ __cluster.load_balancers is truthy }}"
+        kube_certificates_renewal_endpoints: >-
+          {{ ([__cluster.local_proxy_url] if inventory_hostname in __cluster.local_proxies else []) + __cluster.api_urls }}
+        kube_certificates_renewal_balanced: "{{ __cluster.load_balancers is truthy or inventory_hostname in __cluster.local_proxies }}"
       when: inventory_hostname in __cluster.control_planes and 'kube_certificates_renewal_timer' in hostvars[inventory_hostname]
 
     - name: diff | host | Compare the defragmentation timer

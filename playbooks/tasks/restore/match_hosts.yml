@@ -35,6 +35,7 @@
           vip: "{{ kube_vip }}"
           port: "{{ kube_api_port | int }}"
           server: "{{ __kube_control_plane_endpoint }}"
+          proxy_port: "{{ kube_local_proxy_port | int if __cluster.local_proxy_url else omit }}"
       register: __reconciled
       vars:
         kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"

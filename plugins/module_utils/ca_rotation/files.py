@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 
-from ..certificates.inventory import PKI, ROTATION_RECORD
+from ..certificates.inventory import PKI, ROTATION_RECORD, roles_on_host
 from ..common import pem
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.paths import LEAK_RECORD
@@ -30,7 +30,7 @@ Contents = Mapping[str, Mapping[str, str]]
 class CertificateFiles:
     def __init__(self, host: Host, roles: Collection[str]) -> None:
         self._host = host
-        self._slots = {slot.path: slot for slot in slots_of(roles)}
+        self._slots = {slot.path: slot for slot in slots_of(roles_on_host(roles, host.read_text))}
 
     def read(self) -> dict[str, dict[str, str]]:
         texts = {path: self._host.read_text(path) for path in self._slots}

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
+from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, LOCAL_PROXY, MONITOR
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook
 from ..common.times import format_minute
@@ -242,6 +242,9 @@ class _Planner:
         for stage in self.stages:
             name = PASS_OF[stage]
             groups |= {f"{name}_{part}": self.pending(stage, part) for part in PARTS}
+            # There is a proxy on every node, so they reload in batches.
+            haproxies = groups[f"{name}_{LOAD_BALANCER}"]
+            groups[f"{name}_{LOAD_BALANCER}"], groups[f"{name}_{LOCAL_PROXY}"] = self._split_off_proxies(haproxies)
             groups |= {f"{name}_api": [self.facts.api_host], f"{name}_all": everyone}
         # A kubelet with an expired certificate exits, and would not start the static pods.
         kubelets = self.pending(self.stages[0], KUBELET) if self.stages else []
@@ -253,6 +256,10 @@ class _Planner:
             groups |= {f"{name}_{part}": [] for part in (KUBELET, "api", "all")}
         position = {machine.name: number for number, machine in enumerate(self.machines)}
         return {f"{PREFIX}{name}": sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
+
+    def _split_off_proxies(self, hosts: list[str]) -> tuple[list[str], list[str]]:
+        proxies = {machine.name for machine in self.facts.having(LOCAL_PROXY)}
+        return [name for name in hosts if name not in proxies], [name for name in hosts if name in proxies]
 
     def _ends_with_backup(self) -> bool:
         """backup_etcd needs all of its hosts."""

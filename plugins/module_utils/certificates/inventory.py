@@ -8,7 +8,7 @@ Reports and renewals both use it: a certificate that is missing here is neither 
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 
 from ..common.paths import CA_ROTATION
@@ -26,6 +26,10 @@ ROTATION_CONFIG_MAP = "/api/v1/namespaces/kube-system/configmaps/quorum-kubeadm-
 CONTROL_PLANE, WORKER, ETCD, LOAD_BALANCER = "control_plane", "worker", "etcd", "load_balancer"
 MONITOR = "monitor"
 ROLES = (CONTROL_PLANE, WORKER, ETCD, LOAD_BALANCER, MONITOR)
+# A node that runs a local proxy. The host's files decide this, because the inventory may be ahead of change_endpoint,
+# and a proxy that misses a new CA cuts off its node.
+LOCAL_PROXY = "local_proxy"
+HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
 
 # The kind of content at a path. A MEMORY certificate is only served and has no file.
 CA, LEAF, KUBECONFIG, MEMORY = "ca", "leaf", "kubeconfig", "memory"
@@ -139,7 +143,8 @@ NODE_CERTIFICATES = (
     ),
 )
 # HAProxy uses this CA to verify the API servers.
-LOAD_BALANCER_CERTIFICATES = (CertificateLocation("haproxy-ca", CA, "/etc/haproxy/kube-ca.crt", restarts=("haproxy",)),)
+HAPROXY_CA = CertificateLocation("haproxy-ca", CA, "/etc/haproxy/kube-ca.crt", restarts=("haproxy",))
+LOAD_BALANCER_CERTIFICATES = (HAPROXY_CA,)
 
 MONITOR_DIR = "/etc/quorum-kubeadm/monitoring"
 # Prometheus reloads both files for every connection.
@@ -149,6 +154,19 @@ MONITOR_CERTIFICATES = (
         "monitor-client", LEAF, f"{MONITOR_DIR}/client.pem", "monitor-ca", renewed_by=MONITORING, key_mode=0o640
     ),
 )
+
+
+def roles_on_host(roles: Collection[str], read_text: Callable[[str], str | None]) -> tuple[str, ...]:
+    """The inventory's roles, and LOCAL_PROXY if the host has one."""
+    is_node = CONTROL_PLANE in roles or WORKER in roles
+    has_proxy = is_node and "\nfrontend kube_api_local\n" in (read_text(HAPROXY_CONFIG) or "")
+    return (*roles, LOCAL_PROXY) if has_proxy else tuple(roles)
+
+
+def reported_roles(roles: Collection[str], reported: Collection[str]) -> tuple[str, ...]:
+    """The same on the controller. reported: the names or paths of the certificates that the host has read."""
+    has_proxy = LOAD_BALANCER not in roles and (HAPROXY_CA.name in reported or HAPROXY_CA.path in reported)
+    return (*roles, LOCAL_PROXY) if has_proxy else tuple(roles)
 
 
 def certificate_locations(roles: Collection[str], api_port: int = API_PORT) -> tuple[CertificateLocation, ...]:
@@ -169,7 +187,7 @@ def certificate_locations(roles: Collection[str], api_port: int = API_PORT) -> t
         locations.append(replace(API_ETCD_CLIENT, restarts=()))
     if CONTROL_PLANE in roles or WORKER in roles:
         locations += NODE_CERTIFICATES
-    if LOAD_BALANCER in roles:
+    if LOAD_BALANCER in roles or LOCAL_PROXY in roles:
         locations += LOAD_BALANCER_CERTIFICATES
     if MONITOR in roles:
         locations += MONITOR_CERTIFICATES

@@ -44,10 +44,10 @@ class TimerConfig:
     host: str
     roles: tuple[str, ...]
     address: str
-    endpoints: tuple[str, ...]  # API server URLs, VIP first
+    endpoints: tuple[str, ...]  # API server URLs, after those of the local proxy and the VIP
     kubeconfig: str = "/etc/kubernetes/admin.conf"
     api_port: int = 6443
-    balanced: bool = True  # the VIP is served by load balancers
+    balanced: bool = True  # HAProxy serves the first endpoint
     within_days: int = 60
     allow_downtime: bool = False
     metrics_dir: str = ""

@@ -4,8 +4,8 @@
 """Safety checks that a control plane runs before restarting itself, using only the Kubernetes API and etcd.
 
 Controller managers and schedulers on other hosts listen only on loopback, so their pod readiness is used instead. The
-API servers behind the load balancers are counted by the distinct certificates served at the VIP, since each control
-plane has a different one.
+API servers behind HAProxy are counted by the distinct certificates served at the local proxy or the VIP, since each
+control plane has a different one.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class ClusterClients:
     connect: Connect
     etcd_urls: Sequence[str]
     api_ready: Callable[[str], bool]  # address of an API server -> whether it is ready
-    served_serial: Callable[[], str]  # serial number of the certificate served at the VIP
+    served_serial: Callable[[], str]  # serial number of the certificate served through HAProxy
 
 
 def control_planes(

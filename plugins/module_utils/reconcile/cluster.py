@@ -135,8 +135,9 @@ class Reconciler:
 
     def _switch_endpoint(self) -> Iterator[str]:
         """Only if the hosts already use the inventory's endpoint. Otherwise, that is up to change_endpoint."""
-        server, stored = self.endpoint.server, self._read(*CLUSTER).get("controlPlaneEndpoint")
-        if stored in (None, server) or server_of(self.host.read_text(ADMIN_CONF) or "") != server:
+        server, stored = self.endpoint.node_server, self._read(*CLUSTER).get("controlPlaneEndpoint")
+        spellings = self.endpoint.node_servers
+        if stored in (None, *spellings) or server_of(self.host.read_text(ADMIN_CONF) or "") not in spellings:
             return
         # A lost node would stall the rollouts, so they are not awaited.
         ClusterEndpoint(self.api, "", None).switch_kube_proxy(server)

@@ -34,7 +34,7 @@ from ...module_utils.ca_rotation.slots import (
     key_file,
     slots_of,
 )
-from ...module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
+from ...module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS, reported_roles
 from ...module_utils.common import pem, x509
 from ...module_utils.common.next_steps import NextStep, Playbook
 from ...module_utils.common.x509 import expiry_of
@@ -68,7 +68,7 @@ class HostStage:
         subjects = self.rotation.subjects
         return [
             slot
-            for slot in slots_of(self.roles)
+            for slot in slots_of(reported_roles(self.roles, self.files))
             if (slot.subject in subjects and (slot.path in self.files or slot.form == PLAIN))
             or (slot.path == FORMER_CAS and FRONT_PROXY in subjects)
         ]

@@ -13,6 +13,7 @@ from typing import Any
 from ...module_utils.ca_rotation.facts import ClusterObjects, RotationFacts, RotationMachine
 from ...module_utils.ca_rotation.record import FINISH, PREPARE, parse_record
 from ...module_utils.ca_rotation.slots import slots_of
+from ...module_utils.certificates.inventory import reported_roles
 from ...module_utils.certificates.own_ca_variables import VARIABLES
 from ...module_utils.common.x509 import names_of
 from ..actions.host_results import result_of, untemplated
@@ -36,7 +37,8 @@ def read_facts(roles: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any], 
         if view is not None:
             views.append(view)
             values["reaches_api"] = not view.get("problem")
-        machines.append(RotationMachine(name, tuple(own), record=parse_record(record) if record else None, **values))
+        actual = reported_roles(own, values.get("files", ()))
+        machines.append(RotationMachine(name, actual, record=parse_record(record) if record else None, **values))
     cluster = min(views, key=lambda view: "problem" in view, default={"problem": "no control plane could be read"})
     facts = RotationFacts(machines, ClusterObjects(**cluster), now.timestamp())
     if facts.rotation is None or facts.stage in (PREPARE, FINISH):

@@ -17,6 +17,8 @@ from datetime import datetime, timedelta
 from itertools import combinations
 from typing import Any, TypeVar
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ...module_utils.certificates.own_ca_variables import VARIABLES, CaVariables
 from ...module_utils.common import addresses
 from ...module_utils.common.input_types import as_names
@@ -25,6 +27,7 @@ from ...module_utils.common.times import format_minute
 from ...module_utils.common.user_text import pem
 from ...module_utils.common.x509 import public_key_info, same_ca
 from ...module_utils.errors import InputError
+from ...module_utils.load_balancer import local_proxy
 from . import issue
 from .issue import KeyPair
 
@@ -188,6 +191,8 @@ def required_names(purpose: str, variables: Mapping[str, Any]) -> list[str]:
     if not addresses.is_address(endpoint):
         endpoint = (endpoint.rpartition(":")[0] or endpoint).strip("[]")
     extra = as_names(variables.get("kube_control_plane_cert_sans"))
+    if boolean(variables.get("kube_local_proxy"), strict=False):
+        names += ["localhost", local_proxy.ADDRESS]
     return [str(name) for name in (*names, endpoint, *extra, *host) if name]
 
 

@@ -79,12 +79,12 @@ argument_specs:
         type: bool
         default: false
       kube_certificates_renewal_endpoints:
-        description: API server URLs, with the VIP first. The cluster lock is stored in the API.
+        description: API server URLs, with the local proxy or the VIP first. The cluster lock is stored in the API.
         type: list
         elements: str
         default: []
       kube_certificates_renewal_balanced:
-        description: Whether load balancers are behind the VIP. Two API servers must then be in service.
+        description: Whether HAProxy serves the first of these URLs. Two API servers must then be in service.
         type: bool
         default: true
   report:

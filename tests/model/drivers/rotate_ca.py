@@ -132,7 +132,7 @@ def _prove(run: Run, host: ModelRotationHost, stage: str) -> None:
 def _pass(run: Run, plan: Plan, keyring: Plan, name: str) -> None:
     """phases/rotate_ca_stage.yml."""
     stage = plan["stages"].get(name)
-    for host in _play(run, f"{name}_load_balancer"):
+    for host in (*_play(run, f"{name}_load_balancer"), *_play(run, f"{name}_local_proxy")):
         host.enter(keyring, stage, LOAD_BALANCER)
     _restart_control_planes(run, plan, keyring, name)
     for host in _play(run, f"{name}_kubelet"):

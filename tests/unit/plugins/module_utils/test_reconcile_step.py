@@ -292,6 +292,23 @@ def test_the_old_endpoint_is_replaced_everywhere_even_after_an_interruption(clus
     assert "10.0.0.100" in cluster.stored()["apiServer"]["certSANs"]
 
 
+@pytest.mark.parametrize("has_moved", [False, True])
+def test_a_snapshot_from_before_the_move_to_local_proxies(cluster: Cluster, has_moved: bool) -> None:
+    objects, proxy = cluster.api.objects, "127.0.0.1:7445"
+    variables = [{"name": "KUBERNETES_SERVICE_HOST", "value": SERVER[:-5]}]
+    objects[CLUSTER_INFO] = config_map(kubeconfig=kubeconfig(SERVER))
+    objects[f"{CONFIG_MAPS}/kube-proxy"] = config_map(**{"kubeconfig.conf": kubeconfig(SERVER)})
+    objects[FLANNEL] = daemon_set("flannel", env=variables)
+    write, admin_conf = node.writer(cluster.host, effects=True), "/etc/kubernetes/admin.conf"
+    if has_moved:
+        write(admin_conf, (cluster.host.read_text(admin_conf) or "").replace(SERVER, proxy))
+    documents, endpoint = running_cluster.desired()["documents"], Endpoint("", 6443, "", proxy_port=7445)
+    reconcile(Reconciler(cluster.host, write, cluster.api, cluster.generate, documents, endpoint))
+    assert cluster.stored()["controlPlaneEndpoint"] == (proxy if has_moved else SERVER)
+    for path in (CLUSTER_INFO, f"{CONFIG_MAPS}/kube-proxy", FLANNEL):
+        assert ("127.0.0.1" in json.dumps(objects[path])) == has_moved, path
+
+
 def step(host: FakeHost, *, effects: bool = True, **params: Any) -> bool:
     return bool(reconcile_step.run(host, {"timeout": 0, **params}, effects=effects)["changed"])
 
