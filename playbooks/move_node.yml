@@ -219,19 +219,27 @@
   hosts: "{{ groups['kube_move_balancers'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
-  vars:
-    kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
-    kube_lb_installed_packages: "{{ __kube_preflight_node.node.installed_packages }}"
-    kube_lb_ca: "{{ __move.plan.ca_pem }}"
-    kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
-    kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
-    kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
-    kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Load balancers | Configure HAProxy and keepalived
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        rolespec_validate: false
+      ansible.builtin.import_tasks: tasks/cluster/configure_haproxy.yml
+      vars:
+        haproxy_ca: "{{ __move.plan.ca_pem }}"
+        haproxy_second_endpoint: "{{ __kube_preflight_plan.plan.second_endpoint }}"
+
+- name: Proxies | Give the local proxies the new address
+  hosts: "{{ groups['kube_move_proxies'] | default([]) }}"
+  gather_facts: false
+  # A failure stops the run, but a node that has just gone down does not. any_errors_fatal cannot tell them apart.
+  max_fail_percentage: 0
+  ignore_unreachable: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Proxies | Update the backends
+      ansible.builtin.import_tasks: tasks/cluster/configure_haproxy.yml
+      vars:
+        haproxy_ca: "{{ __move.plan.ca_pem }}"
+        haproxy_second_endpoint: "{{ __kube_preflight_plan.plan.second_endpoint }}"
 
 - name: Etcd | Update the address in the other members' manifests
   hosts: "{{ groups['kube_move_peers'] | default([]) }}"
@@ -275,6 +283,8 @@
   vars:
     __imported: true
     verify_skipped: "{{ groups['kube_move_site'] is undefined }}"
+    # This is undefined, so that verify checks everything, unless a worker is down.
+    verify_scope: "{{ groups['kube_move_reachable'] }}"
 
 - name: End | Finish the move
   hosts: "{{ groups['kube_move'] | default([]) }}"
@@ -293,3 +303,18 @@
         msg: >-
           {{ inventory_hostname }} now uses {{ __move.plan.new | join(', ') }}.
           {{ 'Next: Remove ' ~ __move.plan.old | join(', ') ~ ' from the machine' if __move.plan.has_old else '' }}
+
+- name: Proxies | Report the nodes that keep the previous control planes
+  hosts: "{{ [] if ansible_check_mode else groups['kube_move_proxies'] | default([]) }}"
+  gather_facts: false
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Proxies | Update the kubeconfig on the controller
+      ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
+
+    - name: Proxies | Report them
+      quorum.kubeadm.step:
+        name: proxy_report
+        args:
+          missed: "{{ __move.plan.missed }}"
+      run_once: true

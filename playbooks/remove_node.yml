@@ -43,10 +43,21 @@
     - name: Plan | Silence the machines' alerts
       ansible.builtin.import_tasks: tasks/removal/silence.yml
 
+- name: Check the local proxies
+  ansible.builtin.import_playbook: phases/removal_proxies.yml
+
 - name: Remove the machines
   ansible.builtin.import_playbook: phases/removal.yml
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
+
+- name: Kubeconfig | Follow the control planes
+  hosts: "{{ [] if ansible_check_mode else (groups['kube_removal_proxy_nodes'] | default([]))[:1] }}"
+  gather_facts: false
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Kubeconfig | Update the contexts
+      ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
@@ -71,3 +82,14 @@
   tasks:
     - name: Monitoring | Expire the silences
       ansible.builtin.import_tasks: tasks/service/silence_end.yml
+
+- name: Proxies | Report the nodes that keep the previous control planes
+  hosts: "{{ [] if ansible_check_mode else groups['kube_removal_proxy_nodes'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Proxies | Report them
+      quorum.kubeadm.step:
+        name: proxy_report
+        args:
+          missed: "{{ __removal_proxies.plan.missed }}"
+      run_once: true

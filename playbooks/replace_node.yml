@@ -34,6 +34,9 @@
     - name: Plan | Plan the run and group the hosts
       ansible.builtin.import_tasks: tasks/removal/plan.yml
 
+- name: Check the local proxies
+  ansible.builtin.import_playbook: phases/removal_proxies.yml
+
 - name: Check the join before the old machine is removed
   ansible.builtin.import_playbook: phases/site_prepare.yml
   vars:
@@ -127,6 +130,14 @@
   vars:
     removal_nodes: *retired
 
+- name: Kubeconfig | Follow the control planes
+  hosts: "{{ [] if ansible_check_mode else (groups['kube_removal_proxy_nodes'] | default([]))[:1] }}"
+  gather_facts: false
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Kubeconfig | Update the contexts
+      ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
+
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   vars:
@@ -143,3 +154,14 @@
   tasks:
     - name: Monitoring | Expire the silences
       ansible.builtin.import_tasks: tasks/service/silence_end.yml
+
+- name: Proxies | Report the nodes that keep the previous control planes
+  hosts: "{{ [] if ansible_check_mode else groups['kube_removal_proxy_nodes'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Proxies | Report them
+      quorum.kubeadm.step:
+        name: proxy_report
+        args:
+          missed: "{{ __removal_proxies.plan.missed }}"
+      run_once: true

@@ -19,6 +19,18 @@
         api_route_hosts: "{{ __cluster.host_roles | list }}"
       when: kube_api_reached_from | default('localhost') in __removal.schedule.names
 
+# This comes first, so that a proxy that knows only the leaving control plane never loses the API.
+- name: Proxies | Send new connections to the control planes that stay
+  hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_proxies'] | default([]) }}"
+  gather_facts: false
+  # A failure stops the run, but a node that has just gone down does not. any_errors_fatal cannot tell them apart.
+  max_fail_percentage: 0
+  ignore_unreachable: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Proxies | Update the backends
+      ansible.builtin.import_tasks: ../tasks/removal/update_proxy.yml
+
 - name: Drain | Take running nodes out of service
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_drain'] | default([]) }}"
   gather_facts: false
@@ -33,6 +45,19 @@
         service_balancers: "{{ __removal.schedule.balancers_to_drain[inventory_hostname] }}"
         gates_leaving: "{{ __removal.schedule.names }}"
         gates_resume: false
+
+# Nothing closes the connections of the local proxies, and their requests would hang once the etcd member is gone.
+- name: Drain | Stop the API servers that are leaving
+  hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_api_server'] | default([]) }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Drain | Stop the API server gracefully
+      quorum.kubeadm.static_pods_hold:
+        state: stopped
+        components: [kube-apiserver]
+        temporary: true
 
 - name: Etcd | Remove the members through a remaining member
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_through'] | default([]) }}"
@@ -90,20 +115,13 @@
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_rewrite'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
-  vars:
-    kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
-    kube_lb_installed_packages: "{{ __kube_preflight_node.node.installed_packages }}"
-    kube_lb_ca: "{{ __removal.plan.ca_pem }}"
-    kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
-    kube_lb_second_endpoint: "{{ __removal.second_endpoint }}"
-    kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
-    kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
-    kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Load balancers | Configure HAProxy and keepalived
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        rolespec_validate: false
+      ansible.builtin.import_tasks: ../tasks/cluster/configure_haproxy.yml
+      vars:
+        haproxy_ca: "{{ __removal.plan.ca_pem }}"
+        haproxy_second_endpoint: "{{ __removal.second_endpoint }}"
 
 - name: API servers | Store the new etcd endpoints in the cluster's configuration
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_outdated'] | default([]) }}"

@@ -78,9 +78,11 @@ def main() -> None:
         supports_check_mode=True,
     )
     client = {"kubeconfig": KUBELET_CONF, "endpoints": module.params["endpoints"], "timeout": API_SECONDS}
-    generate = partial(StaticPodHost().generate_manifests, KUBEADM, timeout=KUBEADM_SECONDS)
+    pods = StaticPodHost()
+    generate = partial(pods.generate_manifests, KUBEADM, timeout=KUBEADM_SECONDS)
     try:
-        files = read_node_files(Host(), module.params["config"], partial(open_api, client, dry_run=True), generate)
+        config = pods.without_pending_flags(module.params["config"])
+        files = read_node_files(Host(), config, partial(open_api, client, dry_run=True), generate)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(changed=False, files=files)

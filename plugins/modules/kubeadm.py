@@ -267,7 +267,8 @@ def run_node_action(module: AnsibleModule, host: StagedHost) -> tuple[KubeadmPla
     params = module.params
     documents = documents_for(params["action"], params["config"])
     if params["action"] in (*UPLOADS, "api_server"):
-        documents = StaticPodHost().with_inherited_flags(documents)
+        pods = StaticPodHost()
+        documents = pods.without_pending_flags(pods.with_inherited_flags(documents))
     plan = with_certificate_phases(host, plan_kubeadm(host, params["action"], documents), documents)
     executed: KubeadmPlan = replace(plan, commands=(), discard=()) if module.check_mode else plan
     steps = write_files(module, host) if executed.commands and plan.action in WRITES_MANIFESTS else []

@@ -3,7 +3,8 @@
   quorum.kubeadm.drill_probe:
     state: started
     kubeconfig: "{{ __kube_api_kubeconfig }}"
-    server: "{{ __cluster.vip_url }}"
+    # The VIP, or without one a control plane. No API server restarts while the probe runs.
+    server: "{{ __cluster.api_urls | first }}"
     workload: "{{ kube_cni_workload_image }}"
     rate: "{{ kube_cni_client_rate }}"
     # A slow drain can take hours.

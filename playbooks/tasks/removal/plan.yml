@@ -66,6 +66,7 @@
       replacement: "{{ removal_replacement }}"
       groups: "{{ __cluster.members }}"
       monitors: "{{ __cluster.monitors }}"
+      local_proxies: "{{ __cluster.local_proxies }}"
       vip: "{{ kube_vip }}"
       vip_url: "{{ __cluster.vip_url }}"
       api_port: "{{ kube_api_bind_port }}"

@@ -37,6 +37,8 @@
 
     - name: service | leave | Check that it is safe to stop the machine
       ansible.builtin.include_tasks: safety_checks.yml
+      vars:
+        service_awaits_proxies: true
       when: __service.has_checks
 
     - name: service | leave | Run the operation's tasks before the drain

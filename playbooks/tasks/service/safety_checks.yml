@@ -1,5 +1,6 @@
 ---
 # Stops unless the cluster can do without the parts that maintenance.yml has selected. Changes nothing.
+#   service_awaits_proxies   true to also wait until every local proxy has checked the other API servers
 # An external etcd with one member down can still do without a control plane.
 - name: service | safety_checks | Find a host that can query the external etcd
   ansible.builtin.include_tasks: ../cluster/responding_host.yml
@@ -14,7 +15,7 @@
     rolespec_validate: false
   vars:
     kube_control_plane_peers: "{{ __service.other_control_planes }}"
-    kube_control_plane_balancers: "{{ __cluster.load_balancers }}"
+    kube_control_plane_balancers: "{{ __service.restore_on if __cluster.local_proxy_url else __cluster.load_balancers }}"
     kube_control_plane_gate_host: "{{ __responding.host if __cluster.external_etcd else __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
     kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
@@ -40,6 +41,12 @@
         name: last_api_server_check
         args:
           others: "{{ __service_staying.results | map(attribute='control_plane', default={}) }}"
+
+# Another control plane may have returned a moment ago. Asking each proxy would take a call to every worker.
+- name: service | safety_checks | Let the local proxies notice the healthy API servers
+  ansible.builtin.pause:
+    seconds: "{{ __service.proxy_seconds }}"
+  when: __service.proxy_seconds > 0 and service_awaits_proxies | default(false)
 
 - name: service | safety_checks | Check that it is safe to stop the etcd member
   quorum.kubeadm.etcd_gate:

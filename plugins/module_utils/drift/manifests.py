@@ -18,6 +18,7 @@ from ..common.version import known_version
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.kubelet_files import joined_flags
 from ..kube.kubeconfig import load_yaml
+from ..kubeadm.shutdown_delay import is_left_over
 from .difference import EDITED, PENDING, ROLLING_RESTART, SITE, STORED, Difference, origin_of, versus
 
 Settings = dict[str, str]
@@ -146,7 +147,7 @@ def _is_upgrade(image: str, wanted: str) -> bool:
 def _compare(host: str, component: str, running: Settings, stored: Settings, desired: Settings) -> Iterator[Difference]:
     for name in sorted({*running, *desired}):
         current, wanted = running.get(name), desired.get(name)
-        if current == wanted:
+        if current == wanted or is_left_over(name.removeprefix("--"), wanted, current, stored.get(name)):
             continue
         found = Difference(host, component, name, versus(_shown(name, current), _shown(name, wanted)), ROLLING_RESTART)
         # A setting that is only missing may not have reached this node yet, and adding it discards nothing.

@@ -21,7 +21,7 @@ from ..common.flag_values import invalid, render_flags
 from ..common.next_steps import SetVariable
 from ..common.urls import host_port
 from ..errors import InputError
-from . import patches, tolerations
+from . import patches, shutdown_delay, tolerations
 
 Document = dict[str, Any]
 
@@ -187,6 +187,7 @@ def _component(inputs: ClusterInputs, name: str, variable: str, flags: Mapping[s
 def _api_server(inputs: ClusterInputs) -> Document:
     # Without the watch grace period, open watches delay the API server's shutdown by the full 30 s.
     args: dict[str, Any] = {"profiling": False, "shutdown-watch-termination-grace-period": WATCH_GRACE}
+    args |= shutdown_delay.default_flags(inputs.endpoint)
     volumes = []
     if inputs.audit:
         retention = _audit_retention(inputs.audit)

@@ -24,6 +24,7 @@ from ..host.running_manifest import running_differences
 from .host import KubeadmHost
 from .patches import Patches, files_in
 from .run import find_document, format_documents, redact
+from .shutdown_delay import without_pending
 from .static_pods import API, COMPONENTS, SAVED_MANIFESTS
 from .tolerations import with_inherited
 
@@ -102,7 +103,14 @@ class StaticPodHost:
 
     def with_inherited_flags(self, documents: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """The documents, with the defaults that this cluster was created with."""
-        return with_inherited(documents, {**self.saved_manifests(), **self.manifests()}.get(API, ""))
+        return with_inherited(documents, self._api_manifest())
+
+    def without_pending_flags(self, documents: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        """The documents, without the defaults that only a restart adds."""
+        return without_pending(documents, self._api_manifest())
+
+    def _api_manifest(self) -> str:
+        return {**self.saved_manifests(), **self.manifests()}.get(API, "")
 
     def generate_manifests(self, kubeadm: str, documents: list[dict[str, Any]], timeout: float) -> dict[str, str]:
         """Generate manifests by component with a kubeadm dry run, which changes nothing on the host."""

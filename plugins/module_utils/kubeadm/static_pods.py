@@ -22,6 +22,7 @@ from ..common.next_steps import OR, OWN_NAME, THEN_RERUN, Manual, NextStep, Play
 from ..common.version import image_version
 from ..errors import CommandError
 from ..host.kubernetes import manifest_image
+from . import shutdown_delay
 
 ETCD, API = "etcd", "kube-apiserver"
 # In start order. They stop in reverse order, so that etcd outlives its clients.
@@ -91,9 +92,11 @@ def plan_static_pods(
     current: Mapping[str, str], desired: Mapping[str, str], restart: Sequence[str] = ()
 ) -> StaticPodPlan:
     """Plan the changes. restart: components to restart even if their manifests are unchanged."""
-    start = tuple(
-        name for name in COMPONENTS if name in desired and (current.get(name) != desired[name] or name in restart)
-    )
+    changed = {name for name in desired if current.get(name) != desired[name] or name in restart}
+    # An API server that is not drained would hang without its etcd, so it announces its shutdown and stops first.
+    if ETCD in changed and shutdown_delay.seconds(desired.get(API, "")):
+        changed.add(API)
+    start = tuple(name for name in COMPONENTS if name in changed)
     return StaticPodPlan(tuple(name for name in reversed(start) if name in current), start, desired)
 
 
@@ -231,6 +234,14 @@ class StaticPodRunner:
             for name in running if waited >= kubelet_seconds else ():
                 self.pods.stop_processes(name, by_force=waited >= kubelet_seconds + TERMINATE_SECONDS)
 
+    def _discard(self, names: Sequence[str], current: Mapping[str, str]) -> None:
+        """Stop these components without saving their manifests. etcd outlasts the API server's shutdown delay."""
+        last = [ETCD] if ETCD in names and shutdown_delay.seconds(current.get(API, "")) else []
+        for group in ([name for name in names if name not in last], last):
+            for name in group:
+                self.pods.remove(name)
+            self.wait_until_stopped(group)
+
     def _roll_back(self, error: CommandError, undo: Callable[[], None]) -> None:
         """Start the saved manifests. Always raises, because the desired ones did not work."""
         saved, current = self.pods.saved_manifests(), self.pods.manifests()
@@ -238,10 +249,8 @@ class StaticPodRunner:
             del saved[ETCD]
         # These include components that an earlier, interrupted run has stopped.
         names = [name for name in reversed(COMPONENTS) if name in saved]
-        for name in names:
-            self.pods.remove(name)
         try:
-            self.wait_until_stopped(names)
+            self._discard(names, current)
             undo()
             self._start(names[::-1], saved)
         except CommandError as exc:

@@ -14,7 +14,8 @@ from dataclasses import dataclass
 from ..common.next_steps import NextStep, Playbook
 from ..errors import RefusedError
 from ..host.etcd_manifest import with_guard
-from .static_pods import COMPONENTS, ETCD, KUBELET_SECONDS, StaticPodIo, StaticPodRunner
+from . import shutdown_delay
+from .static_pods import API, COMPONENTS, ETCD, KUBELET_SECONDS, StaticPodIo, StaticPodRunner
 
 # When etcd is stopped on all hosts, the last API servers wait for the other members until the kubelet kills them.
 CLIENT_SECONDS = 10.0
@@ -64,7 +65,9 @@ def stop_pods(runner: StaticPodRunner, names: Sequence[str]) -> None:
     """
     pods, status = runner.pods, read_status(runner.pods)
     clients = [name for name in reversed(COMPONENTS) if name in names and name != ETCD]
-    client_seconds = CLIENT_SECONDS if ETCD in names else KUBELET_SECONDS
+    # A second signal would cut the delay short.
+    delay = shutdown_delay.seconds({**status.saved_manifests, **status.manifests}.get(API, ""))
+    client_seconds = CLIENT_SECONDS + delay if ETCD in names else KUBELET_SECONDS
     for group, seconds in ((clients, client_seconds), ([ETCD] if ETCD in names else [], KUBELET_SECONDS)):
         for name in group:
             if name in status.manifests:

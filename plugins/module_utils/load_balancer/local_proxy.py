@@ -14,6 +14,11 @@ CHECKS_PER_SECOND = 100
 CHECK_INTERVALS = (1, 2, 5, 10, 20, 50)
 
 
+def notice_seconds(interval: int) -> int:
+    """How long every proxy may need to put a healthy API server back: one check with its spread, and a fast one."""
+    return interval + interval // 5 + 2
+
+
 def check_seconds(proxies: int) -> int:
     """The interval at which each of this many proxies checks an API server."""
     return next((seconds for seconds in CHECK_INTERVALS if proxies <= seconds * CHECKS_PER_SECOND), CHECK_INTERVALS[-1])

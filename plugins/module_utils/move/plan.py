@@ -11,12 +11,14 @@ from typing import Any
 
 from ..common.findings import FATAL, Finding
 from ..common.next_steps import Playbook
+from ..common.text_tables import host_list
 from ..firewall.openings import owned_openings
 from ..kube.drain_findings import blocked
 from ..site.facts import NodeInfo
 from ..site.layout import LOCAL_ETCD
 from ..site.maintenance import API_SERVER, ETCD, PODS, plan_maintenance
 from ..site.node_address import lost_addresses
+from ..site.proxy_update import ProxyUpdate, plan_proxy_update
 from . import checks
 from .facts import MoveFacts, MoveRequest, MoveStatus
 
@@ -50,6 +52,9 @@ class MovePlan:
     # The load balancers whose configuration has the address, and the other hosts with a stacked etcd member.
     balancers: Sequence[str] = ()
     peers: Sequence[str] = ()
+    # The other nodes whose local proxy has the address, and the workers that the run leaves out because they are down.
+    proxies: Sequence[str] = ()
+    missed: Sequence[str] = ()
     # Other workers whose address has changed. site refuses to run until the last one has moved.
     waiting: Sequence[str] = ()
 
@@ -69,6 +74,7 @@ class MovePlan:
             (self.restarts, "replace its certificates, kubeconfigs and manifests, and restart its static pods"),
             (self.switches, "restart its kubelet with the new address"),
             (self.balancers, f"reconfigure HAProxy and keepalived on {', '.join(self.balancers)}"),
+            (self.proxies, f"reconfigure the local proxy on {host_list(self.proxies)}"),
             (self.recreates_pods, "recreate its host-network pods"),
             (True, "return it to service"),
             (
@@ -99,15 +105,25 @@ def plan_move(request: MoveRequest, facts: MoveFacts) -> MovePlan:
         return MovePlan(name, findings, new=status.new)
     is_down = bool(lost_addresses(facts.hosts[name])) or status.stopped
     plan = _schedule(request, facts, status, is_down=is_down)
+    update = _proxy_update(name, facts)
+    plan = replace(plan, proxies=update.hosts, missed=update.missed)
     findings = (
+        *update.findings,
         *checks.check_old_address(request, status),
         *checks.check_cluster(request, facts, is_down=is_down),
         *(checks.check_control_plane(request, facts, is_down=is_down) if plan.restarts else ()),
         *blocked(facts.blocked, [name] if plan.drain == DRAINED else [], request.drain_policy),
-        *checks.remaining_preflight(request, facts),
+        *(one for one in checks.remaining_preflight(request, facts) if one.host not in update.missed),
     )
     plan = replace(plan, findings=findings)
     return replace(plan, moves=not plan.is_refused)
+
+
+def _proxy_update(name: str, facts: MoveFacts) -> ProxyUpdate:
+    """A load balancer's proxy is reconfigured with its VIP."""
+    layout = facts.layout
+    nodes = layout.local_proxies if name in layout.control_planes else ()
+    return plan_proxy_update((one for one in nodes if one not in layout.load_balancers), facts.hosts)
 
 
 def _schedule(request: MoveRequest, facts: MoveFacts, status: MoveStatus, *, is_down: bool) -> MovePlan:

@@ -33,9 +33,21 @@ REDUNDANT = {CONTROL_PLANE: (2, "control plane"), ETCD: (3, "etcd member"), BALA
 Snapshot = ClusterSnapshot[Machine]
 
 
-def is_essential(machine: Machine) -> bool:
-    """Whether the API depends on machines of its kind."""
-    return not REDUNDANT.keys().isdisjoint(machine.roles)
+def serves_only_clients(snapshot: Snapshot, machine: Machine) -> bool:
+    """Whether it is a load balancer that no node depends on."""
+    return (
+        snapshot.has_local_proxies and BALANCER in machine.roles and not machine.is_node and ETCD not in machine.roles
+    )
+
+
+def is_essential(snapshot: Snapshot, machine: Machine) -> bool:
+    """Whether the nodes' access to the API depends on machines of its kind."""
+    return not (REDUNDANT.keys().isdisjoint(machine.roles) or serves_only_clients(snapshot, machine))
+
+
+def not_needed(machine: Machine) -> Finding:
+    found = f"it does not respond: {machine.problem}"
+    return warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
 
 
 def unreachable(machine: Machine, if_lost: str = "") -> Finding:
@@ -107,6 +119,11 @@ def check_nodes(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Fin
             yield fatal(name, "api", "its API server does not respond", step)
 
 
+def _is_idle(snapshot: Snapshot, machine: Machine) -> bool:
+    """Whether the run can leave this load balancer out, as the step maintenance_plan does."""
+    return serves_only_clients(snapshot, machine) and "haproxy" not in machine.facts.origin.running
+
+
 def check_balancers(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Finding]:
     """Every HAProxy must have every API server in service."""
     control_planes = [machine.name for machine in snapshot.having(CONTROL_PLANE) if machine.node]
@@ -121,7 +138,9 @@ def check_balancers(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator
                 AGAIN,
             )
             step = NextStep(step, OR, ". If the machine was reinstalled, ", replace_or_remove(balancer.name))
-            yield fatal(balancer.name, "haproxy", f"HAProxy does not respond: {balancer.problem}", step)
+            machine = snapshot.by_name.get(balancer.name)
+            level = warning if machine and _is_idle(snapshot, machine) else fatal
+            yield level(balancer.name, "haproxy", f"HAProxy does not respond: {balancer.problem}", step)
             continue
         absent = sorted(name for name in control_planes if name not in balancer.backends)
         down = sorted(name for name, backend in balancer.backends.items() if not backend.up and name not in unfinished)
@@ -197,6 +216,10 @@ def check_downtime(
         if affected in reported or len(names) >= needed:
             continue
         reported.add(affected)
+        if role == BALANCER and snapshot.has_local_proxies:
+            found = f"with only one {title}, the VIP is down during the {noun}. The nodes do not use it"
+            yield warning(affected, "gap", found, f"Add {title}s until there are {needed}, if outside clients need it")
+            continue
         count = f"one {title}" if len(names) == 1 else f"{len(names)} {title}s"
         yield _gap(affected, f"with only {count},", noun, f"Add {title}s until there are {needed}", allowed=allowed)
 
@@ -213,7 +236,7 @@ def check_evictions(
 ) -> Iterator[Finding]:
     """While the only load balancer is down, the control planes that stay up would take every worker for dead."""
     balancers = snapshot.names(BALANCER)
-    if len(balancers) != 1 or balancers[0] not in stopping:
+    if snapshot.has_local_proxies or len(balancers) != 1 or balancers[0] not in stopping:
         return
     staying = [machine for machine in snapshot.having(CONTROL_PLANE) if BALANCER not in machine.roles]
     if staying and all(eviction_guard.is_missing(machine.report) for machine in staying):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from ..common.findings import Finding, warning
+from ..common.findings import Finding
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from . import checks
@@ -90,11 +90,10 @@ def _check_hosts(snapshot: Snapshot, options: RollOptions, hosts: Collection[str
     yield from checks.check_until(options.until, list(snapshot.by_name))
     yield from checks.check_identities(snapshot)
     for machine in snapshot.unreachable:
-        if machine.name in hosts or checks.is_essential(machine):
+        if machine.name in hosts or checks.is_essential(snapshot, machine):
             yield checks.unreachable(machine)
         else:
-            found = f"it does not respond: {machine.problem}"
-            yield warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
+            yield checks.not_needed(machine)
     for machine in (snapshot.by_name[name] for name in hosts):
         yield from checks.check_joined(snapshot, machine)
 

@@ -13,6 +13,7 @@ from ..host.systemd import Unit, read_units
 from ..kubeadm.node_settled import NodeHealth
 from ..load_balancer.haproxy_servers import backends_up, read_servers
 from ..load_balancer.haproxy_socket import AdminSocket
+from ..reset.origin import read_haproxy
 
 CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
 SERVICES = {
@@ -24,11 +25,19 @@ SERVICES = {
 }
 
 
+def runs_haproxy(host: Host, roles: Collection[str]) -> bool:
+    """Whether it is a load balancer, or a node with a local proxy."""
+    if BALANCER in roles:
+        return True
+    return (CONTROL_PLANE in roles or WORKER in roles) and bool((read_haproxy(host) or {}).get("local_port"))
+
+
 def read_services(host: Host, roles: Collection[str]) -> dict[str, Unit]:
     """The systemd units that these roles need."""
     # Stacked etcd is a static pod.
     kinds = [role for role in roles if not (role == ETCD and CONTROL_PLANE in roles)]
-    units = read_units(host, [name for role in kinds for name in SERVICES[role]])
+    names = [name for role in kinds for name in SERVICES[role]]
+    units = read_units(host, names if "haproxy" in names or not runs_haproxy(host, roles) else [*names, "haproxy"])
     # A monitor has its services only once the monitoring playbook has run.
     optional = {f"{name}.service" for name in SERVICES[MONITOR]}
     return {name: unit for name, unit in units.items() if name not in optional or unit.load != "not-found"}
@@ -48,7 +57,7 @@ def check_machine(
     """Check the machine once. `node` is called only on a Kubernetes node whose services are running."""
     units = read_services(host, roles)
     problems = [f"{name} is {unit.active}" for name, unit in units.items() if not unit.is_running]
-    if BALANCER in roles and not problems and not backends():
+    if not problems and runs_haproxy(host, roles) and not backends():
         problems.append("HAProxy has no API server in service")
     health = node() if not problems and (CONTROL_PLANE in roles or WORKER in roles) else NodeHealth()
     pids = {name: (unit.main_pid,) for name, unit in units.items()}

@@ -36,9 +36,9 @@ def ailment(machine: PoweredMachine, cluster: PoweredCluster) -> str:
     return ", ".join(problems)
 
 
-def _unreachable(machine: PoweredMachine, order: RebootOrder) -> Finding:
+def _unreachable(machine: PoweredMachine, cluster: PoweredCluster, order: RebootOrder) -> Finding:
     found = f"cannot read its state: {machine.problem}"
-    if machine.name not in order.selected and not is_essential(machine):
+    if machine.name not in order.selected and not is_essential(cluster, machine):
         return warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
     step = NextStep(
         "If an interrupted run was rebooting it, ", Wait("it is back"), OR, ". Otherwise repair or remove it, ", AGAIN
@@ -75,7 +75,7 @@ def _condition(
     elif problem and name in order.rebooting and name in (request.nodes or ()):
         yield warning(name, "health", problem, "Nothing: you named it, so it is rebooted first")
     elif problem and order.rebooting:
-        level = fatal if name in order.rebooting or is_essential(machine) else warning
+        level = fatal if name in order.rebooting or is_essential(cluster, machine) else warning
         yield level(
             name, "health", problem, NextStep("Repair it first", OR, ". To reboot it as it is, add ", Rerun(nodes=name))
         )
@@ -128,7 +128,7 @@ def _availability(cluster: PoweredCluster, request: RebootRequest, order: Reboot
 
 
 def check_reboot(cluster: PoweredCluster, request: RebootRequest, order: RebootOrder) -> list[Finding]:
-    findings = [_unreachable(machine, order) for machine in cluster.unreachable]
+    findings = [_unreachable(machine, cluster, order) for machine in cluster.unreachable]
     findings += shared.check_identities(cluster)
     for machine in cluster.responding:
         findings += _condition(machine, cluster, request, order)

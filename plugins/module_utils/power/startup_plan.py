@@ -27,7 +27,7 @@ def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
     for machine in cluster.unreachable:
         step = NextStep("Power it on, ", AGAIN, ". This run continues without it")
         yield warning(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
-    for role in (ETCD, CONTROL_PLANE, BALANCER):
+    for role in (ETCD, CONTROL_PLANE, *(() if cluster.has_local_proxies else (BALANCER,))):
         machines = cluster.having(role)
         needed = quorum(len(machines)) if role == ETCD else 1
         up = sum(not machine.problem for machine in machines)

@@ -109,7 +109,7 @@ def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str,
         for row in proxies
         if row.subject in needed and not row.repair
     ]
-    essential = [machine.name for machine in snapshot.responding if checks.is_essential(machine)]
+    essential = [machine.name for machine in snapshot.responding if checks.is_essential(snapshot, machine)]
     return OperationPlan(
         findings=sorted([*_unreachable(snapshot, selected, named), *checks.check_identities(snapshot)]),
         lines=lines,

@@ -15,6 +15,7 @@ from ..common.addresses import LOOPBACKS, is_address
 from ..common.unchecked import mapping, rows
 from ..common.urls import bracketed, split_endpoint
 from ..common.x509 import comparable_name
+from ..kubeadm import shutdown_delay
 from ..kubeadm.components import OWNED_VOLUMES
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.tolerations import is_inherited
@@ -252,6 +253,14 @@ def certificate_names(settings: ControlPlaneSettings) -> Iterator[str]:
         yield f"the API server's certificate is not valid for {', '.join(missing)}"
 
 
+def _awaits_restart(
+    settings: ControlPlaneSettings, flag: str, desired: str | None, running: str | None, stored: str | None
+) -> bool:
+    """Whether the flag differs only because the cluster has moved to local proxies, or back."""
+    is_pending = shutdown_delay.is_pending(_endpoints(settings)[0], flag, desired, running)
+    return is_pending or shutdown_delay.is_left_over(flag, desired, running, stored)
+
+
 def flags(component: str) -> Compare:
     """Flags whose running value differs from the inventory, and flags left over from an earlier inventory."""
 
@@ -260,6 +269,8 @@ def flags(component: str) -> Compare:
         desired, stored = (extra_args(one.cluster, component) for one in (settings.desired, settings.running))
         for flag in sorted({*desired, *stored} - {ENCRYPTION_FLAG}) if running else ():
             value = running.get(flag)
+            if _awaits_restart(settings, flag, desired.get(flag), value, stored.get(flag)):
+                continue
             if flag in desired and value != desired[flag]:
                 yield _difference(f"{component}'s flag --{flag}", desired[flag], value)
             elif flag not in desired and value == stored[flag] and not is_inherited(flag, value):

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
+from ..load_balancer.local_proxy import notice_seconds
 from .layout import ClusterLayout
 
 # The parts that an operation can stop. One that the machine does not run is ignored. MACHINE stands for all of them.
@@ -23,6 +24,8 @@ class Topology:
     control_planes: Sequence[str]
     etcd_hosts: Sequence[str]
     load_balancers: Sequence[str]
+    local_proxies: Sequence[str] = ()
+    local_proxy_check_seconds: int = 1
 
 
 @dataclass(frozen=True)
@@ -39,6 +42,8 @@ class Maintenance:
     # The load balancers on which the API server is drained, and those on which it is enabled afterwards.
     drain_on: Sequence[str]
     restore_on: Sequence[str]
+    # How long the local proxies may need to notice that the other API servers are healthy. Nothing asks them.
+    proxy_seconds: int
     stops_etcd: bool
     moves_leader: bool
     # The load balancers that can take over the VIP.
@@ -86,11 +91,16 @@ def plan_maintenance(
         # The only control plane stays in HAProxy, because kubeadm and the kubelets reach it through the VIP.
         drain_on=balancers if other_control_planes else [],
         restore_on=balancers,
+        proxy_seconds=_proxy_seconds(layout) if stops_api_server and other_control_planes else 0,
         stops_etcd=stops_etcd,
         moves_leader=stops_etcd and bool(_without(host, layout.etcd_hosts)),
         vip_peers=_without(host, layout.load_balancers) if stops_balancer else [],
         awaits=MACHINE if MACHINE in parts else awaits,
     )
+
+
+def _proxy_seconds(layout: ClusterLayout | Topology) -> int:
+    return notice_seconds(layout.local_proxy_check_seconds) if layout.local_proxies else 0
 
 
 def _without(host: str, hosts: Sequence[str]) -> list[str]:

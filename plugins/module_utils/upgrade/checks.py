@@ -60,7 +60,10 @@ def _lost_machines(cluster: UpgradeScope) -> Iterator[Finding]:
     """Machines that do not respond, that were reinstalled, or that have not joined."""
     snapshot = cluster.snapshot
     for machine in snapshot.unreachable:
-        yield shared.unreachable(machine, _if_lost(cluster, machine))
+        if shared.serves_only_clients(snapshot, machine):
+            yield shared.not_needed(machine)
+        else:
+            yield shared.unreachable(machine, _if_lost(cluster, machine))
     for machine in (machine for machine in snapshot.nodes if not machine.problem):
         if machine.node is None and not _join_version(cluster):
             found = "it is not a node of the cluster, and cannot join before the upgrade is finished"

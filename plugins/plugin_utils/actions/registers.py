@@ -15,6 +15,7 @@ SITE_PLAN = "__kube_preflight_plan"
 CONTAINERD_CONFIG = "__containerd_config"
 ETCD_CONFIG = "__etcd_config"
 EVICTION_GUARD = "__kube_control_plane_eviction_guard"
+HAPROXY_CONFIG = "__kube_lb_config"
 KUBELET_CONFIG = "__kubelet_config"
 # The tasks of site that can change a host without joining it.
 HOST_CHANGES = (
@@ -24,10 +25,10 @@ HOST_CHANGES = (
     "__kube_bundle_packages",
     "__kube_bundle_pulls",
     "__kube_host_config",
-    "__kube_lb_config",
     CONTAINERD_CONFIG,
     ETCD_CONFIG,
     EVICTION_GUARD,
+    HAPROXY_CONFIG,
     KUBELET_CONFIG,
 )
 

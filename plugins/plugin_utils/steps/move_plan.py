@@ -82,10 +82,14 @@ def groups_of(plan: MovePlan, facts: MoveFacts, openings: Mapping[str, Any]) -> 
         "kube_move": [plan.node],
         "kube_move_firewall": list(openings),
         "kube_move_balancers": plan.balancers,
+        "kube_move_proxies": plan.proxies,
         "kube_move_peers": plan.peers,
         "kube_move_site": [] if plan.waiting else everyone,
     }
-    return {group: [name for name in everyone if name in names] for group, names in groups.items()}
+    if plan.missed:
+        groups["kube_move_reachable"] = everyone
+    reachable = [name for name in everyone if name not in plan.missed]
+    return {group: [name for name in reachable if name in names] for group, names in groups.items()}
 
 
 class Step(OperationStep):

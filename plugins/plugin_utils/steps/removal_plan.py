@@ -16,7 +16,8 @@ Options:
     replacement: Name of the machine that replaces the one in `names`. It may be the same name. Empty for a removal.
     groups: Host names from the inventory in lists named `control_plane`, `worker`, `lb` and `etcd`.
     monitors: Names of the monitors.
-    vip: The cluster's VIP.
+    local_proxies: The nodes that run a local proxy.
+    vip: The cluster's VIP, or empty.
     vip_url: URL of the API at `vip`, as in the result of `cluster_info`.
     api_port: Port on which each API server listens.
     api_via: Host that runs the modules for the Kubernetes API.
@@ -52,6 +53,7 @@ Results:
         remaining hosts to reconfigure. `balancers_to_drain` maps each machine to the load balancers that must stop
         sending requests to it. `removed_before_prepare` and `removed_before_join` name the old machine if it is gone by
         that stage.
+    proxies: The option of `removal_proxies`. Empty unless a control plane leaves a cluster with local proxies.
     findings: All findings, each with host, check, level (fatal or warning), found and next_step.
 """
 
@@ -68,11 +70,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpo
     latest_change,
     second_endpoint,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import (
     RemovalInputs,
     plan_removal,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.proxies import READ_GROUP, proxy_inputs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.schedule import RemovalSchedule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.steps import plan_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
@@ -90,6 +93,7 @@ SPEC: dict[str, Any] = {
     "replacement": {"type": "str", "default": ""},
     "groups": {"type": "dict", "required": True},
     "monitors": {"type": "list", "elements": "str", "default": []},
+    "local_proxies": {"type": "list", "elements": "str", "default": []},
     "vip": {"type": "str", "required": True},
     "vip_url": {"type": "str", "required": True},
     "api_port": {"type": "int", "default": 6443},
@@ -170,5 +174,7 @@ class Step(OperationStep):
         result["second_endpoint"] = second_endpoint(change, inputs.vip, endpoint_of(options["vip_url"])[1])
         if not plan.is_fatal:
             schedule = RemovalSchedule(plan, inputs, options["monitors"], self._task.check_mode).as_dict()
-            result |= {"schedule": schedule, "members": schedule["members"]}
+            proxies = proxy_inputs(plan.request, plan.turn, options["local_proxies"])
+            members = [*schedule["members"], *members_of({READ_GROUP: proxies.get("read", ())})]
+            result |= {"schedule": schedule, "members": members, "proxies": proxies}
         return result

@@ -13,9 +13,9 @@ from tests.unit.preflight_world import ADDRESSES, VIP
 NEW = "10.0.0.121"
 
 
-def readdressed(folder: Path) -> Rehearsal:
+def readdressed(folder: Path, **layout: bool) -> Rehearsal:
     """cp1 has both addresses, and the inventory has the new one."""
-    plays, old = serving(folder), ADDRESSES["cp1"]
+    plays, old = serving(folder, **layout), ADDRESSES["cp1"]
     plays.world.hosts["cp1"]["ansible_host"] = NEW
     facts = plays.answers["node_info"]["cp1"]["node"]
     facts["addresses"].append({"interface": "eth0", "address": NEW, "prefix": 24, "family": 4})

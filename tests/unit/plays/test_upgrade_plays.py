@@ -18,9 +18,9 @@ from tests.unit.preflight_world import MACHINES, PLANES
 from tests.unit.upgrade_world import NEW, OLD, balancer_result, cluster_result, etcd_result, host_results
 
 
-def running(tmp_path: Path, version: str) -> Rehearsal:
+def running(tmp_path: Path, version: str, **layout: bool) -> Rehearsal:
     """A healthy cluster that runs this version."""
-    plays = serving(tmp_path)
+    plays = serving(tmp_path, **layout)
     world = plays.world
     del world.hosts["w2"]
     nodes, cluster, etcd = host_results(version), cluster_result(version), etcd_result(version)

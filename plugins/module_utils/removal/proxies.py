@@ -1,0 +1,56 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the removal of a control plane takes in a cluster with local proxies. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any
+
+from ..operation.plan import OperationPlan
+from ..site.facts import NodeInfo
+from ..site.inputs import CONTROL_PLANE, LB
+from ..site.proxy_update import plan_proxy_update
+from .machines import ALIVE, STAYING
+from .request import RemovalRequest, reachable_hosts
+from .steps import GROUP
+
+READ_GROUP = "kube_removal_proxy_nodes"
+
+
+def proxy_inputs(request: RemovalRequest, turn: str, proxies: Sequence[str]) -> dict[str, Any]:
+    """The arguments of `plan_proxies`, and in `read` the hosts of its play. Empty if no proxy is affected.
+
+    A load balancer's proxy is reconfigured with its VIP, and site adds a replacement to all proxies.
+    """
+    leaving = request.leaving(CONTROL_PLANE)
+    if not (leaving and proxies and reachable_hosts(request)):
+        return {}
+    others = {*request.names, request.replacement, *request.staying(LB)}
+    nodes = [name for name in proxies if name not in others]
+    read = [reachable_hosts(request)[0], *(name for name in nodes if not _has_failed(request, name))]
+    return {
+        # The first host has the plan of the removal. Hosts that did not respond to it are not tried again.
+        "read": list(dict.fromkeys(read)),
+        "nodes": nodes,
+        "turn": "" if all(machine.state in STAYING for machine in leaving) else turn,
+        "serving": [one.name for one in leaving if one.state == ALIVE and one.name in request.cluster.live_apis],
+    }
+
+
+def _has_failed(request: RemovalRequest, name: str) -> bool:
+    return name in request.cluster.hosts and request.host(name).facts is None
+
+
+def plan_proxies(
+    facts: Mapping[str, NodeInfo], nodes: Sequence[str], *, turn: str, serving: Collection[str]
+) -> OperationPlan:
+    """turn: when the control plane is removed, or "" if it stays. serving: leaving hosts whose API server responds."""
+    update = plan_proxy_update(nodes, facts)
+    groups: dict[str, Sequence[str]] = {}
+    if turn:
+        groups[GROUP.format(turn=turn, part="proxies")] = update.hosts
+        groups[GROUP.format(turn=turn, part="api_server")] = list(serving)
+    lines = [f"Local proxies to update: {len(update.hosts)} of {len(nodes)}."]
+    return OperationPlan(update.findings, lines, groups, values={"missed": list(update.missed)}).unless_refused()
