@@ -101,6 +101,12 @@ def test_constraints_that_permit_the_cluster_are_accepted() -> None:
     )
 
 
+def test_with_local_proxies_the_constraints_must_permit_the_loopback_address() -> None:
+    variables = constrained(None, [x509.IPAddress(ipaddress.ip_network("127.0.0.0/8"))])
+    with pytest.raises(InputError, match=r"127\.0\.0\.1"):
+        read(**variables, kube_local_proxy="true")
+
+
 WITH_PASSPHRASE = COMPANY.cluster.private.private_bytes(
     serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.BestAvailableEncryption(b"secret")
 ).decode()
