@@ -3,7 +3,7 @@
 # always the same, so that the next run cleans up after an interrupted one.
 - name: restore | copy_snapshot | Copy the snapshot
   vars:
-    __restore_cluster_address: "{{ kube_vip | default(__cluster.addresses[__cluster.control_planes[0]], true) }}"
+    __restore_cluster_address: "{{ kube_vip | default(__cluster.control_plane_addresses.values() | min, true) }}"
     __restore_transit: "{{ '~/.ansible/quorum-kubeadm' | expanduser }}/{{ __restore_cluster_address }}-snapshot"
   block:
     - name: restore | copy_snapshot | Create a private directory on the controller
