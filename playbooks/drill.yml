@@ -69,7 +69,7 @@
       quorum.kubeadm.drill_probe:
         state: queried
         kubeconfig: "{{ __kube_api_kubeconfig }}"
-        server: "{{ __cluster.vip_url }}"
+        server: "{{ __cluster.vip_url or __cluster.api_urls | join(',') }}"
         service: "{{ lookup('quorum.kubeadm.option', 'drill_service') }}"
         host: "{{ lookup('quorum.kubeadm.option', 'nodes') }}"
       register: __drill_ingress
@@ -136,6 +136,9 @@
           etcd_hosts: "{{ __cluster.etcd_hosts }}"
           vip: "{{ kube_vip }}"
           via: "{{ kube_api_via }}"
+          local_proxy_url: "{{ __cluster.local_proxy_url }}"
+          local_proxies: "{{ __cluster.local_proxies }}"
+          control_plane_urls: "{{ __cluster.control_plane_urls }}"
           verified: "{{ __kube_verify_report }}"
           cluster_result: "{{ __kube_verify_cluster }}"
           etcd: "{{ __kube_verify_etcd }}"
@@ -169,7 +172,7 @@
       quorum.kubeadm.drill_probe:
         state: started
         kubeconfig: "{{ __prober_kubeconfig }}"
-        server: "{{ __cluster.vip_url }}"
+        server: "{{ __drill_plan.server or __cluster.vip_url }}"
         servers: "{{ __cluster.control_plane_urls }}"
         pods: "{{ __drill_plan.drained }}"
         ingress: "{{ __drill_plan.ingress | combine({'image': __image}) }}"

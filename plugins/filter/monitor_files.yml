@@ -26,7 +26,8 @@ DOCUMENTATION:
       required: true
     settings:
       description:
-        - C(name) of the cluster, C(vip), C(api_port), C(bind_port), C(kubelets_verified), C(http2_option), and in C(thanos)
+        - C(name) of the cluster, C(vip), C(local_proxies), C(api_port), C(bind_port),
+          C(kubelets_verified), C(http2_option), and in C(thanos)
           the Thanos components to scrape.
       type: dict
       required: true

@@ -32,7 +32,8 @@ options:
     description: Path of the kubeconfig on the host where the module runs. Required for V(queried) and V(started).
     type: path
   server:
-    description: URL of the API at the VIP. Required for V(queried) and V(started).
+    description:
+      - URL of the API, or several, separated by commas, to use in turn. Required for V(queried) and V(started).
     type: str
   servers:
     description: Maps host names to API server URLs.
@@ -208,12 +209,12 @@ def watch(params: dict[str, Any]) -> dict[str, Any]:
 
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     if params["state"] == "queried":
-        api = open_api({**params, "endpoints": [params["server"]], "timeout": 10}, dry_run=True)
+        api = open_api({**params, "endpoints": params["server"].split(","), "timeout": 10}, dry_run=True)
         return {"changed": False, "ingress": read_ingress(api, params["service"], params["host"]).as_dict()}
     if check_mode:
         return {"changed": False}
     if params["state"] == "started":
-        api = open_api({**params, "endpoints": [params["server"]], "timeout": 10}, dry_run=False)
+        api = open_api({**params, "endpoints": params["server"].split(","), "timeout": 10}, dry_run=False)
         earlier = parse_history(api.find(CONFIG_MAP))
         config = {name: params[name] for name in CONFIG}
         config["ingress"] = params["ingress"] if params["ingress"].get("urls") else {}

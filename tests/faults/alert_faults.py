@@ -194,5 +194,7 @@ FAULTS = (
 )  # fmt: skip
 # No fault triggers these: Watchdog always fires, and ClockWrong fires if this machine's clock is not synchronized.
 WATCHDOG, CLOCK = "Watchdog", "ClockWrong"
+# The campaign's cluster has a VIP and no local proxies, so only promtool tests this one.
+WITH_PROXIES = ("LocalProxyBroken",)
 # These need add-ons or Thanos, so the add-ons campaign triggers them. See addons_thanos.py.
 WITH_ADDONS = ("AddonUnhealthy", "VeleroBackupStale", "ThanosBroken", "ThanosUploadsFailing")

@@ -22,6 +22,8 @@ REASONS = {
     "quorum_kubeadm_static_pod_stopped": "no operation is unfinished",
     "quorum_kubeadm_ca_rotation_started_timestamp_seconds": "no CA rotation is unfinished",
     "quorum_kubeadm_addon": "the cluster has no add-ons",
+    "quorum_kubeadm_local_proxy_": "the cluster has no local proxies",
+    "quorum_kubeadm:local_proxy_": "the cluster has no local proxies",
     "quorum_kubeadm_velero_": "the cluster has no Velero schedule",
     'up{job="kube-thanos"': "Thanos is off",
     'grpc_client_handled_total{job="kube-thanos"': "Thanos is off",

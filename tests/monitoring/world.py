@@ -66,6 +66,10 @@ def thanos(metric: str, program: str, **labels: str) -> str:
     return of(metric, "kube-thanos", "lb1", program=program, **labels)
 
 
+def proxy(host: str, known: str = "3x90", used: str = "3x90") -> World:
+    return {addon("local_proxy_servers", host): known, addon("local_proxy_servers_up", host): used}
+
+
 VIP = of("up", "kube-vip", "192.0.2.9", address="192.0.2.9")
 ERRORS, REQUESTS = (of("apiserver_request_total", "kube-api", "cp1", code=code) for code in ("500", "200"))
 WRITES = [
@@ -155,6 +159,7 @@ CASES: dict[str, World] = {
     "VipMissing": {VIP: "0x90", vip("lb1"): LOST},
     "VipTwice": {vip("lb2"): "1x90"},
     "LoadBalancerDown": off(up("kube-haproxy", "lb1")),
+    "LocalProxyBroken": proxy("w1", "0x90", "0x90") | proxy("cp1", used="2x90"),
     "EtcdQuorumLost": TWO_LOST,
     "EtcdNoToleranceLeft": ONE_LOST,
     "EtcdMemberDown": ONE_LOST,

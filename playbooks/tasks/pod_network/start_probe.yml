@@ -3,8 +3,8 @@
   quorum.kubeadm.drill_probe:
     state: started
     kubeconfig: "{{ __kube_api_kubeconfig }}"
-    # The VIP, or without one a control plane. No API server restarts while the probe runs.
-    server: "{{ __cluster.api_urls | first }}"
+    # A single API server would lose the workload while its own node migrates.
+    server: "{{ __cluster.vip_url or __cluster.api_urls | join(',') }}"
     workload: "{{ kube_cni_workload_image }}"
     rate: "{{ kube_cni_client_rate }}"
     # A slow drain can take hours.

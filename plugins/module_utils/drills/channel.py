@@ -6,10 +6,12 @@
 from __future__ import annotations
 
 import http.client
+import itertools
 import select
 import ssl
 import time
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
@@ -76,16 +78,20 @@ class WebTarget:
 
 
 class Channel:
-    """Connects to the server. With `kept`, a connection is used until it fails or the server closes it."""
+    """Connects to the server. With `kept`, a connection is used until it fails or the server closes it.
+
+    `server` may be several URLs, separated by commas. They get the connections in turn, as from a load balancer.
+    """
 
     def __init__(
         self, server: str, credentials: Credentials, timeout: float, kept: bool, *, allow_http: bool = False
     ) -> None:
-        parts = urlsplit(server)
-        self._is_plain = allow_http and parts.scheme == "http"
-        if not (parts.scheme == "https" or self._is_plain) or not parts.hostname:
+        urls = [urlsplit(url) for url in server.split(",")]
+        self._is_plain = allow_http and urls[0].scheme == "http"
+        if not all((url.scheme == "https" or self._is_plain) and url.hostname for url in urls):
             raise InputError("This is not an https:// address", found=repr(server))
-        self._host, self._port = parts.hostname, parts.port or (80 if self._is_plain else 443)
+        self._addresses = [(str(url.hostname), url.port or (80 if self._is_plain else 443)) for url in urls]
+        self._turns = itertools.count()
         self._credentials, self._timeout, self._kept = credentials, timeout, kept
         self._connection: http.client.HTTPConnection | None = None
 
@@ -130,11 +136,19 @@ class Channel:
         return self._connection
 
     def _open(self, deadline: float) -> http.client.HTTPConnection:
+        turn = next(self._turns) % len(self._addresses)
+        *others, last = self._addresses[turn:] + self._addresses[:turn]
+        for address in others:
+            with suppress(OSError):
+                return self._connect(*address, deadline)
+        return self._connect(*last, deadline)
+
+    def _connect(self, host: str, port: int, deadline: float) -> http.client.HTTPConnection:
         timeout, context = _remaining(deadline), self._credentials.context
         connection = (
-            http.client.HTTPConnection(self._host, self._port, timeout=timeout)
+            http.client.HTTPConnection(host, port, timeout=timeout)
             if self._is_plain
-            else http.client.HTTPSConnection(self._host, self._port, timeout=timeout, context=context)
+            else http.client.HTTPSConnection(host, port, timeout=timeout, context=context)
         )
         connection.connect()
         return connection

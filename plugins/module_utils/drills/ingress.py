@@ -17,6 +17,7 @@ from ..kube.client import KubeApi, node_path
 from ..kube.service_addresses import BalancedService, candidates, eligible_nodes, read_announcers, read_services
 
 CLASSES = "/apis/networking.k8s.io/v1/ingressclasses"
+DAEMON_SETS = "/apis/apps/v1/daemonsets"
 DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class"
 # An IngressClass does not refer to its controller's Service, but installers give both the same labels.
 SHARED_LABELS = (ADDON_LABEL, "app.kubernetes.io/instance", "app.kubernetes.io/name")
@@ -64,13 +65,32 @@ def choose_class(classes: Sequence[Object]) -> Object:
     return metadata
 
 
+def _marks(ingress_class: Object) -> dict[str, str]:
+    return {key: value for key, value in (ingress_class.get("labels") or {}).items() if key in SHARED_LABELS}
+
+
+def refuse_host_ports(api: KubeApi, services: Sequence[BalancedService], ingress_class: Object) -> None:
+    marks = _marks(ingress_class)
+    if not marks or any(marks.items() <= service.labels.items() for service in services):
+        return
+    selector = ",".join(f"{key}={value}" for key, value in marks.items())
+    for daemon_set in api.list(DAEMON_SETS, {"labelSelector": selector}):
+        containers = daemon_set["spec"]["template"]["spec"]["containers"]
+        if any(port.get("hostPort") in SCHEMES for one in containers for port in one.get("ports") or ()):
+            raise _refusal(
+                "No ingress address moves between nodes, so there is no failover to measure",
+                f"{daemon_set['metadata']['name']} listens on each node's own address",
+                "Test the failover of the DNS records or the load balancer in front of the nodes",
+            )
+
+
 def choose_service(services: Sequence[BalancedService], ingress_class: Object, wanted: str) -> BalancedService:
     """The ingress controller's Service. `wanted` is the user's choice, as NAMESPACE/NAME."""
     web = [service for service in services if not SCHEMES.keys().isdisjoint(service.tcp_ports)]
     if not web:
         found = "no Service of type LoadBalancer has an address and port 80 or 443"
         raise _refusal("The cluster has no ingress address", found, INSTALL)
-    marks = {key: value for key, value in (ingress_class.get("labels") or {}).items() if key in SHARED_LABELS}
+    marks = _marks(ingress_class)
     related = [service for service in web if marks and marks.items() <= service.labels.items()]
     chosen = [service for service in web if service.title == wanted] if wanted else related or web
     if len(chosen) != 1:
@@ -85,7 +105,10 @@ def choose_service(services: Sequence[BalancedService], ingress_class: Object, w
 def read_ingress(api: KubeApi, wanted: str, host: str) -> IngressFacts:
     """wanted, host: the Service and the node that the user has named, or "". Raises RefusedError without a target."""
     ingress_class = choose_class(api.list(CLASSES))
-    service = choose_service(read_services(api), ingress_class, wanted)
+    services = read_services(api)
+    if not wanted:
+        refuse_host_ports(api, services, ingress_class)
+    service = choose_service(services, ingress_class, wanted)
     address, announcers = service.addresses[0], sorted(read_announcers(api).get(service.title, ()))
     if len(announcers) != 1 and not host:
         found = f"MetalLB reports {names(announcers) or 'no node'} as announcing {service.title} in layer 2 mode"

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common.findings import FATAL, WARNING, Finding
@@ -51,6 +51,7 @@ class DrillPlan:
     rows: tuple[Row, ...]
     rate: int = RATE
     ingress: IngressFacts | None = None
+    server: str = ""  # the URLs that the prober uses if there is no VIP
 
     @property
     def refusals(self) -> list[Row]:
@@ -70,6 +71,7 @@ class DrillPlan:
             "armed_seconds": self.armed_seconds,
             "expected": self.expected.as_dict(),
             "prober": self.prober,
+            **({"server": self.server} if self.server else {}),
             "rate": self.rate,
             "drained": self.drill.drained,
             "ingress": self.ingress.as_dict() if self.ingress else {},
@@ -169,6 +171,23 @@ def plan_drill(
     )
 
 
+def without_vip(plan: DrillPlan, proxy_url: str, proxies: Sequence[str], api_urls: Mapping[str, str]) -> DrillPlan:
+    """Measure what the nodes notice, through the proxy of another control plane. Workers have no credentials for it.
+
+    api_urls: by control plane.
+    """
+    survivors = [name for name in api_urls if name != plan.host]
+    if plan.ingress:
+        # This prober must stay outside the cluster, and the API is not its subject.
+        return replace(plan, server=",".join(api_urls[name] for name in survivors or api_urls))
+    probers = [name for name in survivors if name in proxies]
+    if probers:
+        return replace(plan, prober=plan.prober if plan.prober in probers else probers[0], server=proxy_url)
+    found = "tries the API servers in turn, because no other control plane runs a proxy"
+    row = Row("prober", plan.prober, "warn", found, "The workers' proxies may fail over faster or more slowly")
+    return replace(plan, server=",".join(api_urls.values()), rows=(*plan.rows, row))
+
+
 def _permission(request: DrillRequest) -> list[Row]:
     rows = []
     if not request.allowed:
@@ -184,6 +203,7 @@ def plan_text(plan: DrillPlan) -> list[str]:
     """Format the plan that is printed above the checks."""
     roles = f" ({', '.join(plan.roles)})" if plan.roles else ""
     expected, prober = plan.expected, "this controller" if plan.prober == LOCALHOST else plan.prober
+    prober += f", through {plan.server}" if plan.server else ""
     web = [f"and requests through an Ingress to two replicas, one of them on {plan.host}"] if plan.ingress else []
     return [
         f"Drill {plan.drill.name} on {plan.host}{roles}, for {plan.seconds} s",

@@ -60,7 +60,7 @@ def start_prober(program: bytes, config: Mapping[str, Any]) -> Path:
     raise CommandError(
         "The prober did not start; nothing was stopped",
         found=log_tail or f"no request within {allowed:.0f} s",
-        next_step=NextStep("Check the API through the VIP: ", Shell("kubectl get --raw /readyz?verbose", CONTROLLER)),
+        next_step=NextStep("Check the API: ", Shell("kubectl get --raw /readyz?verbose", CONTROLLER)),
     )
 
 

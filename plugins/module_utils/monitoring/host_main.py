@@ -19,12 +19,16 @@ from ..certificates.read import read_certificates
 from ..certificates.timer_report import REPORT_METRICS
 from ..common.http_client import probe
 from ..errors import KubeadmError
+from ..host.host import Host
 from ..host.kubernetes import read_ca_rotation
 from ..host.systemd import read_units
 from ..kubeadm.host import KubeadmHost
 from ..kubeadm.run import read_marker
 from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods_hold import StaticPodStatus
+from ..load_balancer.haproxy_servers import BackendServer, read_servers
+from ..load_balancer.haproxy_socket import AdminSocket
+from ..reset.origin import read_haproxy
 from .host_status import (
     CONFIG_PATH,
     FILE,
@@ -33,12 +37,14 @@ from .host_status import (
     host_metrics,
     parse_config,
     prometheus_metric,
+    proxy_metrics,
     rotation_metric,
 )
 from .jobs import PROMETHEUS_PORT
 
 STATE_DIR = "/var/lib/quorum-kubeadm"
 UNITS = ["quorum-kubeadm-certificates.service"]
+HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 PORT_SECONDS = 3.0
 PROMETHEUS_UNIT = "quorum-kubeadm-prometheus.service"
 
@@ -48,6 +54,16 @@ def prometheus_ready(host: KubeadmHost, roles: Sequence[str], port: int = PROMET
     if MONITOR not in roles or read_units(host, [PROMETHEUS_UNIT])[PROMETHEUS_UNIT].enabled != "enabled":
         return None
     return probe(f"http://127.0.0.1:{port}/-/ready", PORT_SECONDS)[0] == 200
+
+
+def proxy_servers(host: Host) -> dict[str, BackendServer] | None:
+    """None unless this host has a local proxy. Empty if that does not respond."""
+    if not (read_haproxy(host) or {}).get("local_port"):
+        return None
+    try:
+        return read_servers(AdminSocket(host.real(HAPROXY_SOCKET)), "kube_api")
+    except KubeadmError:
+        return {}
 
 
 def collect(host: KubeadmHost, config: HostMetricsConfig) -> Mapping[str, str]:
@@ -62,6 +78,7 @@ def collect(host: KubeadmHost, config: HostMetricsConfig) -> Mapping[str, str]:
         REPORT_METRICS: certificate_metrics(certificates),
         FILE: host_metrics(certificates, read_marker(host), stopped, units)
         + rotation_metric(read_ca_rotation(host))
+        + proxy_metrics(proxy_servers(host))
         + prometheus_metric(prometheus_ready(host, config.roles)),
         **({BACKUP_METRICS: backup_metrics(backups)} if backups else {}),
     }

@@ -29,6 +29,7 @@ from ..common import x509
 from ..common.prometheus import gauge
 from ..common.times import format_time
 from ..errors import InputError, KubeadmError
+from ..load_balancer.haproxy_servers import BackendServer, backends_up
 
 CONFIG_PATH = "/etc/quorum-kubeadm/host-metrics.json"
 FILE = "quorum_kubeadm_host.prom"
@@ -155,6 +156,17 @@ def rotation_metric(record: Mapping[str, Any] | None) -> str:
     """record: the host's unfinished CA rotation, if any."""
     name, text = f"{PREFIX}_ca_rotation_started_timestamp_seconds", "Start time of a CA rotation that has not finished."
     return gauge(name, text, [({}, float(record["started"]))]) if record else ""
+
+
+def proxy_metrics(servers: Mapping[str, BackendServer] | None) -> str:
+    """servers: those of the node's proxy, or None without one. Counts keep this at two series for each node."""
+    if servers is None:
+        return ""
+    gauges = (
+        ("servers", "API servers that this node's proxy knows. 0 if it is down.", len(servers)),
+        ("servers_up", "API servers to which this node's proxy sends connections.", backends_up(servers)),
+    )
+    return "".join(gauge(f"{PREFIX}_local_proxy_{name}", text, [({}, float(count))]) for name, text, count in gauges)
 
 
 def prometheus_metric(ready: bool | None) -> str:

@@ -89,6 +89,7 @@ class MonitoredCluster:
     """The cluster settings from which the targets are derived."""
 
     name: str
+    # "" if the cluster has only local proxies.
     vip: str
     # Address and roles of each host.
     hosts: Mapping[str, Mapping[str, Any]]
@@ -99,6 +100,7 @@ class MonitoredCluster:
     http2_option: bool = True
     # The Thanos components that this monitor should run.
     thanos: Sequence[str] = ()
+    local_proxies: bool = False
 
     def port(self, job: Job) -> int:
         return {API: self.bind_port, VIP: self.api_port}.get(job.name, job.port)
@@ -127,7 +129,8 @@ def targets(job: Job, cluster: MonitoredCluster) -> list[dict[str, Any]]:
     """Return a job's targets in file_sd format. `instance` is the host's name."""
     port = cluster.port(job)
     if job.name == VIP:
-        return [_target(cluster, host_port(cluster.vip, port), instance=cluster.vip, address=cluster.vip)]
+        vip = cluster.vip
+        return [_target(cluster, host_port(vip, port), instance=vip, address=vip)] if vip else []
     return [
         _target(cluster, host_port(host["address"], port), instance=name)
         for name, host in cluster.hosts.items()

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.jobs imp
     MonitoredCluster,
     targets,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.panels import grafana_dashboard
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.panels import grafana_dashboard, panels_for
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rules import rules
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.dashboard import console_page
 
@@ -28,5 +28,6 @@ def monitor_files(cluster: MonitoredCluster, monitor: str) -> Iterator[tuple[str
     for job in JOBS:
         if job.name != MONITORS:
             yield f"targets/{job.name}.yml", targets(job, cluster)
-    yield "consoles/index.html", console_page()
-    yield "grafana.json", grafana_dashboard()
+    panels = panels_for(vip=bool(cluster.vip), local_proxies=cluster.local_proxies)
+    yield "consoles/index.html", console_page(panels)
+    yield "grafana.json", grafana_dashboard(panels)

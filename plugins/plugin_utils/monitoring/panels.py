@@ -27,6 +27,9 @@ GRAFANA_UNITS = {STATE: "none", COUNT: "none", PERCENT: "percent", SECONDS: "s"}
 DAY = 86400.0
 
 
+VIP, PROXIES = "vip", "proxies"
+
+
 @dataclass(frozen=True)
 class Panel:
     title: str
@@ -39,10 +42,12 @@ class Panel:
     label: str = "instance"
     # The text for an empty result, if an empty result is healthy.
     none: str = ""
+    # VIP or PROXIES, if only clusters that have them show this panel.
+    needs: str = ""
 
 
 PANELS = (
-    Panel("API on the VIP", 'up{job="kube-vip"}', label="cluster"),
+    Panel("API on the VIP", 'up{job="kube-vip"}', label="cluster", needs=VIP),
     # The value is the number of hosts that hold it.
     Panel(
         "Hosts holding the VIP",
@@ -52,13 +57,15 @@ PANELS = (
         warn=2.0,
         fail=2.0,
         low=False,
+        needs=VIP,
     ),
     Panel("API servers", 'up{job="kube-api"}'),
     Panel("etcd members", 'up{job="kube-etcd"}'),
     Panel("etcd failure tolerance", "quorum_kubeadm:etcd_tolerance", COUNT, warn=1.0, fail=0.0, label="cluster"),
-    Panel("Load balancers", 'up{job="kube-haproxy"}'),
+    Panel("Load balancers", 'up{job="kube-haproxy"}', needs=VIP),
     # Healthy hosts are not listed, because there may be a thousand workers.
     Panel("Hosts down", 'up{job="kube-machines"} == 0', none="none"),
+    Panel("Broken local proxies", "(quorum_kubeadm:local_proxy_faults > 0) * 0", none="none", needs=PROXIES),
     Panel("Kubelets down", 'up{job="kube-kubelet"} == 0', none="none"),
     Panel(
         "Unhealthy add-ons",
@@ -126,6 +133,11 @@ def _thresholds(panel: Panel) -> Iterator[dict[str, Any]]:
     if first != second:
         yield {"color": levels[1], "value": first}
     yield {"color": levels[2], "value": second}
+
+
+def panels_for(*, vip: bool, local_proxies: bool) -> list[Panel]:
+    has = {"": True, VIP: vip, PROXIES: local_proxies}
+    return [panel for panel in PANELS if has[panel.needs]]
 
 
 def grafana_dashboard(panels: Sequence[Panel] = PANELS) -> dict[str, Any]:

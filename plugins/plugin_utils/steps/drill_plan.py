@@ -21,7 +21,10 @@ Options:
     balancers: Names of the load balancers.
     only_options: Only check `drill`, `host`, `seconds` and `rate`, before anything is read.
     etcd_hosts: Names of the hosts that run an etcd member.
-    vip: The cluster's VIP.
+    vip: The cluster's VIP, or empty.
+    local_proxy_url: URL of the proxy on each node. Without a VIP, the prober uses it.
+    local_proxies: The nodes that run such a proxy.
+    control_plane_urls: URL of each control plane's API server.
     via: The host that reaches the API.
     verified: The result of `verify_report`.
     cluster_result: The result of `cluster_verify`.
@@ -62,6 +65,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import 
     parse_drill,
     parse_rate,
     plan_drill,
+    without_vip,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drills.facts import collect
@@ -83,6 +87,9 @@ SPEC: dict[str, Any] = {
     "only_options": {"type": "bool", "default": False},
     "etcd_hosts": NAMES,
     "vip": {"type": "str", "default": ""},
+    "local_proxy_url": {"type": "str", "default": ""},
+    "local_proxies": NAMES,
+    "control_plane_urls": RESULT,
     "via": {"type": "str", "default": "localhost"},
     "verified": RESULT,
     "cluster_result": RESULT,
@@ -111,6 +118,10 @@ class Step(OperationStep):
         request = replace(DrillRequest(drill, *chosen), rate=rate, service=options["service"])
         facts, settings = collect(options, task_vars["hostvars"])
         plan = plan_drill(request, hosts, facts, settings, options["via"])
+        if options["local_proxy_url"] and not options["vip"]:
+            plan = without_vip(
+                plan, options["local_proxy_url"], options["local_proxies"], options["control_plane_urls"]
+            )
         result = self.present(operation_plan(request, plan), task_vars)
         # A refused plan has no members, and neither has one in check mode.
         if result["members"] and not request.confirmation:

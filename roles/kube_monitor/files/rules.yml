@@ -27,18 +27,24 @@ groups:
           (node_network_address_info{job="kube-machines"} and on (cluster, address) up{job="kube-vip"}))
           or max by (cluster, address) (up{job="kube-vip"}) * 0
 
+      # For each node with a local proxy, the working API servers that it does not use, plus its missing or surplus backends.
+      - record: quorum_kubeadm:local_proxy_faults
+        expr: >-
+          clamp_min(sum by (cluster) (up{job="kube-api"}) - on (cluster) group_right () quorum_kubeadm_local_proxy_servers_up, 0)
+          + abs(quorum_kubeadm_local_proxy_servers - on (cluster) group_left () count by (cluster) (up{job="kube-api"}))
+
   - name: quorum-kubeadm
     rules:
       # API servers and load balancers
 
       - alert: ApiUnavailable
-        expr: max by (cluster) (up{job="kube-vip"}) == 0
+        expr: (max by (cluster) (up{job="kube-vip"}) or max by (cluster) (up{job="kube-api"})) == 0
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: The API of {{ $labels.cluster }} is not responding on its VIP
-          cause: No load balancer is forwarding requests to a healthy API server
+          summary: The API of {{ $labels.cluster }} is not responding
+          cause: No API server is healthy, or the load balancers do not forward requests from the VIP
           next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
           page: docs/alerts.md#apiunavailable
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#apiunavailable
@@ -131,6 +137,19 @@ groups:
           next: "On {{ $labels.instance }}: journalctl -u haproxy -n 50"
           page: docs/alerts.md#loadbalancerdown
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#loadbalancerdown
+
+      # One alert for the cluster, which may have a thousand proxies. Each node reports only every five minutes.
+      - alert: LocalProxyBroken
+        expr: count by (cluster) (min_over_time(quorum_kubeadm:local_proxy_faults[10m]) > 0)
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: The proxy on {{ $value }} of the nodes of {{ $labels.cluster }} does not use every API server
+          cause: HAProxy is down, cannot reach an API server, or has missed a change of the control planes
+          next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
+          page: docs/alerts.md#localproxybroken
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#localproxybroken
 
       # etcd
 

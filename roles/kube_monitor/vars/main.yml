@@ -8,6 +8,7 @@ __kube_monitor_relays: >-
 __kube_monitor_cluster:
   name: "{{ kube_cluster_name }}"
   vip: "{{ kube_vip }}"
+  local_proxies: "{{ kube_local_proxy | bool }}"
   api_port: "{{ kube_api_port | int }}"
   bind_port: "{{ kube_api_bind_port | int }}"
   kubelets_verified: "{{ kube_kubelet_serving_certificates | bool }}"

@@ -17,7 +17,7 @@ from lab import settings
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
 from tests.faults import alerts, report_alerts
-from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, WITH_ADDONS, AlertFault
+from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, WITH_ADDONS, WITH_PROXIES, AlertFault
 from tests.monitoring.rules import ALERTS
 
 SCRIPTS = {
@@ -29,7 +29,9 @@ SCRIPTS = {
 
 
 def test_every_alert_is_caused_once() -> None:
-    caused = Counter([WATCHDOG, CLOCK, *WITH_ADDONS, *(name for fault in FAULTS for name in fault.alerts)])
+    caused = Counter(
+        [WATCHDOG, CLOCK, *WITH_ADDONS, *WITH_PROXIES, *(name for fault in FAULTS for name in fault.alerts)]
+    )
     assert caused == Counter(alert.name for alert in ALERTS)
 
 

@@ -105,6 +105,17 @@ def test_the_failure_is_between_two_measurements_and_behind_the_safety_check(pla
     assert list((plays.folder / ".drills").glob("*.html"))
 
 
+def test_without_a_vip_a_surviving_proxy_is_measured(plays: Rehearsal, tmp_path: Path) -> None:
+    (tmp_path / "proxies").mkdir()
+    proxied = serving(tmp_path / "proxies", local_proxies=True, vip=False)
+    for module in ("cluster_verify", "control_plane_info", "drill_failure", "drill_probe"):
+        proxied.answers[module] = plays.answers[module]
+    assert proxied.play("drill", "-e", "drill=control_plane", *CONFIRMED) == 0, proxied.output
+    assert steps(proxied)[0] == "drill_probe started cp1"
+    assert proxied.of("drill_probe")[0].arguments["server"] == "https://127.0.0.1:7445"
+    assert "local proxy" in proxied.output
+
+
 def test_check_says_everything_and_touches_nothing(plays: Rehearsal) -> None:
     assert plays.play("drill", "-e", "drill=control_plane", *ALLOWED, "--check") == 0, plays.output
     assert steps(plays) == []

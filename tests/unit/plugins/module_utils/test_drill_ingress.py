@@ -26,6 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ingress impo
     IngressFacts,
     choose_class,
     choose_service,
+    refuse_host_ports,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import DrillPlan, DrillRequest, plan_drill
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.recording import (
@@ -36,6 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.recording im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.service_addresses import BalancedService
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.drill_report import report_page
+from tests.unit.doubles.api import FakeApi, reply
 from tests.unit.plugins.module_utils.test_drill_plan import HOSTS, WELL, members, plane
 from tests.unit.plugins.module_utils.test_drill_report import ABOUT, PLAN, result
 
@@ -70,6 +72,15 @@ def test_the_target_is_the_node_with_the_address() -> None:
 )
 def test_it_is_refused(options: dict[str, Any], words: str) -> None:
     assert words in "; ".join(row.found for row in plan(**options).refusals if row.next_step)
+
+
+def test_a_controller_on_host_ports_has_no_failover_to_measure() -> None:
+    api = FakeApi()
+    pod = {"containers": [{"ports": [{"containerPort": 80, "hostPort": 80}]}]}
+    daemon_set = {"metadata": {"name": "traefik"}, "spec": {"template": {"spec": pod}}}
+    api.on("GET */daemonsets*", reply(200, {"items": [daemon_set]}))
+    with pytest.raises(RefusedError, match="no failover to measure"):
+        refuse_host_ports(api, [], {"labels": {"app.kubernetes.io/name": "traefik"}})
 
 
 def test_the_class_and_its_service_are_chosen_only_if_that_is_unambiguous() -> None:

@@ -37,6 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import 
     DrillRequest,
     parse_drill,
     plan_drill,
+    without_vip,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.control_plane_check import ControlPlane
@@ -177,6 +178,18 @@ def test_a_machine_does_not_measure_its_own_failure() -> None:
     assert plan("control_plane", via="cp3").prober == "cp3"
 
 
+def test_without_a_vip_another_control_plane_measures_through_its_proxy() -> None:
+    urls, proxy = {name: f"https://{name}:6443" for name in ("cp1", "cp2", "cp3")}, "https://127.0.0.1:7445"
+    found = without_vip(plan("control_plane", host="cp1"), proxy, [*urls, "w1"], urls)
+    assert (found.prober, found.as_dict()["server"]) == ("cp2", proxy)
+    direct = without_vip(plan("control_plane", host="cp1"), proxy, ["w1"], urls)
+    assert (direct.prober, direct.server.split(","), direct.rows[-1].status) == (
+        "localhost",
+        list(urls.values()),
+        "warn",
+    )
+
+
 def test_the_leader_costs_an_election() -> None:
     follower, leader = plan("control_plane").expected, plan("control_plane", host="cp1").expected
     assert (follower.failure, leader.failure, leader.end) == (2.4, 3.5, 4.8)
@@ -187,6 +200,7 @@ def test_the_leader_costs_an_election() -> None:
 
 def test_the_settings_are_read_from_what_the_roles_write() -> None:
     haproxy = (ROLES / "kube_lb" / "templates" / "haproxy.cfg.j2").read_text()
+    haproxy = haproxy.replace("{{ kube_lb_check_seconds | int }}", "1")
     assert parse_haproxy(haproxy) == {"haproxy_interval": 1.0, "haproxy_fast_interval": 0.5, "haproxy_fall": 2}
     template = (ROLES / "kube_lb" / "templates" / "keepalived.conf.j2").read_text()
     for expression, value in (("{{ __kube_lb_check_seconds }}", "1"), ("{{ kube_lb_advert_seconds }}", "0.3")):

@@ -10,8 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import jobs as jb
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import NONE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.host_main import proxy_servers
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.host_status import proxy_metrics
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring import panels
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.files import monitor_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.panels import PANELS
@@ -89,6 +92,52 @@ def test_the_alerts_of_addons_and_thanos_fire_only_for_lasting_problems(tmp_path
     cases.append(check("a stopped timer hides nothing", healthy() | masked, [('alertname="AddonUnhealthy"', 40, 1)]))
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": cases}))
     run(tmp_path, "test", "rules", "test.yml")
+
+
+@pytest.mark.system
+def test_a_cluster_without_a_vip_fires_only_its_own_alerts(tmp_path: Path) -> None:
+    (tmp_path / "rules.yml").write_text(json.dumps(rules()))
+    apis = [wd.up("kube-api", name) for name in wd.PLANES]
+    worlds = {
+        "healthy": (wd.proxy("w1"), []),
+        "one sample during a restart": (wd.proxy("w1", used="3x20 2x6 3x62"), []),
+        "a removed control plane is left": (wd.proxy("w1", known="4x90"), ["LocalProxyBroken"]),
+        "a control plane is down": (wd.proxy("w1", used="2x90") | wd.off(apis[0]), ["ApiServerDown"]),
+        "all are down": (
+            wd.proxy("w1", used=DOWN) | wd.off(*apis),
+            ["ApiUnavailable", "ApiRedundancyLost", "ApiServerDown"],
+        ),
+    }
+    base = {
+        series: values for series, values in healthy().items() if not re.search("kube-vip|haproxy|address_info", series)
+    }
+    cases = []
+    for name, (world, alerts) in worlds.items():
+        others = [(f'alertname!~"{"|".join(["Watchdog", *alerts])}"', minute, 0) for minute in range(5, 45, 3)]
+        cases.append(check(name, base | world, others + [(f'alertname="{alert}"', 40, 1) for alert in alerts[:1]]))
+    (tmp_path / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": cases}))
+    run(tmp_path, "test", "rules", "test.yml")
+
+
+def test_without_a_vip_there_is_no_target_or_panel_for_one() -> None:
+    files = dict(monitor_files(jb.MonitoredCluster("c", "", {}, local_proxies=True), "cp1"))
+    assert files["targets/kube-vip.yml"] == []
+    assert 'job="kube-vip"' not in files["consoles/index.html"]
+    assert "Broken local proxies" in files["consoles/index.html"]
+    assert (
+        "Broken local proxies"
+        not in dict(monitor_files(jb.MonitoredCluster("c", "192.0.2.9", {}), "cp1"))["consoles/index.html"]
+    )
+
+
+def test_a_node_reports_a_stopped_proxy_and_other_hosts_report_nothing(tmp_path: Path) -> None:
+    host = Host(str(tmp_path))
+    assert proxy_metrics(proxy_servers(host)) == ""
+    (tmp_path / "etc/haproxy").mkdir(parents=True)
+    (tmp_path / "etc/haproxy/haproxy.cfg").write_text(
+        "# Kept by quorum.kubeadm.\nfrontend kube_api_local\n    bind 127.0.0.1:7445\n"
+    )
+    assert "quorum_kubeadm_local_proxy_servers_up 0\n" in proxy_metrics(proxy_servers(host))
 
 
 @pytest.mark.system

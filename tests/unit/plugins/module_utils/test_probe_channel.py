@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.http_client import unverified_context
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.channel import Channel, Credentials, ProbeRequest
 from tests.integration.certificates import Authority
 from tests.unit.plugins.module_utils.test_http_client import serving
@@ -52,6 +53,15 @@ def pair(tmp_path: Path) -> Iterator[Any]:
     with serving(server), closing(Channel(f"https://127.0.0.1:{server.server_port}", trust, 10, kept=True)) as channel:
         assert channel.send(ASK).ok
         yield server, channel
+
+
+def test_a_server_that_refuses_is_skipped_in_every_turn(pair: Any) -> None:
+    server, _channel = pair
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        urls = ",".join(f"https://127.0.0.1:{port}" for port in (closed.getsockname()[1], server.server_port))
+        channel = Channel(urls, Credentials(unverified_context()), 10, kept=False)
+        assert [channel.send(ASK).ok for _ in range(3)] == [True] * 3
 
 
 def test_an_open_connection_is_used_again(pair: Any) -> None:
