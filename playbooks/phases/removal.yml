@@ -177,7 +177,7 @@
         name: "{{ inventory_hostname }}"
         confirm: "{{ inventory_hostname }}"
         leaving: true
-        vip: "{{ kube_vip }}"
+        vip: "{{ kube_vip | default('') }}"
         etcd_endpoints: "{{ __cluster.etcd_urls }}"
       register: __removal_reset
       failed_when: __removal_reset is failed and __removal_reset.leftovers is not defined
