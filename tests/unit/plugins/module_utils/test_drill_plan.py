@@ -203,7 +203,7 @@ def test_the_settings_are_read_from_what_the_roles_write() -> None:
     haproxy = haproxy.replace("{{ kube_lb_check_seconds | int }}", "1")
     assert parse_haproxy(haproxy) == {"haproxy_interval": 1.0, "haproxy_fast_interval": 0.5, "haproxy_fall": 2}
     template = (ROLES / "kube_lb" / "templates" / "keepalived.conf.j2").read_text()
-    for expression, value in (("{{ __kube_lb_check_seconds }}", "1"), ("{{ kube_lb_advert_seconds }}", "0.3")):
+    for expression, value in (("{{ __kube_lb_script_seconds }}", "1"), ("{{ kube_lb_advert_seconds }}", "0.3")):
         template = template.replace(expression, value)
     assert parse_keepalived(template) == {"keepalived_interval": 1.0, "keepalived_fall": 2.0, "keepalived_advert": 0.3}
     assert parse_election("    - --election-timeout=5000\n") == {"etcd_election": 5.0}
