@@ -73,7 +73,7 @@ def _upgrade(cluster: BenchCluster) -> Action:
     return partial(play, cluster, "upgrade", "-e", f"kube_version={KUBE_VERSION}")
 
 
-def _missed_only_gaps(cluster: BenchCluster, began: float) -> bool:
+def missed_only_gaps(cluster: BenchCluster, began: float) -> bool:
     """Whether the drill failed only for the gaps of its own prober, which is starved like the rest of Ansible."""
     paths = (cluster.work / "inventory" / ".drills").glob("*.json")
     drills = [json.loads(path.read_text(encoding="utf-8"))["drill"] for path in paths]
@@ -94,7 +94,7 @@ def _drill(name: str, cluster: BenchCluster) -> Action:
         try:
             play(cluster, "drill", "-e", f"drill={name}", *DRILL)
         except LabError:
-            if not _missed_only_gaps(cluster, began):
+            if not missed_only_gaps(cluster, began):
                 raise
 
     return action

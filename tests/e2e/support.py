@@ -181,8 +181,15 @@ class Site:
         target.write_bytes(subprocess.run(argv, check=True, capture_output=True).stdout)
 
     def api(self, node: str = "", server: str = "", retries: int = 3) -> AbstractContextManager[Observer]:
-        """Connect the official client with a control plane's admin.conf, through the VIP unless `server` is given."""
-        return connect(self.on(node or self.admin, "cat", ADMIN_CONF), server, retries)
+        """Connect the official client with a control plane's admin.conf, through the VIP unless `server` is given.
+
+        A node's local proxy cannot be reached from here, so that control plane's own API server replaces it.
+        """
+        node = node or self.admin
+        kubeconfig = self.on(node, "cat", ADMIN_CONF)
+        if not server and "server: https://127.0.0.1:" in kubeconfig:
+            server = f"https://{self.settings.node(node).address}:6443"
+        return connect(kubeconfig, server, retries)
 
     def kubectl(self, *words: str) -> str:
         """Run kubectl on the admin node. This is for the fault campaigns: end-to-end tests use `api`."""

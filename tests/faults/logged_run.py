@@ -129,23 +129,29 @@ def _watching(
 
 
 def play(
-    site: Site, playbook: str, options: Sequence[str], log: Path, point: CutPoint | None = None
+    site: Site,
+    playbook: str,
+    options: Sequence[str],
+    log: Path,
+    point: CutPoint | None = None,
+    *,
+    arguments: Sequence[str] = (),
 ) -> tuple[Run, str]:
     """Run a playbook with these extra variables, and append its output to the log, with the seconds since its start.
 
     At the point, the machines lose power and the run is killed. Also returns what has triggered that, or "" if the run
-    has ended without a cut.
+    has ended without a cut. arguments: further arguments of ansible-playbook, such as --limit.
     """
     log.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, log.open("a", encoding="utf-8", buffering=1) as stream:
         output, report = Path(folder, "output"), Path(folder, "verify.json")
         variables = [f"kube_version={site.version}", *options, f"verify_output_file={report}"]
         variables += [json.dumps(site.variables)] if site.variables else []
-        argv = [str(PLAYBOOK), f"playbooks/{playbook}.yml", "-i", str(site.inventory)]
+        argv = [str(PLAYBOOK), f"playbooks/{playbook}.yml", "-i", str(site.inventory), *arguments]
         argv += [word for variable in variables for word in ("-e", variable)]
         env = {"PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "default"}
         env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = folder
-        stream.write(f"==== {time.strftime('%H:%M:%S')} {playbook} {' '.join(options)} {point or ''}\n")
+        stream.write(f"==== {time.strftime('%H:%M:%S')} {playbook} {' '.join([*options, *arguments])} {point or ''}\n")
         with _watching(site, point, Path(folder, "paths")) as paths, _started(argv, output, env) as (process, tail):
             cause = _follow(process, tail, stream, Countdown(point) if point else None, paths, 60 * site.minutes)
             if point and cause:

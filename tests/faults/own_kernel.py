@@ -26,7 +26,7 @@ from lab.podman import containers
 from lab.releases import release
 from lab.settings import CHECKOUT
 from lab.shell import run
-from tests.faults import report_rows, vm, vm_cluster
+from tests.faults import logged_campaign, report_rows, vm
 from tests.faults.cut_points import (
     CONTAINERD,
     DOWNTIME,
@@ -305,4 +305,4 @@ def section(data: report_rows.Run) -> list[str]:
         "SELinux policy with the manual's module, which makes containerd and the kubelet permissive. The control "
         "plane is also the load balancer."
     )
-    return vm_cluster.section("Machines with their own kernel", setup, STEPS, data)
+    return logged_campaign.section("Machines with their own kernel", setup, STEPS, data)

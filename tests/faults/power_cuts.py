@@ -26,7 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.host_lock_
 from lab import faults
 from lab.errors import LabError
 from tests.e2e.support import Run
-from tests.faults import api_ledger, cut_points, report_rows, vm_cluster
+from tests.faults import api_ledger, cut_points, logged_campaign, report_rows
 from tests.faults.anywhere import LOCKED, last_task
 from tests.faults.cut_points import BACKUPS, PKI, PLANE, Awaited, CutPoint, Operation, Window
 from tests.faults.numbered_steps import NumberedStep, Steps
@@ -272,4 +272,4 @@ def section(data: report_rows.Run) -> list[str]:
         "a cut is the next step. No acknowledged write or finished backup may be lost, and only `rotate_ca` may change "
         f"a CA. Cuts that passed: {cuts}."
     )
-    return vm_cluster.section("Power cuts", setup, STEPS, data)
+    return logged_campaign.section("Power cuts", setup, STEPS, data)

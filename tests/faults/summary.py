@@ -65,6 +65,8 @@ SUBJECTS = {
     "untested-addons": "The add-ons that the lab has no images for, applied to an API server without nodes",
     "operations": "Reboots, settings that survive upgrades, drift and teams",
     "endpoint": "A new VIP, port and DNS name for a running cluster",
+    "local-proxies": "No VIP, in two routed subnets: ingress, API gaps, an upgrade, replacements and other operations",
+    "local-proxies-move": "From a VIP to local proxies and back, with outages of both load balancers",
     "own_ca": "A new cluster under a company's intermediate CAs",
     "rotate_ca": "All CAs and the service account key rotated, rolled back, extended, and replaced after a leak",
     "adoption": "Adoption of a cluster that was built by hand",

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import shutil
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
@@ -19,15 +19,12 @@ from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.releases import RELINKED
 from lab.settings import Settings
-from lab.shell import parallel, say, wait_for
+from lab.shell import parallel, wait_for
 from tests.e2e.holds import hold_problems
-from tests.e2e.support import Run, Site
-from tests.faults import logged_run, numbered_steps, report_rows
-from tests.faults.cases import LOGS
-from tests.faults.cut_points import HA, PLANE, RACK, THIRD_PLANE, Awaited, CutPoint
-from tests.faults.numbered_steps import NumberedStep, Steps
+from tests.e2e.support import Site
+from tests.faults.cut_points import HA, PLANE, RACK, THIRD_PLANE, Awaited
+from tests.faults.logged_campaign import LoggedCampaign
 from tests.faults.steps import problem_of
-from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MINUTES = 30
 API_SECONDS, NODE_SECONDS = 300, 120
@@ -54,15 +51,14 @@ class ClusterState:
     restore: dict[str, str] = field(default_factory=dict)
 
 
-class VmCluster:
-    """The machines, and a campaign's logs. Each step has its own log, and all share one for the progress."""
+class VmCluster(LoggedCampaign):
+    """The machines, and a campaign's logs."""
 
     def __init__(self, settings: Settings, work: Path, campaign: str) -> None:
-        self.site = Site(settings, RACK, work, RELINKED, public=True)
+        super().__init__(Site(settings, RACK, work, RELINKED, public=True), campaign)
         self.site.admin, self.site.minutes = PLANE, MINUTES
         # Other campaigns in this lab must not find this inventory.
         self.site.cluster.work /= "vms"
-        self.campaign, self.number = campaign, 0
         self.directory = self.site.cluster.work / "campaign"
         self._state_file = self.directory / "state.json"
         known = json.loads(self._state_file.read_text("utf-8")) if self._state_file.exists() else {}
@@ -73,24 +69,6 @@ class VmCluster:
         self.site.version = self.state.version
         self.directory.mkdir(parents=True, exist_ok=True)
         self._state_file.write_text(json.dumps(asdict(self.state), indent=1), encoding="utf-8")
-
-    def progress(self, text: str) -> None:
-        line = f"{time.strftime('%H:%M:%S')} step {self.number}: {' '.join(text.split())}"
-        say(line)
-        LOGS.mkdir(parents=True, exist_ok=True)
-        with (LOGS / f"{self.campaign}.log").open("a", encoding="utf-8") as stream:
-            stream.write(f"{line}\n")
-
-    def rows(self, groups: Mapping[int, Steps], only: Collection[int]) -> Iterator[NumberedStep]:
-        """Run the selected steps, stopping at the first failure."""
-        for number in [number for number in numbered_steps.numbers(groups) if not only or number in only]:
-            self.number = number
-            (row,) = numbered_steps.run(self.site, groups, [number])
-            verdict = f"FAILED: {row.problem}" if row.problem else "passed"
-            self.progress(f"{row.name}: {verdict} after {row.seconds:.0f} s. {row.note}")
-            yield row
-            if row.problem:
-                return
 
     def forget(self, version: str) -> None:
         """The cluster is gone. The next one gets this version."""
@@ -136,15 +114,6 @@ class VmCluster:
         """Run a script in every VM."""
         names = self.vms()
         return dict(zip(names, parallel(lambda name: self.on(name, script), names), strict=True))
-
-    def play(self, playbook: str, *options: str, point: CutPoint | None = None) -> tuple[Run, str]:
-        """See logged_run.play."""
-        began, log = time.monotonic(), LOGS / f"{self.campaign}-{self.number:02d}.log"
-        self.progress(f"{playbook} starts, see {log}")
-        run, cause = logged_run.play(self.site, playbook, options, log, point)
-        end = f"was cut at {cause}" if cause else f"ended with status {run.status}"
-        self.progress(f"{playbook} {end} after {time.monotonic() - began:.0f} s")
-        return run, cause
 
     def stopped(self) -> list[str]:
         vms = {name: container for name, container in containers(self.site.settings).items() if container.vm}
@@ -209,12 +178,3 @@ def _comes_true(condition: Callable[[], bool], seconds: float) -> bool:
     except LabError:
         return False
     return True
-
-
-def section(title: str, setup: str, planned: Sequence[int], data: report_rows.Run) -> list[str]:
-    """A campaign's section of results/details.md, which names the steps without a result."""
-    missing = sorted(set(planned) - {row["number"] for row in data["runs"]})
-    setup += f" Not run yet: steps {', '.join(map(str, missing))}." if missing else ""
-    lines = numbered_steps.section(title, setup, data)
-    usual, own = (f"{KUBE_VERSION} (upgrades: from {version})" for version in (KUBE_VERSION_BEFORE, RELINKED))
-    return [line.replace(usual, own) for line in lines]
