@@ -42,6 +42,11 @@ PATCHES = Path(__file__).with_name("addon-patches")
 AddonSettings = Mapping[str, Mapping[str, Any]]
 
 
+def _exposure(name: str, names: Sequence[str]) -> dict[str, Any]:
+    """Without MetalLB, Traefik serves on the workers' own addresses."""
+    return {"host_ports": True} if name == "traefik" and "metallb" not in names else {}
+
+
 def selected(text: str) -> list[str]:
     """Expand a list of add-ons and groups, separated by commas or spaces, and check their dependencies."""
     words = text.replace(",", " ").split()
@@ -52,7 +57,7 @@ def selected(text: str) -> list[str]:
             f"Choose from {', '.join((*GROUPS, *KNOWN))}, or supply images/NAME.tar in {addon_files.VARIABLE}",
         )
     try:
-        catalog.chosen(names)
+        catalog.chosen([{"name": name, "settings": _exposure(name, names)} for name in names])
     except KubeadmError as exc:
         raise LabError(str(exc)) from exc
     return names
@@ -73,14 +78,14 @@ def certificate(cache: Path) -> Path:
     return cached(cache, "certificates", DOMAIN, content_key(DOMAIN), make) / "tls.crt"
 
 
-def lab_settings(settings: Settings, name: str) -> dict[str, Any]:
-    """The settings that an add-on needs in this lab. For Velero, this starts the S3 server."""
+def lab_settings(settings: Settings, name: str, names: Sequence[str]) -> dict[str, Any]:
+    """The settings that one of these add-ons needs in this lab. For Velero, this starts the S3 server."""
     if name == "metallb":
         return {"addresses": ["-".join(f"{settings.subnet}.{octet}" for octet in POOL)]}
     if name == "traefik":
         path = certificate(settings.cache)
         pair = {"tls_cert": path.read_text(), "tls_key": path.with_suffix(".key").read_text()}
-        return {"address": ingress_address(settings), **pair}
+        return (_exposure(name, names) or {"address": ingress_address(settings)}) | pair
     if name == "velero":
         store = s3.up(settings)
         keys = {"access_key": store.access_key, "secret_key": store.secret_key}
@@ -175,7 +180,7 @@ def prepare(
     entries = [
         {
             "name": name,
-            "settings": {**lab_settings(settings, name), **more.get(name, {})},
+            "settings": {**lab_settings(settings, name, names), **more.get(name, {})},
             "files": {file.name: str(path) for file, path in copies.items() if file.addon == name},
             **_patches(name),
         }

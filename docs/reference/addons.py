@@ -71,10 +71,11 @@ def setting_row(name: str, setting: Setting) -> tuple[str, ...]:
 
 def facts(addon: AddonRelease) -> Iterator[tuple[str, str]]:
     """The add-on's requirements, namespace, ports, images and gates."""
-    providers = {
-        name: [other for other in notes() if name in (other, *catalog.load(other).provides)] for name in addon.requires
-    }
-    needs = [" or ".join(f"[{one}](#{one})" for one in names) for names in providers.values()]
+    needs = [
+        " or ".join(f"[{other}](#{other})" for other in notes() if one.name in (other, *catalog.load(other).provides))
+        + " by default" * (one not in addon.requirements_for(None))
+        for one in addon.requirements_for({})
+    ]
     needs += ["Helm on the controller"] if any(step.chart for step in addon.steps) else []
     needs += [f"the kernel module `{name}`" for name in addon.modules_for({})]
     ports = [f"{one['port']}/{one.get('protocol', 'tcp')} from {one['from']}" for one in addon.ports]

@@ -1,15 +1,24 @@
 ---
 name: traefik
 version: 3.7.13
-description: An ingress controller on every worker, for Ingress and Gateway API, behind one load balancer address.
+description: An ingress controller on every worker, for Ingress and Gateway API, behind a load balancer address or on host ports.
 namespace: traefik
-namespace_labels: {pod-security.kubernetes.io/enforce: restricted}
+namespace_labels:
+  # Even baseline forbids host ports. The pods meet restricted in every other respect.
+  pod-security.kubernetes.io/enforce: {$setting: "host_ports && 'privileged' || 'restricted'"}
 kubernetes: {oldest: "1.34", tested: "1.37"}
-requires: [load-balancer]
+requires:
+  - name: load-balancer
+    when: "!host_ports"
+    alternative: "Without spare addresses, use the nodes' own: {name: traefik, settings: {host_ports: true}}"
 after: [gateway-api]
 provides: [ingress]
 
 settings:
+  host_ports:
+    type: boolean
+    default: false
+    description: Whether to serve ports 80 and 443 on the nodes' own addresses, without a load balancer.
   address:
     type: string
     format: address
@@ -53,6 +62,7 @@ settings:
     description: How long to wait for a connection to a pod before trying another one.
 checks:
   - {expect: "!tls_cert == !tls_key", message: "Set both tls_cert and tls_key, or neither"}
+  - {expect: "!(host_ports && address)", message: "Remove address, because host_ports uses the nodes' own addresses"}
 
 images:
   docker.io/library/traefik:v3.7.13: null
@@ -213,6 +223,35 @@ steps:
                     sources:
                       - configMap: {name: traefik}
                       - secret: {name: traefik-default-certificate, optional: true, items: [{key: tls.yml, path: tls.yml}]}
+    patches:
+      - when: host_ports
+        kind: Service
+        merge: {spec: {type: ClusterIP, externalTrafficPolicy: null}}
+      - when: host_ports
+        kind: DaemonSet
+        merge:
+          spec:
+            # A second pod could not be scheduled while the old one has the ports.
+            updateStrategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
+            template:
+              spec:
+                containers:
+                  - name: traefik
+                    ports:
+                      - {name: web, containerPort: 80, hostPort: 80}
+                      - {name: websecure, containerPort: 443, hostPort: 443}
+                      - {name: traefik, containerPort: 8080}
+                      - {name: metrics, containerPort: 9100}
+      # The health check for external load balancers, many of which cannot send a host name. It fails from SIGTERM on,
+      # while Traefik still accepts requests. Its path is not /ping, which applications use.
+      - when: host_ports
+        kind: ConfigMap
+        merge:
+          data:
+            ping.yml: |
+              http:
+                routers:
+                  ping: {rule: "Path(`/traefik-ping`)", service: ping@internal, priority: 1000000}
 
   - name: Gateway
     when: gateway_api
@@ -234,9 +273,15 @@ steps:
 
 health:
   - name: Traefik's Service has an address
+    when: "!host_ports"
     path: /api/v1/namespaces/traefik/services/traefik
     expect: status.loadBalancer.ingress
     hint: "Check that the address is free and in the load balancer's pool: kubectl -n traefik describe service traefik"
+  - name: Traefik serves on at least one node
+    when: host_ports
+    path: /apis/apps/v1/namespaces/traefik/daemonsets/traefik
+    expect: status.numberReady > `0`
+    hint: "Check that a node can run it, and that no other pod has its ports: kubectl -n traefik describe daemonset,pods"
   - name: The Gateway traefik/traefik is programmed
     when: gateway_api
     path: /apis/gateway.networking.k8s.io/v1/namespaces/traefik/gateways/traefik

@@ -108,7 +108,7 @@ def api_server(work: Path, version: str) -> Iterator[StrictWorld]:
 
 
 def with_requirements(name: str) -> list[str]:
-    return [*catalog.load(name).requires, name]
+    return [*(one.name for one in catalog.load(name).requirements_for({})), name]
 
 
 def entry(name: str, *, most: bool) -> Object:

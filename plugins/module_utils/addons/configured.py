@@ -9,6 +9,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common import validators as read
+from . import fields
 from .conditions import Condition, parse_condition, parse_health_condition
 from .entries import Entries, resolve
 from .images import Image
@@ -53,6 +55,11 @@ class ConfiguredAddon:
     def ports(self) -> tuple[AddonPort, ...]:
         return resolve(self.release.ports, parse_port, self.public, f"{self.release.title}, ports")
 
+    def namespace_labels(self) -> dict[str, str]:
+        filled = {"namespace_labels": self.public.fill(self.release.namespace_labels)}
+        found = fields.read_fields(filled, {"namespace_labels": read.labels}, (), self.release.title)
+        return dict(found["namespace_labels"])
+
     def address_ranges(self) -> Iterator[tuple[str, str]]:
         """Each range that the add-on hands out, with the name of its setting."""
         for name, setting in self.release.settings.items():
@@ -71,7 +78,7 @@ class ConfiguredAddon:
             release.version,
             namespace=release.namespace,
             kubernetes=release.kubernetes,
-            requires=release.requires,
+            requires=tuple(one.name for one in release.requirements_for(self.request.settings)),
             provides=release.provides,
             keep=release.keep,
             health=resolve(release.health, parse_health_condition, self.public, f"{release.title}, health"),

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
-from ..common.next_steps import SetVariable
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
 from .release import VARIABLE, AddonRelease
+from .requirements import Requirement
 
 # Until an add-on with this capability has initialized the nodes, the pods of the others cannot be scheduled.
 CLOUD_PROVIDER = "cloud-provider"
@@ -24,24 +25,35 @@ def _with_dependencies(names: Sequence[str], before: Mapping[str, Sequence[str]]
     return [one for name in names for one in (*_with_dependencies(before[name], before), name)]
 
 
-def install_order(addons: Sequence[AddonRelease], catalog: Callable[[], Sequence[AddonRelease]]) -> list[str]:
-    """The names, in the listed order unless a dependency must come first. catalog: the add-ons to suggest."""
+def _refusal(addon: str, missing: Sequence[Requirement], known: Sequence[AddonRelease]) -> InputError:
+    names = [one.name for one in missing]
+    choices = [" or ".join(_providers(name, known)) or f"an add-on that provides {name}" for name in names]
+    step = SetVariable(VARIABLE).saying(
+        f"Add {' and '.join(choices)} to {VARIABLE}. If the cluster already has it from another source, "
+        f"add {{name: external, provides: [{', '.join(names)}], objects: []}}"
+    )
+    for text in (one.alternative.rstrip(".") for one in missing if one.alternative):
+        step = NextStep(step, OR, ". ", SetVariable(VARIABLE).saying(text))
+    return InputError(f"{addon} requires {' and '.join(names)}", where=VARIABLE, next_step=step)
+
+
+def install_order(
+    addons: Sequence[AddonRelease],
+    required: Mapping[str, Sequence[Requirement]],
+    catalog: Callable[[], Sequence[AddonRelease]],
+) -> list[str]:
+    """The names, in the listed order unless a dependency must come first.
+
+    required: by add-on, the requirements that apply with its settings. catalog: the add-ons to suggest.
+    """
     before = {}
     for addon in addons:
         others = [one for one in addons if one is not addon]
-        missing = [name for name in addon.requires if not _providers(name, others)]
+        missing = [one for one in required[addon.name] if not _providers(one.name, others)]
         if missing:
-            known = catalog()
-            choices = [" or ".join(_providers(name, known)) or f"an add-on that provides {name}" for name in missing]
-            raise InputError(
-                f"{addon.name} requires {' and '.join(missing)}",
-                where=VARIABLE,
-                next_step=SetVariable(VARIABLE).saying(
-                    f"Add {' and '.join(choices)} to {VARIABLE}. If the cluster already has it from another source, "
-                    f"add {{name: external, provides: [{', '.join(missing)}], objects: []}}"
-                ),
-            )
-        before[addon.name] = [one for name in (*addon.requires, *addon.after) for one in _providers(name, others)]
+            raise _refusal(addon.name, missing, catalog())
+        earlier = [*(one.name for one in required[addon.name]), *addon.after]
+        before[addon.name] = [one for name in earlier for one in _providers(name, others)]
     try:
         TopologicalSorter(before).prepare()
     except CycleError as exc:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ..errors import InputError
@@ -51,9 +51,9 @@ def add_labels(obj: Object, labels: Any) -> None:
         obj["metadata"]["labels"] = {**(obj["metadata"].get("labels") or {}), **labels}
 
 
-def add_namespace(steps: Sequence[list[Object]], addon: AddonRelease) -> None:
+def add_namespace(steps: Sequence[list[Object]], addon: AddonRelease, labels: Mapping[str, str]) -> None:
     """Label the add-on's namespace, and create it in the first step unless a step has it."""
-    if addon.namespace in SYSTEM and addon.namespace_labels:
+    if addon.namespace in SYSTEM and labels:
         what = f"{addon.name} cannot label the namespace {addon.namespace}"
         raise InputError(what, next_step="Remove namespace_labels, or use a dedicated namespace")
     if not addon.namespace or addon.namespace in SYSTEM or not steps:
@@ -63,7 +63,7 @@ def add_namespace(steps: Sequence[list[Object]], addon: AddonRelease) -> None:
     if own is None:
         own = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": addon.namespace}}
         steps[0].insert(0, own)
-    add_labels(own, addon.namespace_labels)
+    add_labels(own, labels)
 
 
 def hoist_namespaces(steps: Sequence[list[Object]]) -> None:

@@ -151,7 +151,7 @@ class Renderer:
         """The objects of each step."""
         request, where = addon.request, f"{VARIABLE}, {addon.release.name}"
         steps = [self._step(addon, step, kinds) for step in active]
-        add_namespace(steps, addon.release)
+        add_namespace(steps, addon.release, addon.namespace_labels())
         hoist_namespaces(steps)
         _replicate(steps, addon)
         _fit_containers(_joined(steps), addon)

@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
 from ..common import validators as read
+from ..kube.pod_templates import Object, containers, field_at
 from . import fields
 
 NODES, ANYWHERE = "nodes", "anywhere"
@@ -41,3 +43,13 @@ FIELDS: dict[str, read.Reader] = {
 def parse_port(raw: Any, where: str) -> AddonPort:
     found = fields.read_fields(raw, FIELDS, ("port", "from"), where, "port")
     return AddonPort(found.get("protocol", "tcp"), found["port"], found["from"], found.get("purpose", ""))
+
+
+def mapped_ports(declared: Iterable[AddonPort], objects: Iterable[Object]) -> list[int]:
+    """The declared TCP ports that the pod network must forward to pods, because they are host ports."""
+    ranges = [one.ports for one in declared if one.protocol == "tcp"]
+    isolated = [obj for obj in objects if not field_at(obj, "spec", "template", "spec", "hostNetwork")]
+    found = [
+        field_at(port, "hostPort") for obj in isolated for one in containers(obj) for port in one.get("ports") or ()
+    ]
+    return sorted({one for one in found if isinstance(one, int) and any(low <= one <= high for low, high in ranges)})

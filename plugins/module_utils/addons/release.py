@@ -16,15 +16,18 @@ from ..kube.pod_templates import containers
 from . import fields
 from .compatibility import KubernetesRange, parse_range
 from .conditions import parse_condition, parse_health_condition
+from .early_entries import check_early, named_entry, resolve_early
 from .entries import Entries, check_entries, entries
 from .images import Image, image_list
-from .kernel_modules import check_modules, module_entry, needed_modules
+from .kernel_modules import MODULE_NAME, parse_module
 from .ports import parse_port
 from .privileged_pods import parse_exemption
 from .proof_spec import parse_proof
+from .requirements import Requirement, parse_requirement
 from .settings import Setting, SettingsCheck, parse_check, parse_setting
 from .steps import FIELDS as STEP_FIELDS
 from .steps import AddonFile, Step, parse_step
+from .substitution import check_markers
 
 VARIABLE = "kube_addons"
 API_PATH = re.compile(r"/apis?(?:/[a-z0-9.-]{1,253}){1,8}", re.ASCII)
@@ -49,10 +52,10 @@ class AddonRelease:
     # The add-on has never run on a cluster.
     untested: bool = False
     namespace: str = ""
-    namespace_labels: Mapping[str, str] = field(default_factory=dict)
+    namespace_labels: Mapping[str, Any] = field(default_factory=dict)
     kubernetes: KubernetesRange | None = None
     sequential_upgrades: bool = False
-    requires: tuple[str, ...] = ()
+    requires: Entries = ()
     after: tuple[str, ...] = ()
     provides: tuple[str, ...] = ()
     settings: Mapping[str, Setting] = field(default_factory=dict)
@@ -98,7 +101,19 @@ class AddonRelease:
 
     def modules_for(self, settings: Mapping[str, Any]) -> tuple[str, ...]:
         """The kernel modules that every node needs with the user's settings."""
-        return needed_modules(self.kernel_modules, self.settings, settings, self.name)
+        return resolve_early(self.kernel_modules, parse_module, self.settings, settings, self.name)
+
+    def requirements_for(self, settings: Mapping[str, Any] | None) -> tuple[Requirement, ...]:
+        """What it needs with the user's settings. With None, only what it needs whatever they are."""
+        raw = tuple(one for one in self.requires if settings is not None or "when" not in one)
+        return resolve_early(raw, parse_requirement, self.settings, settings or {}, self.name)
+
+
+def _labels(value: Any) -> dict[str, Any]:
+    """A substitution's result is validated when it is filled in."""
+    found = fields.mapping(value)
+    read.labels({key: "" if isinstance(one, Mapping) else one for key, one in found.items()})
+    return dict(fields.data(found))
 
 
 def _requests(value: Any) -> dict[str, int]:
@@ -118,17 +133,17 @@ FIELDS: dict[str, read.Reader] = {
     "description": fields.sentence,
     "untested": read.truth,
     "namespace": read.text(re.compile(read.LABEL, re.ASCII), "a namespace of lower-case letters, digits and -"),
-    "namespace_labels": read.labels,
+    "namespace_labels": _labels,
     "kubernetes": fields.data,
     "sequential_upgrades": read.truth,
-    "requires": fields.each(fields.name),
+    "requires": fields.each(named_entry(fields.name)),
     "after": fields.each(fields.name),
     "provides": fields.each(fields.name),
     "settings": fields.data_mapping,
     "checks": entries,
     "images": image_list,
     "ports": entries,
-    "kernel_modules": fields.each(module_entry),
+    "kernel_modules": fields.each(named_entry(MODULE_NAME)),
     "cpu_level": read.whole(1, 3),
     "steps": fields.each(fields.mapping),
     "replicated": fields.each(read.text(read.DNS, "a list of Deployment names")),
@@ -185,7 +200,9 @@ def parse_release(raw: Any, where: str, *, inline: bool = False) -> AddonRelease
     settings = {name: parse_setting(name, one, where) for name, one in given.get("settings", {}).items()}
     for name, parse in PARSERS.items():
         check_entries(given.get(name, ()), parse, settings, f"{where}, {name}")
-    check_modules(given.get("kernel_modules", ()), settings, f"{where}, kernel_modules")
+    check_early(given.get("kernel_modules", ()), parse_module, settings, f"{where}, kernel_modules", "kernel module")
+    check_early(given.get("requires", ()), parse_requirement, settings, f"{where}, requires", "requirement")
+    check_markers(given.get("namespace_labels"), settings, f"{where}, namespace_labels")
     if "namespace_labels" in given and "namespace" not in given:
         raise InputError("namespace_labels needs a namespace", where=where, next_step="Set namespace")
     # This reader needs the location for its own errors.

@@ -52,6 +52,8 @@ class FirewallSettings:
     underlay: int = 4
     # Whether kube-proxy translates the addresses of Services.
     kube_proxy: bool = True
+    # Whether Cilium runs the portmap plugin, without which it implements hostPort only in place of kube-proxy.
+    portmap: bool = False
 
 
 def _value(values: Mapping[str, Any], name: str, reader: read.Reader, default: Any) -> Any:
@@ -139,4 +141,5 @@ def parse_settings(values: Mapping[str, Any]) -> FirewallSettings:
         proxy=_has_cilium(values) and _value(values, "kube_cni_cilium_l7", read.truth, False),
         underlay=6 if cilium_values.value_at(chart, "underlayProtocol") == "ipv6" else 4,
         kube_proxy=_value(values, "kube_proxy", read.truth, values.get("kube_cni") != "cilium"),
+        portmap=cilium_values.value_at(chart, "cni.chainingMode") == "portmap",
     )

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from ..addons.address_ranges import networks_of
@@ -16,10 +16,11 @@ from ..addons.release import VARIABLE
 from ..common.addresses import Network, overlap
 from ..common.findings import WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, read_step
+from ..common.report_rows import names
 from ..firewall import ports as pt
 from ..site.facts import NodeInfo
 from ..site.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
-from ..site.inputs import WORKER, SiteInputs
+from ..site.inputs import CONTROL_PLANE, LB, WORKER, SiteInputs
 from ..site.plan import NEW
 from .context import PreflightContext
 from .kernel import modules_step
@@ -47,7 +48,10 @@ def addon_ports(raw: Mapping[str, Any]) -> tuple[pt.Port, ...]:
 
 
 def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[Finding]:
-    """raw: the loading `problem`, or `addons`, `schedulable` (the nodes that can run them) and `installed`."""
+    """raw: the loading `problem`, or `addons`, `installed`, `schedulable` and `dedicated`.
+
+    schedulable: the number of nodes that can run them. dedicated: the control planes that cannot.
+    """
     problem, addons = raw.get("problem"), raw.get("addons") or ()
     if problem:
         found = ": ".join(str(problem[part]) for part in ("what", "where", "found") if problem[part])
@@ -64,6 +68,7 @@ def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[
         yield from _cautions(one)
         yield from _kernel_modules(one, context)
         yield from _cpu_levels(one, context)
+        yield from _host_ports(one, raw.get("dedicated") or (), context.inputs)
     yield from _addresses(addons, context.inputs)
     verifying = [one for one in addons if one["unless"]]
     if verifying:
@@ -125,6 +130,30 @@ def _cpu_levels(addon: Addon, context: PreflightContext) -> Iterator[Finding]:
         if found := cpu_level_problem(node.cpu_level, addon["cpu_level"], addon["name"]):
             level = context.severity(host.name) if WORKER in host.groups else WARNING
             yield Finding(host.name, "cpu-level", level, found, RAISE_CPU_LEVEL)
+
+
+def _host_ports(addon: Addon, dedicated: Collection[str], inputs: SiteInputs) -> Iterator[Finding]:
+    """A host port captures the connections to every address of its node, including loopback and the VIP."""
+    if not addon["host_ports"]:
+        return
+    nodes = [host for host in inputs.hosts.values() if host.is_kubernetes and host.name not in dedicated]
+    listeners = (
+        ("kube_api_bind_port", inputs.bind_port, [host for host in nodes if CONTROL_PLANE in host.groups]),
+        ("kube_api_port", inputs.api_port, [host for host in nodes if LB in host.groups]),
+        ("kube_local_proxy_port", inputs.local_proxy_port, nodes),
+    )
+    for variable, port, hosts in listeners:
+        if hosts and port in addon["host_ports"]:
+            where = names([host.name for host in hosts])
+            found = f"the host port {port} of {addon['name']} would capture the API's traffic on {where} ({variable})"
+            step = SetVariable(VARIABLE).saying(f"Configure {addon['name']} without host ports")
+            yield fatal("", CHECK, found, NextStep(step, OR, ", or move the API to another port"))
+    if inputs.cni == "cilium" and any(host.firewall.kube_proxy and not host.firewall.portmap for host in nodes):
+        found = f"{addon['name']} uses host ports, which Cilium ignores while kube-proxy runs"
+        setting = SetVariable("kube_cni_cilium_values").saying(
+            "Add cni: {chainingMode: portmap} to kube_cni_cilium_values"
+        )
+        yield fatal("", CHECK, found, setting)
 
 
 def _in_use(inputs: SiteInputs) -> Iterator[tuple[str, Network]]:

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Callable
+import hashlib
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -15,7 +16,7 @@ from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, SetVariable,
 from ..common.report_rows import counted, names
 from ..common.urls import host_port
 from ..kube.node import read_node
-from ..kube.pod_templates import field_at
+from ..kube.pod_templates import field_at, label_selector
 from .checks import SHORT_PATIENCE_SECONDS
 from .probe_manifests import Object
 from .proof_sandbox import WEB, Sandbox, manifest, web_service
@@ -35,6 +36,11 @@ NO_ROUTE = NextStep(
     SetVariable("kube_api_via"),
     " to a control plane, which then sends the request",
 )
+NO_HOST_PORT = NextStep(
+    "Check that the pod network implements hostPort, and that the node's firewall forwards the port to its pods"
+)
+# How many nodes are asked if the ingress controller uses host ports.
+SAMPLED_NODES = 5
 
 Fetch = Callable[[WebRequest], WebResponse]
 # Takes a host name. Returns a self-signed certificate for it and the private key, both in PEM.
@@ -51,8 +57,10 @@ class WebClient:
     node: str = ""
     fetch_on_node: Fetch | None = None
 
-    def expect(self, request: WebRequest, body: str, step: str, *, redirect: bool = False) -> Obstacle | None:
-        """redirect: also accept a redirect to HTTPS."""
+    def expect(
+        self, request: WebRequest, body: str, step: str, *, redirect: bool = False, no_connection: str = ""
+    ) -> Obstacle | None:
+        """redirect: also accept a redirect to HTTPS. no_connection: the next step if nothing accepts the request."""
         response, source = self.fetch(request), "the controller"
         on_node = False
         if not response.connected and self.fetch_on_node:
@@ -60,7 +68,7 @@ class WebClient:
         target = host_port(request.address, request.port)
         if not response.connected:
             found = f"{source} cannot connect to {target}: {response.error}"
-            return Obstacle(found, step if on_node else NO_ROUTE, CONTROLLER_SECONDS)
+            return Obstacle(found, no_connection or (step if on_node else NO_ROUTE), CONTROLLER_SECONDS)
         redirected = response.status in REDIRECTS and response.location.startswith(f"https://{request.host}")
         if (response.status, response.body) != (200, body) and not (redirect and redirected):
             found = response.error or f"status {response.status}, {response.body[:60]!r}"
@@ -110,6 +118,16 @@ def _no_address(box: Sandbox, name: str, step: str) -> Obstacle:
         found = f"the pool has no free address; in use by {counted(len(holders), 'Service')}: {names(holders)}"
         return Obstacle(found, "Add an address to the pool, or delete a Service that is no longer needed", 3, "warn")
     return Obstacle(f"the Service has no address{': ' if event else ''}{event}", step, CONTROLLER_SECONDS)
+
+
+@dataclass(frozen=True)
+class _EntryPoint:
+    """Where clients reach the ingress controller."""
+
+    address: str
+    port: int
+    # The next step if nothing accepts connections there, unless it is the usual one.
+    no_connection: str = ""
 
 
 @dataclass
@@ -164,14 +182,18 @@ class _Route:
         self.box.create(manifest(GATEWAY_API, "HTTPRoute", self.name, spec=route))
 
     def responds(self) -> Obstacle | None:
-        entry = _entry_point(self.box, self.proof.service, 443 if self.tls else 80)
-        if isinstance(entry, Obstacle):
-            return entry
-        request = WebRequest(*entry, self.host, self._certificate[0] if self._certificate else "")
+        entries = _entry_points(self.box, self.proof.service, 443 if self.tls else 80)
+        return entries if isinstance(entries, Obstacle) else next(filter(None, map(self._responds_at, entries)), None)
+
+    def _responds_at(self, entry: _EntryPoint) -> Obstacle | None:
+        request = WebRequest(entry.address, entry.port, self.host, self._certificate[0] if self._certificate else "")
         namespace, _separator, name = self.proof.service.partition("/")
         step = NextStep(Shell(f"kubectl -n {namespace} logs service/{name}", CONTROLLER))
         # A redirect to HTTPS is a common setting. The route with TLS then proves the way to the pod.
-        return self.client.expect(request, self.box.namespace, step, redirect=self.proof.tls and not self.tls)
+        redirect = self.proof.tls and not self.tls
+        return self.client.expect(
+            request, self.box.namespace, step, redirect=redirect, no_connection=entry.no_connection
+        )
 
     def http_route_responds(self) -> Obstacle | None:
         """Add the reasons that the controller gives in the status of the route and of its temporary Gateway."""
@@ -190,8 +212,8 @@ class _Route:
         return replace(obstacle, found="; ".join([obstacle.found, *reasons]))
 
 
-def _entry_point(box: Sandbox, reference: str, port: int) -> tuple[str, int] | Obstacle:
-    """The address and port at which clients reach this port of the ingress controller's Service."""
+def _entry_points(box: Sandbox, reference: str, port: int) -> list[_EntryPoint] | Obstacle:
+    """The addresses and ports at which clients reach this port of the ingress controller's Service."""
     namespace, _separator, name = reference.partition("/")
     service = box.api.get(f"/api/v1/namespaces/{namespace}/services/{name}")
     spec, step = service["spec"], NextStep(Shell(f"kubectl -n {namespace} describe service {name}", CONTROLLER))
@@ -200,18 +222,53 @@ def _entry_point(box: Sandbox, reference: str, port: int) -> tuple[str, int] | O
         return Obstacle(f"Service {reference} has no port {port}", step, 0, "warn")
     if spec["type"] == "LoadBalancer":
         address = _assigned(service)
-        return (address, port) if address else Obstacle(f"Service {reference} has no address", step, CONTROLLER_SECONDS)
+        missing = Obstacle(f"Service {reference} has no address", step, CONTROLLER_SECONDS)
+        return [_EntryPoint(address, port)] if address else missing
     if spec.get("externalIPs"):
-        return spec["externalIPs"][0], port
+        return [_EntryPoint(spec["externalIPs"][0], port)]
     if spec["type"] != "NodePort":
-        return Obstacle(f"Service {reference} is not exposed outside the cluster", step, 0, "warn")
+        return _host_ports(box, reference, spec.get("selector") or {}, entry.get("targetPort") or port, step)
     # With externalTrafficPolicy: Local, only nodes with a ready pod respond.
     path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
     for listed in box.api.list(path, {"labelSelector": f"kubernetes.io/service-name={name}"}):
         for endpoint in listed.get("endpoints") or ():
             if endpoint.get("nodeName") and field_at(endpoint, "conditions", "ready") is not False:
-                return read_node(box.api.get(f"/api/v1/nodes/{endpoint['nodeName']}")).address, entry["nodePort"]
+                node = read_node(box.api.get(f"/api/v1/nodes/{endpoint['nodeName']}"))
+                return [_EntryPoint(node.address, entry["nodePort"])]
     return Obstacle(f"Service {reference} has no ready endpoint", step, SHORT_PATIENCE_SECONDS)
+
+
+def _is_serving(pod: Object) -> bool:
+    conditions = field_at(pod, "status", "conditions") or ()
+    ready = any((one["type"], one["status"]) == ("Ready", "True") for one in conditions)
+    return ready and not pod["metadata"].get("deletionTimestamp")
+
+
+def _host_ports(
+    box: Sandbox, reference: str, selector: Mapping[str, str], target: int | str, step: str
+) -> list[_EntryPoint] | Obstacle:
+    """A sample of the nodes on which the Service's pods publish its target port."""
+    path = f"/api/v1/namespaces/{reference.partition('/')[0]}/pods"
+    pods = box.api.list(path, {"labelSelector": label_selector(selector)}) if selector else []
+    published = [
+        (pod, port)
+        for pod in pods
+        for container in pod["spec"]["containers"]
+        for port in container.get("ports") or ()
+        if port.get("hostPort")
+        and port.get("protocol") == "TCP"
+        and target in (port.get("name"), port["containerPort"])
+    ]
+    if not published and (pods or not selector):
+        return Obstacle(f"Service {reference} is not exposed outside the cluster", step, 0, "warn")
+    entries = [
+        _EntryPoint(pod["status"]["hostIP"], port["hostPort"], NO_HOST_PORT)
+        for pod, port in published
+        if _is_serving(pod)
+    ]
+    # The namespace is random, so each run asks other nodes, but a retry cannot avoid one that has failed.
+    entries.sort(key=lambda entry: hashlib.sha256(f"{box.namespace} {entry.address}".encode()).digest())
+    return entries[:SAMPLED_NODES] or Obstacle(f"Service {reference} has no ready endpoint", step, CONTROLLER_SECONDS)
 
 
 def http_trials(addon: str, name: str, proof: HttpProof, box: Sandbox, client: WebClient) -> list[Trial]:

@@ -64,8 +64,11 @@ def load(name: str) -> AddonRelease:
         raise InputError("Cannot read the add-on file", where=path, found=found, next_step=step) from exc
 
 
-def chosen(value: Any) -> list[tuple[AddonRelease, AddonRequest]]:
-    """Load the selected add-ons in dependency order. value: the kube_addons variable. Settings are not validated."""
+def chosen(value: Any, *, for_bundle: bool = False) -> list[tuple[AddonRelease, AddonRequest]]:
+    """Load the selected add-ons in dependency order. Only the settings that select a requirement are validated.
+
+    value: the kube_addons variable. for_bundle: ignore such requirements, because a bundle is built without settings.
+    """
     found = [(one.inline or load(one.name), one) for one in parse_requests(value)]
     names = [release.name for release, _request in found]
     twice = sorted({name for name in names if names.count(name) > 1})
@@ -74,7 +77,8 @@ def chosen(value: Any) -> list[tuple[AddonRelease, AddonRequest]]:
         raise InputError("Two add-ons have the same name", where=VARIABLE, found=", ".join(twice), next_step=step)
     for release, request in found:
         check_request(release, request)
-    order = install_order([release for release, _request in found], lambda: list(map(load, known_names())))
+    required = {one.name: one.requirements_for(None if for_bundle else request.settings) for one, request in found}
+    order = install_order([release for release, _request in found], required, lambda: list(map(load, known_names())))
     return [found[names.index(name)] for name in order]
 
 
@@ -101,7 +105,7 @@ def addon_kernel_modules(addons: Any) -> list[str]:
 def images_to_bundle(value: Any) -> dict[str, str]:
     """Map each image's name in a bundle (by tag) to the source that it is copied from (by digest, if it has one)."""
     found: dict[str, str] = {}
-    for release, request in chosen(value):
+    for release, request in chosen(value, for_bundle=True):
         if release.has_unknown_images:
             step = "List them under images in its entry. If it has none, set images: {}"
             raise InputError(f"A bundle needs the images of {release.name}", where=VARIABLE, next_step=step)

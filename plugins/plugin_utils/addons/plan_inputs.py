@@ -14,6 +14,7 @@ from ansible.errors import AnsibleError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.images import used_images
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.install_order import CLOUD_PROVIDER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.ports import mapped_ports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
@@ -23,7 +24,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons, render_configured
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import (
+    configure_addons,
+    dedicated_control_planes,
+    render_configured,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.upstream_files import UpstreamFiles
 
 
@@ -69,6 +74,7 @@ def _summary(addon: ConfiguredAddon, rendered: RenderedAddon) -> dict[str, Any]:
         "unlisted_images": list(rendered.unpinned) if release.original_format else [],
         "address_ranges": list(addon.address_ranges()),
         "ports": [asdict(port) for port in addon.ports()],
+        "host_ports": mapped_ports(addon.ports(), rendered.objects),
         "cpu_level": release.cpu_level,
         "kernel_modules": list(release.modules_for(addon.request.settings)),
     }
@@ -95,6 +101,8 @@ def read_for_plan(
         if addons and files.archive:
             _check_bundle(addons, rendered, files.archive)
         found = [_summary(*one) for one in zip(addons, rendered)]
+        maps_ports = any(one["host_ports"] for one in found)
+        dedicated = dedicated_control_planes(values["hostvars"], values["groups"]) if maps_ports else []
     except KubeadmError as exc:
         return {"problem": exc.result()["error"]}
     except (AnsibleError, KeyError, TypeError, ValueError) as exc:
@@ -114,6 +122,7 @@ def read_for_plan(
     return {
         "addons": found,
         "schedulable": addons[0].scope.cluster["schedulable"] if addons else 0,
+        "dedicated": dedicated,
         "installed": _installed(connect) if unsupported else None,
     }
 

@@ -60,6 +60,22 @@ def addon_variables(task_vars: Mapping[str, Any], template: Callable[[Any], Any]
     return found
 
 
+def _is_schedulable(values: Mapping[str, Any], *, is_control_plane: bool, is_worker: bool) -> bool:
+    given = values.get("kube_control_plane_schedulable") if is_control_plane else None
+    schedulable = None if given is None else boolean(given, strict=False)
+    return takes_ordinary_pods(is_worker, schedulable, as_list(values.get("kube_node_taints")))
+
+
+def dedicated_control_planes(hostvars: Mapping[str, Any], groups: Mapping[str, Collection[str]]) -> list[str]:
+    """The control planes that run no ordinary pods."""
+    workers = set(groups.get("kube_node") or ())
+    return [
+        name
+        for name in groups.get("kube_control_plane") or ()
+        if not _is_schedulable(hostvars[name], is_control_plane=True, is_worker=name in workers)
+    ]
+
+
 def cluster_size(
     names: Sequence[str], hostvars: Mapping[str, Any], groups: Mapping[str, Collection[str]]
 ) -> ClusterSize:
@@ -67,10 +83,7 @@ def cluster_size(
     planes, workers = set(groups.get("kube_control_plane") or ()), set(groups.get("kube_node") or ())
     found = 0
     for name in sorted(names, key=planes.__contains__):
-        values = hostvars[name]
-        given = values.get("kube_control_plane_schedulable") if name in planes else None
-        schedulable = None if given is None else boolean(given, strict=False)
-        found += takes_ordinary_pods(name in workers, schedulable, as_list(values.get("kube_node_taints")))
+        found += _is_schedulable(hostvars[name], is_control_plane=name in planes, is_worker=name in workers)
         if found == MAX_SCHEDULABLE:
             break
     return ClusterSize(len(names), found)

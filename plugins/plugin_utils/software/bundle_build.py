@@ -91,7 +91,7 @@ class BundleBuilder:
         self.pinned = {**pod_networks.images_to_bundle(cni), **catalog.images_to_bundle(params.get("addons"))}
         plane, node = (versions.images(self.version, of, repository, flannel=cni == "flannel") for of in (True, False))
         plane, node = [ref for ref in plane if ref not in node], [*node, *self.pinned]
-        self.addons = catalog.chosen(params.get("addons"))
+        self.addons = catalog.chosen(params.get("addons"), for_bundle=True)
         self.sources = {"kube_source_files": params["base"], "kube_source_checksums": params["checksums"]}
         self.images = {"node": (node, NODES), "control-plane": (plane, ["control_plane"])}
 
