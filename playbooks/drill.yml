@@ -61,7 +61,7 @@
     verify_is_one_check: true
 
 - name: Plan | Check that the drill is safe
-  hosts: [kube_control_plane, kube_lb, kube_node]
+  hosts: "{{ ['kube_control_plane', 'kube_lb', 'kube_node'] | select('in', groups) | list }}"
   gather_facts: false
   roles: [quorum.kubeadm.kube]
   tasks:

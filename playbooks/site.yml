@@ -34,6 +34,9 @@
 - name: Configure the cluster
   ansible.builtin.import_playbook: phases/site_configure.yml
 
+- name: Report outdated proxies
+  ansible.builtin.import_playbook: phases/site_proxy_report.yml
+
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   vars:

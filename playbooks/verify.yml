@@ -75,7 +75,7 @@
 - name: Verify | Check the cluster and etcd
   hosts: >-
     {{ [] if verify_skipped | default(false)
-       else verify_scope | default(site_hosts | default(['kube_control_plane', 'kube_node', 'kube_lb'])) }}
+       else verify_scope | default(site_hosts | default(['kube_control_plane', 'kube_node', 'kube_lb'] | select('in', groups) | list)) }}
   gather_facts: false
   run_once: true
   roles: [quorum.kubeadm.kube]

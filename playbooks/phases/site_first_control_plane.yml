@@ -1,6 +1,6 @@
 ---
-# Internal: a phase of site. Creates the CA, configures the load balancers, starts the first control plane and
-# applies the pod network.
+# Internal: a phase of site. Creates the CA, configures the load balancers and local proxies, starts the first
+# control plane and applies the pod network.
 
 - name: First control plane | Create the CA, which the load balancers need
   hosts: "{{ groups['kube_site_init'] | default([]) }}"
@@ -36,19 +36,31 @@
   any_errors_fatal: true
   vars:
     kube_receipts: "{{ __site.receipts }}"
-    kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
     # The CA that the plan has found, or the one that this run has created.
-    kube_lb_ca: &ca_pem "{{ __site.ca_pem or hostvars[__site.seed].__kube_control_plane_ca.ca_pem }}"
-    kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
-    kube_lb_second_endpoint: "{{ __site.second_endpoint }}"
-    kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
-    kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
-    kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
+    haproxy_ca: &ca_pem "{{ __site.ca_pem or hostvars[__site.seed].__kube_control_plane_ca.ca_pem }}"
+    haproxy_second_endpoint: "{{ __site.second_endpoint }}"
   tasks:
     - name: Load balancers | Configure HAProxy and keepalived
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube_lb
-        rolespec_validate: false
+      ansible.builtin.import_tasks: ../tasks/cluster/configure_haproxy.yml
+
+- name: Proxies | Configure HAProxy on the nodes
+  hosts: "{{ groups['kube_site_local_proxy'] | default([]) }}"
+  gather_facts: false
+  vars:
+    kube_receipts: "{{ __site.receipts }}"
+    haproxy_ca: *ca_pem
+    haproxy_second_endpoint: "{{ __site.second_endpoint }}"
+  tasks:
+    - name: Proxies | Configure HAProxy
+      ansible.builtin.import_tasks: ../tasks/cluster/configure_haproxy.yml
+
+- name: Proxies | Add the new control planes on the nodes that the plan has not read
+  hosts: "{{ groups['kube_site_other_proxies'] | default([]) }}"
+  gather_facts: false
+  ignore_unreachable: true
+  tasks:
+    - name: Proxies | Update the proxy
+      ansible.builtin.include_tasks: ../tasks/site/update_other_proxy.yml
 
 - name: Endpoint | Check that every node of a new cluster reaches the VIP
   hosts: "{{ groups['kube_site_check_vip'] | default([]) }}"
@@ -133,6 +145,18 @@
         name: quorum.kubeadm.kube_cni
         rolespec_validate: false
       run_once: true
+
+- name: Proxies | Check that every new node reaches an API server
+  hosts: "{{ groups['kube_site_check_proxy'] | default([]) }}"
+  gather_facts: false
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Proxies | Send a request through the proxy
+      quorum.kubeadm.endpoint_check:
+        address: 127.0.0.1
+        port: "{{ kube_local_proxy_port }}"
+        local_proxy: true
+        timeout: "{{ 60 + 2 * __cluster.local_proxy_check_seconds }}"
 
 # An external load balancer may refuse connections until it has a backend, so it cannot be checked before kubeadm init.
 - name: Endpoint | Check that every node of a new cluster reaches the external load balancer

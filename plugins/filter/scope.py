@@ -24,7 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.selection
 # With these options Ansible runs nothing, and may have no inventory.
 LISTINGS = ("syntax", "listhosts", "listtasks", "listtags")
 # Optional groups. Ansible warns about a pattern that names an unknown group.
-OPTIONAL_GROUPS = ("etcd", "kube_monitor")
+OPTIONAL_GROUPS = ("etcd", "kube_lb", "kube_monitor")
 
 
 def join_scope(

@@ -28,6 +28,10 @@ options:
     description: Whether keepalived holds the address. This only selects the advice in the error message.
     type: bool
     default: true
+  local_proxy:
+    description: Whether O(address) is the host's own proxy. An API server must then respond through it.
+    type: bool
+    default: false
   timeout:
     description: Seconds to keep trying.
     type: float
@@ -59,20 +63,28 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.reachability import wait_for_endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.reachability import (
+    wait_for_endpoint,
+    wait_for_proxy,
+)
 
 SPEC: dict[str, Any] = {
     "address": {"type": "str", "required": True},
     "port": {"type": "int", "required": True},
     "keepalived": {"type": "bool", "default": True},
+    "local_proxy": {"type": "bool", "default": False},
     "timeout": {"type": "float", "default": 30.0},
 }
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC)
+    address, port, timeout = (module.params[name] for name in ("address", "port", "timeout"))
     try:
-        wait_for_endpoint(**module.params)
+        if module.params["local_proxy"]:
+            wait_for_proxy(address, port, timeout)
+        else:
+            wait_for_endpoint(address, port, timeout, keepalived=module.params["keepalived"])
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(changed=False, reached=True)

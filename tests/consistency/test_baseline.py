@@ -56,7 +56,7 @@ VALUES = {
     "kube_lb_interface": "eth0",
     "__kube_lb_vrid": 100,
     # The value for Debian 13, which the lab runs.
-    "__kube_lb_check_seconds": 0.3,
+    "__kube_lb_script_seconds": 0.3,
     "__kube_lb_os": load("roles/kube_lb/vars/Debian.yml"),
     # The baseline has no add-ons.
     "__kube_host_modules": load("roles/kube_host/vars/main.yml")["__kube_host_base_modules"],
@@ -134,10 +134,10 @@ def test_each_load_balancer_speaks_to_its_peers_alone() -> None:
 
 @pytest.mark.parametrize(("fractions", "seconds"), [(True, "0.3"), (False, "1")])
 def test_checks_are_whole_seconds_where_keepalived_knows_no_others(fractions: bool, seconds: str) -> None:
-    expression = load("roles/kube_lb/vars/main.yml")["__kube_lb_check_seconds"]
+    expression = load("roles/kube_lb/vars/main.yml")["__kube_lb_script_seconds"]
     given = {"kube_lb_advert_seconds": 0.3, "kube_lb_keepalived_subsecond_checks": fractions}
     every = with_filters().from_string(expression).render(given)
-    text = meaning(role_template("kube_lb", "keepalived.conf.j2", __kube_lb_check_seconds=every))
+    text = meaning(role_template("kube_lb", "keepalived.conf.j2", __kube_lb_script_seconds=every))
     assert f"interval {seconds}" in text
     assert "advert_int 0.3" in text
 

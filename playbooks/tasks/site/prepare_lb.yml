@@ -4,3 +4,5 @@
     name: quorum.kubeadm.kube_lb
     tasks_from: install
     rolespec_validate: false
+  vars:
+    kube_lb_serves_vip: "{{ inventory_hostname in __cluster.load_balancers }}"

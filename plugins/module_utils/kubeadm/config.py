@@ -231,6 +231,12 @@ def _etcd(inputs: ClusterInputs) -> Document:
     return {"local": local}
 
 
+def _endpoint(inputs: ClusterInputs) -> str:
+    if not (inputs.endpoint or inputs.vip):
+        raise invalid("kube_vip", "it is not set", SetVariable("kube_vip").saying("Set it, or kube_local_proxy: true"))
+    return inputs.endpoint or host_port(inputs.vip, inputs.api_port)
+
+
 def cluster_configuration(inputs: ClusterInputs) -> Document:
     # Stored in the cluster, so that upgrades do not install kube-proxy.
     proxy = {"proxy": {"disabled": True}} if inputs.proxy_disabled else {}
@@ -239,7 +245,7 @@ def cluster_configuration(inputs: ClusterInputs) -> Document:
         "kind": "ClusterConfiguration",
         "clusterName": inputs.cluster_name,
         "kubernetesVersion": f"v{inputs.version}",
-        "controlPlaneEndpoint": inputs.endpoint or host_port(inputs.vip, inputs.api_port),
+        "controlPlaneEndpoint": _endpoint(inputs),
         "imageRepository": inputs.image_repository,
         "encryptionAlgorithm": inputs.encryption_algorithm,
         # Stored in the cluster, so that upgrades do not install CoreDNS.

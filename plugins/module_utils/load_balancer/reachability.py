@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import socket
 
-from ..common import polling
-from ..common.next_steps import OR, NextStep, Playbook, SetVariable
+from ..common import http_client, polling
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable, Shell
+from ..common.urls import https_url
 from ..errors import UnreachableError
 
 CONNECT_SECONDS, PAUSE_SECONDS = 3.0, 0.5
@@ -29,6 +30,34 @@ OWN_ADVICE = NextStep(
     Playbook("site"),
     " again",
 )
+PROXY_ADVICE = NextStep(
+    "Check that this machine can connect to kube_api_bind_port on the control planes. HAProxy logs why their checks "
+    "fail: ",
+    Shell("journalctl -u haproxy"),
+    ". Then run ",
+    Playbook("site"),
+    " again",
+)
+
+
+def wait_for_proxy(address: str, port: int, timeout: float) -> None:
+    """The proxy accepts connections without a backend, so wait for a response from an API server."""
+    url = https_url(address, port)
+
+    def request() -> None:
+        status, error = http_client.probe(url, CONNECT_SECONDS)
+        if status is None:
+            raise OSError(error)
+
+    try:
+        polling.retry(request, OSError, timeout, PAUSE_SECONDS)
+    except OSError as exc:
+        raise UnreachableError(
+            "This machine reaches no API server through its local proxy",
+            where=url,
+            found=f"no response within {timeout:g} s: {exc}",
+            next_step=PROXY_ADVICE,
+        ) from exc
 
 
 def wait_for_endpoint(address: str, port: int, timeout: float, *, keepalived: bool) -> None:

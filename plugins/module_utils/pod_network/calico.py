@@ -11,12 +11,13 @@ from typing import Any
 
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
-from ..kube.pod_templates import containers
+from ..kube.pod_templates import containers, field_at
 from ..releases.pod_networks import RELEASES
 from .settings import CALICO, VXLAN, PodNetwork
 
 Object = dict[str, Any]
 NODE, INSTALLER, CONFIG = "calico-node", "install-cni", "calico-config"
+ENDPOINT = "kubernetes-services-endpoint"
 SKIP_BINARIES = "SKIP_CNI_BINARIES"
 # Calico's image has copies of these plugins, which the collection installs and verifies.
 OWN_BINARIES = ("flannel", "host-local", "loopback", "portmap", "tuning")
@@ -36,13 +37,22 @@ def _environment(network: PodNetwork) -> dict[str, str]:
 
 
 def _endpoint(network: PodNetwork) -> Object:
-    """Point Calico at the VIP, like the kubelets, so that it does not depend on a Service and kube-proxy."""
+    """Point Calico at the kubelets' endpoint, so that it does not depend on a Service and kube-proxy."""
+    host, port = network.endpoint
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
-        "metadata": {"name": "kubernetes-services-endpoint", "namespace": "kube-system"},
-        "data": {"KUBERNETES_SERVICE_HOST": network.vip, "KUBERNETES_SERVICE_PORT": str(network.api_port)},
+        "metadata": {"name": ENDPOINT, "namespace": "kube-system"},
+        "data": {"KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": str(port)},
     }
+
+
+def _use_service(objects: Iterable[Object]) -> None:
+    """A pod with its own network cannot reach the node's loopback address, so it must use the Service."""
+    for obj in objects:
+        for one in () if field_at(obj, "spec", "template", "spec", "hostNetwork") else containers(obj):
+            if "envFrom" in one:
+                one["envFrom"] = [row for row in one["envFrom"] if field_at(row, "configMapRef", "name") != ENDPOINT]
 
 
 def _set_environment(container: Object, given: dict[str, str]) -> None:
@@ -96,6 +106,7 @@ def fit_manifest(published: Iterable[Object], network: PodNetwork) -> list[Objec
     environments = {NODE: _environment(network), INSTALLER: {SKIP_BINARIES: ",".join(OWN_BINARIES)}}
     for one in found:
         _set_environment(one, environments.get(one.get("name", ""), {}))
+    _use_service(objects if network.local_proxy_port else ())
     mtu = parse_mtu(network)
     for obj in objects if mtu else ():
         _set_mtu(obj, str(mtu))

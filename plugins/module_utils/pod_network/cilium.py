@@ -53,8 +53,8 @@ def own_values(network: PodNetwork) -> Values:
     # socket and needs no certificates, so the chart renders the same output every time.
     values: Values = {
         "kubeProxyReplacement": not network.kube_proxy,
-        "k8sServiceHost": network.vip,
-        "k8sServicePort": network.api_port,
+        "k8sServiceHost": network.endpoint[0],
+        "k8sServicePort": network.endpoint[1],
         "ipam": {"mode": "kubernetes"},
         "l7Proxy": network.l7,
         "envoy": {"enabled": network.l7},
@@ -119,6 +119,13 @@ def chart_values(network: PodNetwork) -> Values:
             where="kube_cni_cilium_values",
             found=", ".join(taken),
             next_step=f"Remove them, and set {', '.join(dict.fromkeys(OWNED[path] for path in taken))}",
+        )
+    if network.local_proxy_port and dict(leaves(network.values)).get("operator.hostNetwork") is False:
+        raise InputError(
+            "Cilium's operator reaches the local proxy only from the node's network",
+            where="kube_cni_cilium_values",
+            found="operator.hostNetwork is false",
+            next_step="Remove this value",
         )
     return merge(merge(own_values(network), network.values), SECOND if network.is_second else {})
 

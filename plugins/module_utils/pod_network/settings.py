@@ -12,6 +12,7 @@ from typing import Any
 from ..common import validators as read
 from ..common.input_types import as_dict
 from ..errors import InputError
+from ..load_balancer import local_proxy
 from ..releases.pod_networks import RELEASES
 
 FLANNEL, CILIUM, CALICO, MANIFEST, NONE = "flannel", "cilium", "calico", "manifest", "none"
@@ -47,6 +48,8 @@ SHARED: dict[str, tuple[read.Reader, Any]] = {
     "kube_version": (str, ""),
     "kube_vip": (str, ""),
     "kube_api_port": (read.port, 6443),
+    "kube_local_proxy": (read.truth, False),
+    "kube_local_proxy_port": (read.port, local_proxy.PORT),
     "kube_pod_cidr": (str, ""),
     "kube_source": (str, ""),
 }
@@ -84,6 +87,13 @@ class PodNetwork:
     mtu: str = "0"
     # flannel's VXLAN port, also as given.
     flannel_port: str = "8472"
+    # 0 without kube_local_proxy.
+    local_proxy_port: int = 0
+
+    @property
+    def endpoint(self) -> tuple[str, int]:
+        """The host and port at which pods in a node's own network reach the API."""
+        return (local_proxy.ADDRESS, self.local_proxy_port) if self.local_proxy_port else (self.vip, self.api_port)
 
     @property
     def version(self) -> str:
@@ -111,6 +121,7 @@ def parse_pod_network(values: Mapping[str, Any]) -> PodNetwork:
         kube_version=value("kube_version"),
         vip=value("kube_vip"),
         api_port=value("kube_api_port"),
+        local_proxy_port=value("kube_local_proxy_port") if value("kube_local_proxy") else 0,
         pod_cidr=value("kube_pod_cidr"),
         bundled=value("kube_source") == BUNDLE,
         nodes=value("kube_cni_nodes"),

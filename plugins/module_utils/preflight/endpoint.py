@@ -11,7 +11,7 @@ from ..common.addresses import UNRESOLVED
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, RemoveHost, SetVariable
 from ..common.unchecked import mapping
-from ..common.urls import host_port
+from ..common.urls import host_port, with_port
 from ..host.operations import OLD_ENDPOINT
 from ..site.endpoint_host import MOVE_ENDPOINT, endpoint_host, resolved_on
 from ..site.facts import endpoint_change, endpoint_of
@@ -19,6 +19,7 @@ from ..site.inputs import CONTROL_PLANE, LB
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import NEW
 from .context import Check, PreflightContext
+from .local_proxies import client_endpoint
 
 
 def own_endpoint(context: PreflightContext) -> str:
@@ -30,7 +31,7 @@ def own_endpoint(context: PreflightContext) -> str:
     addresses = {host.name: host.node_ip for host in inputs.members(CONTROL_PLANE)}
     staying = [name for name in addresses if not context.plan.joins(name) or inputs.rules.restores]
     may_have_others = context.is_established and (len(staying) > 1 or inputs.vip is None)
-    if inputs.names(LB) or (len(addresses) > 1 and not may_have_others):
+    if inputs.names(LB) or not inputs.vip_host or (len(addresses) > 1 and not may_have_others):
         return ""
     return endpoint_host(inputs.vip_host, addresses, resolved_on(context.nodes.values()))
 
@@ -83,6 +84,9 @@ def name_of_a_new_cluster(context: PreflightContext) -> Iterator[Finding]:
     endpoints = {
         str(node.settings.desired.cluster.get("controlPlaneEndpoint") or "") for node in nodes if node.settings
     }
+    if inputs.local_proxy_port:
+        # local_proxies.endpoint_name checks a name without a VIP behind it.
+        endpoints = {with_port(client_endpoint(context), inputs.api_port)} if inputs.vip_host else set()
     probes = [probe for node in nodes for probe in node.kubernetes.probes if probe.status is not None]
     for endpoint in sorted(endpoints - {"", host_port(inputs.vip_host, inputs.api_port)}):
         name, port = endpoint_of(f"https://{endpoint}")
@@ -95,8 +99,8 @@ def name_of_a_new_cluster(context: PreflightContext) -> Iterator[Finding]:
 
 
 def resolution(context: PreflightContext) -> Iterator[Finding]:
-    """kubeadm writes the endpoint's name into every kubelet's configuration."""
-    for host, node in context.kubernetes_hosts():
+    """kubeadm writes the endpoint's name into every kubelet's configuration, unless the nodes have proxies."""
+    for host, node in () if context.inputs.local_proxy_port else context.kubernetes_hosts():
         names = sorted({probe.host for probe in node.kubernetes.probes if UNRESOLVED.search(probe.error)})
         for name in names:
             found = f"the host cannot resolve the API endpoint {name}"

@@ -172,6 +172,10 @@ def _needed_ports(context: PreflightContext, host: HostInputs) -> dict[int, str]
         ports |= ETCD_PORTS
     if LB in host.groups:
         ports |= {context.inputs.api_port: "haproxy", host.lb_health_port: "haproxy"}
+    if context.inputs.has_proxy(host):
+        ports[host.lb_health_port] = "haproxy"
+        # adopt replaces the other tool's proxy on this port.
+        ports |= {} if context.inputs.adopting else {context.inputs.local_proxy_port: "haproxy"}
     return ports
 
 
@@ -187,8 +191,6 @@ def _is_allowed(
 
 def ports(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
-        if context.is_joined(host.name) and LB not in host.groups:
-            continue
         needed = _needed_ports(context, host)
         for listener in node.listening:
             owner = needed.get(listener.port)

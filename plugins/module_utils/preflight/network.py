@@ -19,11 +19,17 @@ from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.facts import NodeInfo, endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB
 from ..site.node_address import has_moved, joined_addresses, lost_addresses
+from ..site.plan import EXISTING
 from .context import Check, PreflightContext
 from .endpoint import own_endpoint
 
 ADDRESSES_SHOWN = 4
 CILIUM_POOL = "kube_cni_cilium_pod_cidr"
+WITHOUT_SHARED_SUBNET = NextStep(
+    ". If the machines share no subnet, leave kube_lb empty, and ",
+    SetVariable("kube_local_proxy", True).saying("set kube_local_proxy: true"),
+    " without a kube_vip, or use an external load balancer",
+)
 ANY_ADDRESS = ("0.0.0.0", "::", "*", *LOOPBACKS)  # noqa: S104 - compared with, not bound to
 
 
@@ -155,9 +161,10 @@ def _addresses_like(address: str, node: NodeInfo) -> list[str]:
 
 
 def load_balancers(context: PreflightContext) -> Iterator[Finding]:
-    if own_endpoint(context):
+    inputs, has_proxies = context.inputs, bool(context.inputs.local_proxy_port)
+    if own_endpoint(context) or not inputs.vip_host:
         return
-    names, served = context.inputs.names(LB), context.plan.vip_responds or context.inputs.rules.allow_no_lb
+    names, served = inputs.names(LB), context.plan.vip_responds or inputs.rules.allow_no_lb or has_proxies
     if not names and not served:
         step: str = NextStep(
             AddHost("NAME", "kube_lb").saying("Put two hosts in kube_lb"),
@@ -172,10 +179,15 @@ def load_balancers(context: PreflightContext) -> Iterator[Finding]:
         yield warning("", "lb", "kube_lb is empty, so an external load balancer must serve the VIP", step)
     elif len(names) == 1:
         found = f"{names[0]} is the only load balancer: if it fails, the API is unreachable"
+        found += " at the VIP" if has_proxies else ""
         yield warning("", "lb", found, AddHost("NAME", "kube_lb").saying("Put two hosts in kube_lb"))
     in_play = [name for name in names if context.inputs.hosts[name].in_play]
     if in_play and not any(name in context.nodes for name in in_play) and not context.plan.vip_responds:
-        yield fatal("", "lb", f"no load balancer responds: {', '.join(in_play)}", "Make at least one of them reachable")
+        # Nodes with proxies can join and be repaired without the VIP.
+        report = warning if has_proxies and context.plan.state == EXISTING else fatal
+        yield report(
+            "", "lb", f"no load balancer responds: {', '.join(in_play)}", "Make at least one of them reachable"
+        )
 
 
 def balancer_ports(context: PreflightContext) -> Iterator[Finding]:
@@ -212,14 +224,26 @@ def vip_interface(context: PreflightContext) -> Iterator[Finding]:
                 f"the host has no interface {configured}",
                 SetVariable("kube_vip_interface").saying("Correct kube_vip_interface"),
             )
-        elif not configured and not interface_for(str(context.inputs.vip), rows):
-            found = f"the VIP {context.inputs.vip} is not in any of its subnets"
-            yield fatal(
-                host.name,
-                "vip",
-                found,
-                NextStep("Choose a VIP in the load balancers' subnet", OR, ", or ", SetVariable("kube_vip_interface")),
-            )
+        elif not interface_for(str(context.inputs.vip), rows):
+            yield _outside_subnets(host.name, f"the VIP {context.inputs.vip} is not in any of its subnets", configured)
+
+
+def _outside_subnets(host: str, found: str, interface: str) -> Finding:
+    """keepalived announces the VIP only in the host's own network segment, and changes no route."""
+    if interface:
+        step = NextStep(
+            "No action needed if all load balancers are in the VIP's network segment", OR, WITHOUT_SHARED_SUBNET
+        )
+        return warning(host, "vip", f"{found}, so it may be unreachable while this host holds it", step)
+    step = NextStep(
+        "Choose a VIP in the load balancers' subnet",
+        OR,
+        WITHOUT_SHARED_SUBNET,
+        OR,
+        ". If the VIP is in their network segment nevertheless, ",
+        SetVariable("kube_vip_interface").saying("set kube_vip_interface"),
+    )
+    return fatal(host, "vip", found, step)
 
 
 def foreign_vip(context: PreflightContext) -> Iterator[Finding]:
@@ -292,7 +316,8 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
     recorded = {(end.vip, end.port) for end in (change.previous, change.target)} if change else set()
     is_recorded = (str(inputs.vip), inputs.api_port) in recorded and change is not None and change.stage == SWITCHING
     direct = {(host.node_ip, inputs.bind_port) for host in inputs.members(CONTROL_PLANE)}
-    for host, node in () if inputs.rules.changes_endpoint else context.kubernetes_hosts():
+    # local_proxies.kubelet_servers checks the nodes of a cluster with proxies.
+    for host, node in () if inputs.rules.changes_endpoint or inputs.local_proxy_port else context.kubernetes_hosts():
         server = node.kubernetes.kubelet_server
         if not context.is_joined(host.name) or not server or inputs.vip is None:
             continue

@@ -24,6 +24,7 @@ from . import families as preflight_families
 from . import firewall as preflight_firewall
 from . import hosts as preflight_hosts
 from . import kernel as preflight_kernel
+from . import local_proxies as preflight_local_proxies
 from . import network as preflight_network
 from . import proxies as preflight_proxies
 from . import running_cluster as preflight_running_cluster
@@ -51,6 +52,7 @@ CHECKS = (
     *preflight_software.CHECKS,
     *preflight_proxies.CHECKS,
     *preflight_endpoint.CHECKS,
+    *preflight_local_proxies.CHECKS,
     *preflight_running_cluster.CHECKS,
 )
 # These cannot query another tool's etcd, and would take its machines for new ones. adopt has checked the members.

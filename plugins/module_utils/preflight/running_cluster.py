@@ -90,7 +90,9 @@ def settings(context: PreflightContext) -> Iterator[Finding]:
         for host, node in context.joined_control_planes()
         if node.settings is not None
     } or ({"": context.inputs.stored} if context.inputs.stored else {})
-    playbook = live_inputs.ENDPOINT if context.inputs.rules.changes_endpoint else live_inputs.SITE
+    # adopt stores the endpoint of the proxies that it takes over.
+    sets_endpoint = context.inputs.rules.changes_endpoint or (context.inputs.adopting and context.inputs.local_endpoint)
+    playbook = live_inputs.ENDPOINT if sets_endpoint else live_inputs.SITE
     for name, found in known.items():
         yield from live_inputs.find_differences(name, found, playbook)
 
@@ -124,7 +126,7 @@ def _endpoint_names(found: ControlPlaneSettings) -> frozenset[str]:
 
 def join_endpoint(context: PreflightContext) -> Iterator[Finding]:
     """Control planes join through this endpoint, and verify its certificate."""
-    if JOIN_CONTROL_PLANE not in context.plan.hosts.values():
+    if JOIN_CONTROL_PLANE not in context.plan.hosts.values() or context.inputs.local_proxy_port:
         return
     renew = Playbook("renew_certificates")
     for host, node in context.hosts_with_facts():
@@ -144,8 +146,8 @@ def join_endpoint(context: PreflightContext) -> Iterator[Finding]:
 
 
 def local_proxies(context: PreflightContext) -> Iterator[Finding]:
-    """kubespray runs a proxy for the API on each worker. No playbook installs it or updates its backends."""
-    if context.inputs.rules.changes_endpoint:
+    """kubespray runs a proxy for the API on each worker. Without kube_local_proxy, no playbook maintains it."""
+    if context.inputs.rules.changes_endpoint or context.inputs.local_proxy_port:
         return
     step = NextStep("Move the cluster to its endpoint: ", Playbook("change_endpoint"))
     planes = [node.settings for _host, node in context.joined_control_planes() if node.settings]

@@ -15,7 +15,7 @@ from ..host.software_origin import RUNTIME_PACKAGES
 from ..releases.download_sources import PACKAGES, files_of
 from ..reset.owned import UNIT_FILES
 from ..site.facts import NodeInfo
-from ..site.inputs import LB
+from ..site.inputs import LB, HostInputs
 from ..software.bundle import MACHINES
 from ..software.cleartext import http_hosts
 from .context import Check, PreflightContext
@@ -166,17 +166,22 @@ def cni_files(context: PreflightContext) -> Iterator[Finding]:
             yield Finding(host.name, "cni", FATAL if wins else WARNING, text, step)
 
 
+def _balancer_packages(context: PreflightContext, host: HostInputs) -> tuple[str, ...]:
+    if LB in host.groups:
+        return LB_PACKAGES
+    return ("haproxy",) if context.inputs.has_proxy(host) else ()
+
+
 def shared_balancers(context: PreflightContext) -> Iterator[Finding]:
     """`site` overwrites the entire HAProxy and keepalived configuration."""
-    balancers = [(host, node) for host, node in context.hosts_with_facts() if LB in host.groups]
-    for host, node in balancers:
+    for host, node in context.hosts_with_facts():
         for service, names in node.origin.served.items():
             # The packages ship example configurations, which only matter if the service is running.
-            if names and service in node.origin.running:
+            if names and service in node.origin.running and service in _balancer_packages(context, host):
                 path = UNIT_FILES[f"{service}.service"]
                 text = f"{service} is already in use on this host ({', '.join(names)}), and site would overwrite {path}"
                 step = NextStep(
-                    "Use another machine in kube_lb",
+                    "Use another machine in kube_lb" if LB in host.groups else "Move that service to another machine",
                     OR,
                     ". If that configuration is no longer needed: ",
                     Shell(f"mv {path} {path}.old"),
@@ -191,7 +196,7 @@ def offline(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
         prepared = host.is_kubernetes or host.is_etcd_machine
         required = [*(HOST_PACKAGES.get(node.os_family, ()) if prepared else ())]
-        required += LB_PACKAGES if LB in host.groups else ()
+        required += _balancer_packages(context, host)
         missing = [name for name in required if name not in node.packages]
         if missing and node.os_family in HOST_PACKAGES:
             step = "Install them from the distribution's media or from a local mirror"

@@ -93,10 +93,13 @@ def cluster_name(settings: ControlPlaneSettings) -> Iterator[str]:
 
 
 def _endpoints(settings: ControlPlaneSettings) -> tuple[str, str, bool]:
-    """The desired endpoint, the running endpoint, and whether either is a DNS name."""
+    """The desired endpoint, the running endpoint, and whether either is a DNS name. Empty with local proxies."""
     desired, running = (
         str(one.cluster.get("controlPlaneEndpoint") or "") for one in (settings.desired, settings.running)
     )
+    # proxy_differences compares these.
+    if settings.desired.local_endpoint or (is_local(running) and not is_local(desired)):
+        return "", "", False
     return desired, running, any(one and not is_address(split_endpoint(one)[0]) for one in (desired, running))
 
 
@@ -139,7 +142,7 @@ def is_local(server: str) -> bool:
 
 def local_proxy(settings: ControlPlaneSettings) -> Iterator[str]:
     """An adopted kubespray cluster has such a proxy. An upgrade points kube-proxy at the stored endpoint."""
-    if is_local(server := settings.running.kube_proxy_server):
+    if not settings.desired.local_endpoint and is_local(server := settings.running.kube_proxy_server):
         yield f"kube-proxy reaches the API through a proxy on each node ({server}) instead of the endpoint"
 
 

@@ -16,10 +16,12 @@ from ..common import validators as read
 from ..common.addresses import Address, Network, parse_address
 from ..common.findings import Finding, fatal
 from ..common.kubelet_values import node_config
-from ..common.next_steps import NextStep, SetVariable
+from ..common.next_steps import OR, NextStep, SetVariable
+from ..common.urls import host_port
 from ..common.version import Version
 from ..firewall.settings import FirewallSettings
 from ..firewall.settings import parse_settings as parse_firewall_settings
+from ..load_balancer import local_proxy
 from . import variable_names
 from .group_names import check_group_names
 from .layout import given_address
@@ -126,6 +128,22 @@ class SiteInputs:
     vip_host: str = ""  # the VIP, or the name in its place
     # Networks in a spelling that only a running cluster may have.
     misspelled: tuple[Finding, ...] = ()
+    # Whether adopt checks the hosts, as if they were already this collection's.
+    adopting: bool = False
+    # 0 without kube_local_proxy.
+    local_proxy_port: int = 0
+    # What the controller resolves kube_control_plane_endpoint to. Only looked up in a cluster without kube_vip.
+    endpoint_addresses: tuple[str, ...] | None = None
+
+    @property
+    def local_endpoint(self) -> str:
+        """HOST:PORT of the proxy on each node, or ""."""
+        return host_port(local_proxy.ADDRESS, self.local_proxy_port) if self.local_proxy_port else ""
+
+    def has_proxy(self, host: HostInputs) -> bool:
+        """On the API server's own port, a control plane has no room for one."""
+        is_taken = CONTROL_PLANE in host.groups and self.local_proxy_port == self.bind_port
+        return bool(self.local_proxy_port) and host.is_kubernetes and not is_taken
 
     @property
     def etcd_remove(self) -> list[str]:
@@ -146,6 +164,8 @@ CLUSTER: dict[str, tuple[read.Reader, Any]] = {
     "kube_vip_interface": (read.optional(read.text(read.INTERFACE, "an interface's name, at most 15 characters")), ""),
     "kube_api_port": (read.port, 6443),
     "kube_api_bind_port": (read.port, 6443),
+    "kube_local_proxy": (read.truth, False),
+    "kube_local_proxy_port": (read.port, local_proxy.PORT),
     "kube_pod_cidr": (read.running_networks, ()),
     "kube_service_cidr": (read.running_networks, ()),
     "kube_dns_domain": (read.text(read.DNS, "a domain name of lower-case letters, digits, - and ."), ""),
@@ -264,6 +284,14 @@ def _different_values(hosts: Mapping[str, Any], cluster: Mapping[str, Any]) -> I
                 yield fatal(name, "input", found, NextStep(SetVariable(key), " once for all hosts"))
 
 
+def _not_set(name: str) -> Finding:
+    step = NextStep(SetVariable(name), " in the inventory for all hosts")
+    if name == "kube_vip":
+        proxies = SetVariable("kube_local_proxy", True).saying("set kube_local_proxy: true")
+        step = NextStep(step, OR, ". For a cluster without a VIP, ", proxies, ", which runs a proxy on each node")
+    return fatal("", "input", f"{name} is not set", step)
+
+
 def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
     """The inputs, and what is wrong with them.
 
@@ -274,15 +302,12 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
     hosts = raw.get("hosts") or {}
     empty = {name for name in REQUIRED if (raw.get("cluster") or {}).get(name) in (None, "")}
     given = {name: value for name, value in (raw.get("cluster") or {}).items() if name not in empty}
+    cluster = _read_all("", given, CLUSTER, findings)
     # Without podSubnet, kubeadm leaves the pods' addresses to a pod network that the user installs.
     optional = {"kube_pod_cidr"} if given.get("kube_cni") == "none" else set()
-    for name in REQUIRED:
-        if name in empty - optional:
-            findings.append(
-                fatal("", "input", f"{name} is not set", NextStep(SetVariable(name), " in the inventory for all hosts"))
-            )
+    optional |= {"kube_vip"} if cluster["kube_local_proxy"] else set()
+    findings += [_not_set(name) for name in REQUIRED if name in empty - optional]
     findings += check_group_names(raw.get("groups") or {})
-    cluster = _read_all("", given, CLUSTER, findings)
     findings += _different_values(hosts, given)
     findings += variable_names.find_unreadable(hosts)
     findings += variable_names.find_unknown(hosts)
@@ -316,5 +341,8 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
         monitors=tuple(raw.get("monitors") or ()),
         stored=parse_settings(raw.get("settings") or {}),
         misspelled=tuple(misspelled),
+        adopting=bool(raw.get("adopting")),
+        local_proxy_port=cluster["kube_local_proxy_port"] if cluster["kube_local_proxy"] else 0,
+        endpoint_addresses=tuple(raw["endpoint_addresses"]) if "endpoint_addresses" in raw else None,
     )
     return inputs, findings

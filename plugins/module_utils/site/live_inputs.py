@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from ..common.findings import FATAL, WARNING, Finding, fatal
 from ..common.next_steps import CONTROLLER, NextStep, Playbook, SetVariable, Shell
 from . import input_differences as differences
+from . import proxy_differences
 from .component_findings import component_findings
 from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
 
@@ -57,6 +58,13 @@ INPUTS = (
         fixed=True,
     ),
     LiveInput(("kube_vip", "kube_api_port"), differences.endpoint, (ENDPOINT,), stops_others=True),
+    LiveInput(
+        ("kube_local_proxy", "kube_local_proxy_port"), proxy_differences.node_endpoint, (ENDPOINT,), stops_others=True
+    ),
+    LiveInput(
+        ("kube_vip", "kube_control_plane_endpoint"), proxy_differences.client_endpoint, (ENDPOINT,), stops_others=True
+    ),
+    LiveInput(("kube_local_proxy",), proxy_differences.kube_proxy_server, (ENDPOINT,)),
     LiveInput(("kube_vip", "kube_api_port"), differences.local_proxy, (ENDPOINT,)),
     LiveInput(("kube_control_plane_endpoint",), differences.endpoint_name, (ENDPOINT,), stops_others=True),
     LiveInput(("kube_control_plane_endpoint",), differences.unused_endpoint_name, (ENDPOINT,)),

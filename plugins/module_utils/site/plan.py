@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -26,6 +26,7 @@ from .etcd_plan import EXTERNAL, SiteEtcdPlan, plan_external_etcd, plan_stacked_
 from .evidence import Evidence
 from .facts import NodeInfo, endpoint_change
 from .inputs import CONTROL_PLANE, ETCD, LB, WORKER, HostInputs, SiteInputs
+from .local_proxies import ProxyPlan, plan_proxies
 from .node_actions import (
     INIT,
     JOIN_CONTROL_PLANE,
@@ -67,6 +68,7 @@ class SitePlan:
     # Control planes whose join was interrupted after etcd had started there.
     resumes: tuple[str, ...] = ()
     etcd: SiteEtcdPlan = field(default_factory=SiteEtcdPlan)
+    proxies: ProxyPlan = field(default_factory=ProxyPlan)
     # The other endpoint that the load balancers serve while change_endpoint is unfinished.
     second_endpoint: Mapping[str, Any] = field(default_factory=dict)
     findings: tuple[Finding, ...] = ()
@@ -91,6 +93,7 @@ class SitePlan:
             "idle": list(self.idle),
             "joined": sorted(name for name in self.hosts if self.joins(name)),
             "resumes": list(self.resumes),
+            **self.proxies.as_dict(),
             **self.etcd.as_dict(),
             # Addresses, because etcd does not know the name of a member that never started.
             "etcd_joining_addresses": [self.node_ips[name] for name in self.etcd.joining if name in self.node_ips],
@@ -227,7 +230,7 @@ def _vip_fault(inputs: SiteInputs, evidence: Evidence, *, joins: bool) -> Findin
         f"nothing responds at the VIP {host_port(inputs.vip_host, inputs.api_port)}, but the API servers of {live} work"
     )
     step = "Nothing for this run, which uses the control planes' own addresses"
-    if joins:
+    if joins and not inputs.local_proxy_port:
         step += ", and configures haproxy and keepalived before hosts join through the VIP"
     return warning("", "vip", found, f"{step}. Then check haproxy and keepalived on {balancers}")
 
@@ -287,11 +290,14 @@ def _plan_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], plan: SitePlan
     return plan_external_etcd(inputs, nodes, can_bootstrap=plan.state == NEW and not evidence.live)
 
 
-def _needs_no_preparation(host: HostInputs, node: NodeInfo, etcd: SiteEtcdPlan) -> bool:
+def _needs_no_preparation(
+    inputs: SiteInputs, node: NodeInfo, etcd: SiteEtcdPlan, outdated_proxies: Collection[str]
+) -> bool:
     """A stopped etcd service is started by preparing its host again. A leaving machine needs no preparation."""
-    action = etcd.actions.get(host.name)
-    stopped = action == KEEP and node.etcd_stopped
-    return action in (LEAVE, GONE) or (is_prepared(host, node) and not stopped)
+    host, action = inputs.hosts[node.name], etcd.actions.get(node.name)
+    needs_repair = (action == KEEP and node.etcd_stopped) or host.name in outdated_proxies
+    is_current = is_prepared(host, node, has_proxy=inputs.has_proxy(host))
+    return action in (LEAVE, GONE) or (is_current and not needs_repair)
 
 
 def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
@@ -306,10 +312,13 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
     resumes = tuple(name for name in sorted(nodes) if _resumes_join(plan.hosts.get(name, ""), nodes[name]))
     plan = replace(plan, resumes=resumes)
     etcd = _plan_etcd(inputs, nodes, plan, evidence)
-    prepared = [name for name in sorted(nodes) if _needs_no_preparation(inputs.hosts[name], nodes[name], etcd)]
+    proxies = plan_proxies(inputs, nodes, plan.ca_pem, evidence.live)
+    outdated = set(proxies.outdated)
+    prepared = [name for name in sorted(nodes) if _needs_no_preparation(inputs, nodes[name], etcd, outdated)]
     return replace(
         plan,
         etcd=etcd,
+        proxies=proxies,
         live=tuple(sorted(evidence.live)),
         vip_responds=evidence.vip_responds,
         vrid=vrid(str(inputs.vip)) if inputs.vip else None,

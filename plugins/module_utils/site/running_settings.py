@@ -41,8 +41,10 @@ class DesiredSettings:
     kube_proxy: Document = field(default_factory=dict)
     # The address and port of this control plane's API server.
     endpoint: Document = field(default_factory=dict)
-    # The endpoint that nodes join through, as host:port.
+    # kube_control_plane_endpoint. Nodes join through it, unless they have proxies.
     join_endpoint: str = ""
+    # HOST:PORT of the proxy on each node, or "".
+    local_endpoint: str = ""
     # The address of the load balancers.
     vip: str = ""
     external_etcd: bool = False
@@ -166,6 +168,7 @@ def _parse_desired(raw: Document) -> DesiredSettings:
         kube_proxy=documents.get("KubeProxyConfiguration", {}),
         endpoint=mapping(documents.get("InitConfiguration", {}).get("localAPIEndpoint")),
         join_endpoint=str(raw.get("join_endpoint") or ""),
+        local_endpoint=str(raw.get("local_endpoint") or ""),
         vip=str(raw.get("vip") or ""),
         external_etcd=raw.get("external_etcd") is True,
         pod_network=_pair(raw.get("pod_network")),

@@ -16,7 +16,7 @@ from ..common.urls import host_port
 from .etcd_actions import KEEP as ETCD_KEEP
 from .etcd_plan import STACKED
 from .node_actions import INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP
-from .plan import EXISTING, NEW, UNREACHABLE
+from .plan import EXISTING, JOINING, NEW, UNREACHABLE
 from .run_groups import BEGIN, PREFIX, PREPARE, PRESENT, SHARE, SoftwareDelivery, run_groups
 
 Facts = Mapping[str, Any]
@@ -51,6 +51,7 @@ class SiteSchedule:
             for group in groups:
                 self._hosts.setdefault(group.removeprefix(PREFIX), set()).add(name)
         self._cluster_nodes = set(layout["nodes"])
+        self._proxies = set(layout["local_proxies"])
         # A running cluster has no start during which the images could load.
         self._images_early = request.images_early or not self._in(INIT)
 
@@ -76,7 +77,6 @@ class SiteSchedule:
     def _derived_groups(self) -> dict[str, set[str]]:
         request, layout = self._request, self._layout
         present, first, joining = self._in(PRESENT), self._in(INIT), self._in(JOIN_CONTROL_PLANE, JOIN_WORKER)
-        new_nodes = first | joining if first else set()
         configured = self._configured(present)
         monitored = present | set(layout["monitors"]) if layout["monitors"] and not request.check_mode else set()
         return {
@@ -85,7 +85,8 @@ class SiteSchedule:
             "etcd_configured": self._in(PREPARE) & self._in(f"etcd_{ETCD_KEEP}"),
             "new_cluster": present if first else set(),
             "load_balancer": present.intersection(layout["load_balancers"]),
-            "check_vip" if layout["load_balancers"] else "check_endpoint": new_nodes,
+            **self._proxy_groups(),
+            **self._endpoint_checks(first, joining),
             "restore": first if request.restores else set(),
             "start": first if self._images_early else self._in(BEGIN),
             "stale_node": joining if request.restores else set(),
@@ -94,6 +95,26 @@ class SiteSchedule:
             "defrag_timer": configured.intersection(request.with_defrag_timer),
             "monitored": monitored,
         }
+
+    def _proxy_groups(self) -> dict[str, set[str]]:
+        """The nodes whose proxy this run configures. On a load balancer, it is part of the same HAProxy."""
+        plan = self._plan
+        proxies = self._proxies.difference(self._layout["load_balancers"])
+        # Without the CA, the run cannot tell whether a node belongs to this cluster.
+        if not proxies or (plan["state"] == EXISTING and not plan["ca_pem"]):
+            return {}
+        checked = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
+        return {
+            "local_proxy": proxies & self._in(PREPARE, *JOINING).union(plan["proxies_outdated"]),
+            "other_proxies": proxies - checked if self._in(JOIN_CONTROL_PLANE) else set(),
+        }
+
+    def _endpoint_checks(self, first: set[str], joining: set[str]) -> dict[str, set[str]]:
+        """Nodes with proxies need no route to the VIP, so one of them is enough to show that keepalived serves it."""
+        is_balanced = bool(self._layout["load_balancers"])
+        if self._layout["local_proxy_url"]:
+            return {"check_vip": first if is_balanced else set(), "check_proxy": (first | joining) & self._proxies}
+        return {"check_vip" if is_balanced else "check_endpoint": first | joining if first else set()}
 
     def _configured(self, present: Iterable[str]) -> set[str]:
         """The hosts whose timers this run configures."""
@@ -118,10 +139,11 @@ class SiteSchedule:
         }
 
     def needs_dry_run(self) -> bool:
-        """Not while the VIP is down: this run may be the repair, and admission webhooks may fail until it is done."""
+        """Not while nodes cannot reach the API: this run may be the repair, and webhooks may fail until it is done."""
         plan = self._plan
         has_work = plan["joined"] or plan["etcd_leave"] or len(plan["prepared"]) < len(plan["hosts"])
-        return bool(plan["state"] == EXISTING and plan["vip_live"] and has_work)
+        is_reached = not plan["proxies_cut_off"] if self._layout["local_proxy_url"] else plan["vip_live"]
+        return bool(plan["state"] == EXISTING and is_reached and has_work)
 
     def inputs(self, name: str) -> dict[str, Any]:
         """The values that the plays pass to the roles on this host."""
@@ -160,7 +182,7 @@ class SiteSchedule:
     def _preparations(self, name: str) -> list[str]:
         """The task files that prepare the host for its roles."""
         needs = {
-            "site/prepare_lb": name in self._layout["load_balancers"],
+            "site/prepare_lb": name in self._layout["load_balancers"] or name in self._proxies,
             "site/prepare_etcd": name in self._layout["etcd_machines"],
             "site/prepare_node": name in self._cluster_nodes,
             "software/load_images": name in self._hosts.get(BEGIN if self._images_early else INIT, ()),

@@ -57,7 +57,9 @@ APPLY_NO_SETTINGS = (
     "reboot", "reconcile", "recover_quorum", "remove_node", "repair_node", "reset", "restore_etcd", "shutdown",
     "startup", "status", "support_bundle", "verify",
 )  # fmt: skip
-IDENTITY = re.compile(r"kube_(?:vip|api_port|api_bind_port|cluster_name|control_plane_endpoint|kubeconfig)")
+IDENTITY = re.compile(
+    r"kube_(?:vip|api_port|api_bind_port|local_proxy.*|cluster_name|control_plane_endpoint|kubeconfig)"
+)
 ALTERNATIVES = {"kube_control_plane_kubelet_config": "kubelet_config"}
 UNSET = "not set"
 CONVERTERS = {"bool": boolean, "list": as_list, "dict": as_dict}

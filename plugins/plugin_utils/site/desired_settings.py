@@ -10,9 +10,11 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import host_port
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.validators import truth as read_truth
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import without_secrets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import ETCD, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -74,9 +76,11 @@ def from_cluster(cluster: Mapping[str, Any]) -> dict[str, Any]:
     try:
         given = {field: cluster[variable] for field, variable in names.items()}
         given["proxy_disabled"] = not read_truth(cluster.get("kube_proxy", True))
-        document = config.cluster_configuration(config.cluster_inputs({**given, "cert_sans": []}))
+        has_proxies = read_truth(cluster.get("kube_local_proxy", False))
+        local = host_port(local_proxy.ADDRESS, cluster["kube_local_proxy_port"]) if has_proxies else ""
+        document = config.cluster_configuration(config.cluster_inputs({**given, "endpoint": local, "cert_sans": []}))
     except (KubeadmError, KeyError, ValueError):
         return {}
     # The endpoint comes from a variable of the control plane role.
     del document["controlPlaneEndpoint"]
-    return {"documents": [document]}
+    return {"documents": [document], "local_endpoint": local, "vip": str(given["vip"])}

@@ -28,6 +28,8 @@ Results:
         ca_pem: The cluster's CA certificate, null if it is unknown or does not exist yet.
         live: Control planes whose own API server responds.
         vip_live: Whether an API server responds at the VIP.
+        proxies_outdated: Nodes whose local proxy is stopped, or has another port, other backends or another CA.
+        proxies_cut_off: Those of them that cannot reach the API.
         vrid: The VRRP router ID derived from the VIP.
         node_ips: The address of every host in `members`.
         extra: Hosts that are nodes, but are in neither `kube_control_plane` nor `kube_node`.
@@ -72,9 +74,10 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import text_tables as report
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url, split_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import resolve
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
@@ -93,7 +96,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import M
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_plan, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LAYOUT, PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import plan_inputs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import VARIABLES, addon_variables
@@ -252,6 +255,7 @@ def read_hosts(
             nodes[name] = facts["node"]
     addresses = {name: address_of(name, host) for name, host in hosts.items()}
     shared = inputs_digest.shared_inputs(groups, addresses)
+    check_seconds = task_vars.get(LAYOUT, {}).get("local_proxy_check_seconds", 1)
     role_values = {name: host.pop("values") for name, host in hosts.items() if "values" in host}
     for name, host in hosts.items():
         # Preparing a host does not depend on the CAs, and their keys would leave it without a digest.
@@ -267,8 +271,17 @@ def read_hosts(
                 "groups": host["groups"],
                 "os_family": (nodes[name].get("os") or {}).get("family"),
             }
+            # The interval of a proxy's health checks depends on the number of workers.
+            own |= {"check_seconds": check_seconds} if check_seconds > 1 else {}
             host["inputs"] = inputs_digest.inputs_digest(name, values, own, shared)
     return hosts, nodes, role_values
+
+
+def resolve_endpoint(cluster: Mapping[str, Any], nodes: Mapping[str, Any]) -> dict[str, list[str]]:
+    """Without a VIP, only clients such as the controller use kube_control_plane_endpoint, so it is resolved here."""
+    endpoints = ((node.get("desired") or {}).get("join_endpoint") for node in nodes.values())
+    name = "" if cluster.get("kube_vip") else split_endpoint(str(next(filter(None, endpoints), "")))[0]
+    return {"endpoint_addresses": resolve(name)} if name else {}
 
 
 def monitor_addresses(task_vars: Mapping[str, Any]) -> list[str]:
@@ -287,7 +300,7 @@ def with_kubeconfig_findings(
     if path in ("", run_kubeconfig.path()) or (not ca_pem and (rules.get("restores") or preflight.plan.state != NEW)):
         return preflight
     endpoints = [str(cluster.get("kube_vip") or ""), str(own.get("kube_control_plane_endpoint") or "")]
-    servers = ClientServers(**plain(own.get("__cluster", {}).get("client_servers", {})))
+    servers = ClientServers(**plain(own.get(LAYOUT, {}).get("client_servers", {})))
     endpoints += servers.urls if servers.local_proxy else []
     return preflight.with_findings(check_destination(path, ca_pem, endpoints))
 
@@ -350,6 +363,7 @@ class Step(StepAction):
                 "groups": plain(variables["groups"]),
                 "limit": variables.get("ansible_limit") or "",
                 "monitors": monitor_addresses(variables),
+                **resolve_endpoint(cluster, nodes),
                 **known,
             },
             nodes,
@@ -403,6 +417,8 @@ class Step(StepAction):
             return OperationPlan(preflight.findings, values=values)
         text = report.plan_text(site.state, site.seed, site.etcd.describe(site.hosts), table_width(self._display))
         lines = [text, pod_network] if pod_network else [text]
+        if preflight.inputs.local_endpoint:
+            lines.append(site.proxies.describe(preflight.inputs.local_endpoint))
         if site.state == NEW and not preflight.inputs.rules.restores:
             lines.append(describe_fixed_settings(PreflightContext(preflight.inputs, {}, site), variables))
         return OperationPlan(preflight.findings, lines, values=values)

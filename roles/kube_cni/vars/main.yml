@@ -6,6 +6,8 @@ __kube_cni_variables:
   kube_version: "{{ kube_version }}"
   kube_vip: "{{ kube_vip }}"
   kube_api_port: "{{ kube_api_port }}"
+  kube_local_proxy: "{{ kube_local_proxy | bool }}"
+  kube_local_proxy_port: "{{ kube_local_proxy_port }}"
   kube_pod_cidr: "{{ kube_pod_cidr }}"
   kube_source: "{{ kube_source }}"
   kube_source_files: "{{ kube_source_files }}"

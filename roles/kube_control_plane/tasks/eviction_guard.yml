@@ -15,7 +15,7 @@
       - name: quorum-kubeadm-static-pods.service
         enabled: true
   vars:
-    __kube_control_plane_guarded: "{{ kube_control_plane_eviction_guard | bool }}"
+    __kube_control_plane_guarded: "{{ kube_control_plane_eviction_guard | bool and not kube_local_proxy | bool }}"
     __kube_control_plane_guard_unit: /etc/systemd/system/quorum-kubeadm-eviction-guard.service
     __kube_control_plane_guard_paths:
       - "{{ __kube_control_plane_guard_program }}"

@@ -16,8 +16,12 @@ __kube_control_plane_serving: >-
   {{ {'api_server': {'kubelet-certificate-authority': '/etc/kubernetes/pki/ca.crt'},
       'kubelet': {'serverTLSBootstrap': true}} if kube_kubelet_serving_certificates | bool
      else {'api_server': {}, 'kubelet': {}} }}
-# The user may omit the port.
-__kube_control_plane_endpoint: "{{ kube_control_plane_endpoint | quorum.kubeadm.host_port(kube_api_port) }}"
+# The endpoint of the nodes. The user may omit the port.
+__kube_control_plane_endpoint: "{{ __kube_local_endpoint or kube_control_plane_endpoint | quorum.kubeadm.host_port(kube_api_port) }}"
+# kubeadm adds only the name of the nodes' endpoint to the certificate.
+__kube_control_plane_client_names: >-
+  {{ [kube_vip, __kube_local_endpoint and ('//' ~ kube_control_plane_endpoint | quorum.kubeadm.host_port(kube_api_port)) | urlsplit('hostname')]
+     | select | list }}
 __kube_control_plane_component_inputs:
   kube_version: "{{ kube_version | string }}"
   files: "{{ kube_control_plane_files | quorum.kubeadm.as_dict }}"
@@ -50,7 +54,7 @@ __kube_control_plane_cluster:
   endpoint: "{{ __kube_control_plane_endpoint }}"
   pod_cidr: "{{ kube_pod_cidr }}"
   service_cidr: "{{ kube_service_cidr }}"
-  cert_sans: "{{ [kube_vip, 'localhost', '127.0.0.1'] + kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
+  cert_sans: "{{ __kube_control_plane_client_names + ['localhost', '127.0.0.1'] + kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
   cluster_name: "{{ kube_cluster_name }}"
   dns_domain: "{{ kube_dns_domain }}"
   coredns: "{{ kube_control_plane_coredns | bool }}"
@@ -158,6 +162,7 @@ __kube_control_plane_desired:
   files: "{{ __kube_control_plane_component_files }}"
   host_files: "{{ kube_control_plane_host_files | quorum.kubeadm.as_list | map(attribute='path') | list }}"
   join_endpoint: "{{ kube_control_plane_endpoint | default('') }}"
+  local_endpoint: "{{ __kube_local_endpoint }}"
   vip: "{{ kube_vip | default('') }}"
 __kube_control_plane_guard_program: /usr/local/lib/quorum-kubeadm/eviction-guard.pyz
 __kube_control_plane_recovery_program: /usr/local/lib/quorum-kubeadm/static-pods.pyz

@@ -10,6 +10,8 @@
         kube_vip_interface: "{{ kube_vip_interface }}"
         kube_api_port: "{{ kube_api_port }}"
         kube_api_bind_port: "{{ kube_api_bind_port }}"
+        kube_local_proxy: "{{ kube_local_proxy }}"
+        kube_local_proxy_port: "{{ kube_local_proxy_port }}"
         kube_pod_cidr: "{{ kube_pod_cidr }}"
         kube_service_cidr: "{{ kube_service_cidr }}"
         kube_dns_domain: "{{ kube_dns_domain }}"
