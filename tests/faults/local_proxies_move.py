@@ -24,6 +24,7 @@ from bench.failover import FAILOVER
 from lab import faults
 from lab.releases import release
 from tests.e2e import workload
+from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults import logged_campaign, operations_outage, report_rows
 from tests.faults.cases import containers
@@ -38,7 +39,7 @@ from tests.lanes import KUBE_VERSION
 NAME, STEPS = "local-proxies-move", range(1, 7)
 MACHINES = (*BALANCERS, "cp1", "w1", "w2")
 OUTAGE_SECONDS, REPLICAS = 300, 2
-GUARD_CONF = "/etc/kubernetes/eviction-guard.conf"
+GUARD_ACCOUNT = f"system:serviceaccount:kube-system:{GUARD}"
 # What the guard's credential may do, and what it may not.
 PERMISSIONS = {
     "patch leases -n kube-node-lease": "yes",
@@ -58,9 +59,9 @@ def guard_state(lab: ProxyLab) -> set[str]:
 def guard_problem(lab: ProxyLab) -> str:
     if (state := guard_state(lab)) != {"loaded", "active"}:
         return f"the eviction guard is {sorted(state)}"
-    ask = f"kubectl --kubeconfig {GUARD_CONF} auth can-i {{}} 2>/dev/null || true"
+    ask = f"kubectl --kubeconfig {ADMIN_CONF} --as {GUARD_ACCOUNT} auth can-i {{}} 2>/dev/null || true"
     answers = {question: lab.site.on(lab.site.admin, "sh", "-c", ask.format(question)) for question in PERMISSIONS}
-    return "" if answers == PERMISSIONS else f"the permissions of {GUARD_CONF} are {answers}"
+    return "" if answers == PERMISSIONS else f"the permissions of {GUARD_ACCOUNT} are {answers}"
 
 
 def install(lab: ProxyLab) -> str:
@@ -163,7 +164,7 @@ def to_vip(lab: ProxyLab) -> str:
 
 
 def extension_rows(rows: Sequence[dict[str, Any]]) -> list[str]:
-    return [row["found"] for row in rows if row["check"] == "eviction guard" and "extend" in row["found"].lower()]
+    return [row["found"] for row in rows if row["check"] == "eviction guard" and "extending" in row["found"]]
 
 
 def show_the_guard(lab: ProxyLab) -> str:
