@@ -37,7 +37,7 @@ from tests.faults.soak_lab import LabCluster
 from tests.faults.soak_rounds import Event, Round
 from tests.faults.soak_tracker import Tracker
 from tests.model.actions import Play, parse_action
-from tests.model.inventory import ADDRESSES, OLD_VERSION
+from tests.model.inventory import LAB_ADDRESSES, OLD_VERSION
 from tests.model.recovery import VERIFY
 from tests.model.simulation import PASSED
 
@@ -145,7 +145,7 @@ class Soak:
 
 def rows(settings: Settings, work: Path, seed: int, only: Collection[int], *, reuse: bool) -> Iterator[SoakRow]:
     say(f"soak: seed {seed}")
-    soak = Soak(Site(settings, ADDRESSES, work), seed)
+    soak = Soak(Site(settings, LAB_ADDRESSES, work), seed)
     if reuse and soak.journal.exists():
         soak.resume()
     else:

@@ -23,6 +23,9 @@ class Create(Action):
 
     encrypted: bool = True
     leader: str = "cp3"
+    local_proxies: bool = False
+    # Without a VIP, the inventory has no load balancers.
+    vip: bool = True
 
 
 @dataclass(frozen=True, init=False, repr=False)

@@ -47,6 +47,14 @@ def version_skew(world: World) -> Iterator[str]:
                 yield f"the kubelet of {name} is newer than the API server of {server}"
 
 
+def stranded_nodes(world: World) -> Iterator[str]:
+    """The running nodes whose proxy has no live backend, although there is one."""
+    for machine in world.machines.values():
+        is_node = machine.is_on and KUBELET_CONF in machine.files and machine.name in world.inventory.hosts
+        if is_node and machine.proxy_backends and world.ready_apis and not world.live_backends(machine):
+            yield f"the proxy on {machine.name} has no live backend"
+
+
 def rotation_disagreement(world: World) -> str:
     """Empty if the hosts and the cluster agree on whether a CA rotation is in progress. The API may be down."""
     logs = [machine.etcd.log for machine in world.machines.values() if machine.etcd]
@@ -61,6 +69,7 @@ def leftovers(world: World) -> Iterator[str]:
     """What must be gone from a cluster that verify calls healthy and without unfinished operations."""
     if disagreement := rotation_disagreement(world):
         yield disagreement
+    yield from stranded_nodes(world)
     stored, server = world.store.objects, world.machines[world.ready_apis[0]]
     published = {
         "cluster-info": kubeconfig_text.first_field(stored[CLUSTER_INFO]["data"]["kubeconfig"], "trust"),
@@ -72,6 +81,8 @@ def leftovers(world: World) -> Iterator[str]:
     for machine in (world.machines[name] for name in world.inventory.hosts):
         if machine.below("/var/lib/quorum-kubeadm/restore/"):
             yield f"{machine.name} has the copy of a snapshot"
+        if machine.proxy_backends and set(machine.proxy_backends) != set(world.inventory.groups["kube_control_plane"]):
+            yield f"the proxy on {machine.name} has other control planes than the inventory"
         if machine.balancer and machine.balancer.drained:
             yield f"{', '.join(sorted(machine.balancer.drained))} is drained on {machine.name}"
 
@@ -83,6 +94,7 @@ class RunWatch:
         self.before, self.run, self.world = before, run, run.world
         self.has_quorum = before.log is not None
         self.first_change = ""
+        self.stranded = set(stranded_nodes(before))
 
     def after_step(self, step: str) -> None:
         run, has_quorum = self.run, self.world.log is not None
@@ -93,6 +105,8 @@ class RunWatch:
         if self.world.is_split and not self.before.is_split:
             raise ViolationError("quorum is kept", f"{run.playbook} has started a second etcd cluster")
         self.has_quorum = has_quorum
+        if run.playbook not in STOP_ETCD and (stranded := set(stranded_nodes(self.world)) - self.stranded):
+            raise ViolationError("nodes keep a backend", f"after the step {step}, {', '.join(sorted(stranded))}")
 
     def after_run(self, *, is_refused: bool, has_passed: bool, message: str) -> None:
         playbook = self.run.playbook

@@ -147,7 +147,7 @@ def _init(machine: Machine, documents: Documents) -> None:
 
 def _join(machine: Machine, documents: Documents) -> None:
     world, join = machine.world, documents[0]
-    server = world.api_at(join["discovery"]["bootstrapToken"]["apiServerEndpoint"].rpartition(":")[0])
+    server = world.api_at(join["discovery"]["bootstrapToken"]["apiServerEndpoint"].rpartition(":")[0], machine)
     _require(server, "the endpoint does not respond")
     assert server
     info = world.store.objects[CLUSTER_INFO]["data"]["kubeconfig"]

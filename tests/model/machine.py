@@ -27,6 +27,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     StaticPodRunner,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_recovery import START_SECONDS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import BACKEND
 from tests.model import kubeadm
 from tests.model.etcd import DataDir
 from tests.model.inventory import ADDRESSES, UNKNOWN_FLAG
@@ -37,6 +39,7 @@ if TYPE_CHECKING:
     from tests.model.world import World
 
 ETCD_LOG = "/var/lib/etcd/member/wal/0.wal"
+HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
 # The directories that a reset clears.
 CLUSTER_DIRECTORIES = ("/etc/kubernetes/", "/etc/cni/", "/var/lib/kubelet/", "/var/lib/quorum-kubeadm", "/etc/haproxy/")
 
@@ -161,6 +164,16 @@ class Machine(Files):
         self.set_etcd(None)
         self.restored_etcd, self.balancer, self.stale_pods = None, None, frozenset()
         self.changed("reset")
+
+    def configure_proxy(self, backends: Mapping[str, str], ca_pem: str) -> None:
+        """The kube_lb role on a node. backends: addresses by name. HAProxy always runs with these files."""
+        lines = ["# Kept by quorum.kubeadm.", "frontend kube_api_local", f"    bind 127.0.0.1:{local_proxy.PORT}"]
+        lines += [f"    server {name} {address}:6443 track checks/{name}" for name, address in sorted(backends.items())]
+        self.put({HAPROXY_CONFIG: "\n".join(lines), kubeadm.HAPROXY_CA: ca_pem}, "configure the proxy")
+
+    @property
+    def proxy_backends(self) -> list[str]:
+        return [name for name, _address in BACKEND.findall(self.files.get(HAPROXY_CONFIG, ""))]
 
     def start_kubelet(self) -> None:
         self.kubelet_version, self.registers = self.version, True

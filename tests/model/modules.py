@@ -15,7 +15,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.member_probe i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import cluster_info as api_objects
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
-from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import haproxy_servers
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import haproxy_servers, local_proxy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_haproxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
@@ -26,7 +27,7 @@ from tests.model.inventory import ADDRESSES
 from tests.model.machine import Files, Machine
 from tests.model.world import World
 from tests.unit.doubles.api import FakeApi
-from tests.unit.preflight_world import blank_node
+from tests.unit.preflight_world import KUBELET_UNIT, blank_node
 from tests.unit.running_cluster import NoProbes
 
 Result = dict[str, Any]
@@ -64,6 +65,7 @@ def readyz(world: World, url: str) -> int | None:
 
 def _units(machine: Machine) -> Result:
     names = ["containerd", "kubelet"] if KUBELET_CONF in machine.files else []
+    names += ["haproxy"] if machine.proxy_backends else []
     return {name: {"active": "active"} for name in (*names, *(("haproxy", "keepalived") if machine.balancer else ()))}
 
 
@@ -85,6 +87,9 @@ def node_info(machine: Machine, api_urls: Sequence[str] = (), desired: Result | 
         node["listening"] = [{"port": 6443, "address": "0.0.0.0", "process": "haproxy"}]
         held = [vip for vip in machine.balancer.vips if world.vip_holder(vip) is machine]
         node["addresses"] += [{"interface": "eth0", "address": vip, "prefix": 32, "family": 4} for vip in held]
+    if machine.proxy_backends:
+        node["origin"] = {"marked_files": [KUBELET_UNIT], "haproxy": read_haproxy(machine)}
+        node["listening"] = [{"port": local_proxy.PORT, "address": local_proxy.ADDRESS, "process": "haproxy"}]
     if machine.is_running(ETCD):
         node["etcd"] = etcd_info(world, [machine.name])
     if desired:

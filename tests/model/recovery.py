@@ -62,7 +62,7 @@ def _filled_in(world: World, play: Play) -> Play | None:
     if any(isinstance(value, str) and value.isupper() and value != PREVIEWED for value in options.values()):
         return None
     names = str(options.get("nodes", "w1")).split(",")
-    return play.with_options(**options) if set(names) <= ADDRESSES.keys() else None
+    return play.with_options(**options) if set(names) <= world.machines.keys() else None
 
 
 def _inventory_edit(action: NextAction) -> Action | None:

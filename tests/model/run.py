@@ -23,7 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import regi
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_class
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.cluster_version import find_version
 from tests.model import modules
-from tests.model.inventory import ADDRESSES, VERSION, VIP_VARIABLE, desired_settings
+from tests.model.inventory import ADDRESSES, PROXIES, VERSION, VIP_VARIABLE, desired_settings
 from tests.model.machine import Machine
 from tests.model.modules import Result
 from tests.model.world import World
@@ -75,7 +75,11 @@ class Run:
             variables.update(self.variables)
 
     def derive_layout(self, leaving: Sequence[str] = ()) -> ClusterLayout:
-        given = {"vip": self.variables[VIP_VARIABLE], "leaving": ",".join(leaving)}
+        given = {
+            "vip": self.variables[VIP_VARIABLE],
+            "local_proxy": self.variables[PROXIES],
+            "leaving": ",".join(leaving),
+        }
         self.layout = make_layout(self.groups, self.hostvars.__getitem__, given)
         self.registered[registers.LAYOUT] = self.layout.as_dict()
         return self.layout

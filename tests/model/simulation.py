@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from tests.model import actions, invariants
 from tests.model.actions import PREVIEWED, Action, Play
 from tests.model.drivers.playbooks import DRIVERS
-from tests.model.inventory import ADDRESSES, ENCRYPTION, OLD_VERSION, Inventory
+from tests.model.inventory import ADDRESSES, ENCRYPTION, OLD_VERSION, PROXIES, VIP_VARIABLE, Inventory
 from tests.model.machine import Machine
 from tests.model.run import Run, TaskFailedError, task_failure
 from tests.model.world import World
@@ -108,6 +108,8 @@ def _create(create: actions.Create) -> Outcome:
     world = World()
     for action in (
         actions.Set(ENCRYPTION, create.encrypted),
+        actions.Set(PROXIES, create.local_proxies),
+        *(() if create.vip else (actions.Set(VIP_VARIABLE, ""), actions.Unlist("lb1"), actions.Unlist("lb2"))),
         Play("site", kube_version=OLD_VERSION),
         Play("backup_etcd"),
     ):
@@ -125,6 +127,7 @@ def _edit_inventory(world: World, action: Action) -> None:
         variables[action.variable] = action.value
     elif isinstance(action, actions.Enlist):
         hosts.add(action.host)
+        world.machines.setdefault(action.host, Machine(world, action.host))
     elif isinstance(action, actions.Unlist):
         hosts.discard(action.host)
     listed = tuple(host for host in ADDRESSES if host in hosts)

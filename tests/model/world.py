@@ -26,9 +26,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubecon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.node_name import KUBELET_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from tests.model import kubeadm, objects, pki
 from tests.model.etcd import Backup, DataDir, Log, Member, Node, Store
-from tests.model.inventory import ADDRESSES, Inventory
+from tests.model.inventory import ADDRESSES, LAB_ADDRESSES, Inventory
 from tests.model.machine import Machine
 from tests.unit.doubles.api import ApiRequest, FakeApi
 
@@ -61,7 +62,7 @@ class ModelApi(FakeApi):
 
 class World:
     def __init__(self) -> None:
-        self.machines = {name: Machine(self, name) for name in ADDRESSES}
+        self.machines = {name: Machine(self, name) for name in LAB_ADDRESSES}
         self.inventory = Inventory()
         self.now = pki.START
         self.backups: Mapping[str, Backup] = {}
@@ -217,10 +218,16 @@ class World:
     def vip_holder(self, vip: str) -> Machine | None:
         return next((m for m in self.machines.values() if m.is_on and m.balancer and vip in m.balancer.vips), None)
 
-    def api_at(self, address: str) -> Machine | None:
-        """The ready API server that a client reaches at this address."""
+    def live_backends(self, node: Machine) -> list[str]:
+        """The API servers that a node's own proxy has in service."""
+        return [name for name in node.proxy_backends if self.is_backend_up(node, name)]
+
+    def api_at(self, address: str, client: Machine | None = None) -> Machine | None:
+        """The ready API server that a client reaches at this address. The controller has no proxy."""
         holder = self.vip_holder(address)
-        if holder and holder.balancer:
+        if address == local_proxy.ADDRESS:
+            names = self.live_backends(client) if client else []
+        elif holder and holder.balancer:
             in_service = (name for name in holder.balancer.backends if name not in holder.balancer.drained)
             names = [name for name in in_service if self.is_backend_up(holder, name)]
         else:
@@ -232,7 +239,9 @@ class World:
 
     def _reaches_api(self, machine: Machine) -> bool:
         kubeconfig = machine.files.get(KUBELET_CONF)
-        server = self.api_at(_server_of(kubeconfig).rpartition(":")[0]) if kubeconfig and machine.is_on else None
+        server = (
+            self.api_at(_server_of(kubeconfig).rpartition(":")[0], machine) if kubeconfig and machine.is_on else None
+        )
         if server is None:
             return False
         trusts_server = pki.is_trusted(server.files[API_CERTIFICATE], _field(kubeconfig, "trust"), self.now)

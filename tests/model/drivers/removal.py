@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_plan import LeaveRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run import plan_from_sample, refused_error
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import modules
@@ -24,6 +26,7 @@ def _plan(run: Run, names: list[str], replacement: str) -> dict[str, Any]:
         names=",".join(names),
         replacement=replacement,
         groups=run.layout.members,
+        local_proxies=run.layout.local_proxies,
         vip=run.variables[VIP_VARIABLE],
         vip_url=run.layout.vip_url,
         cluster=run.cluster_info(),
@@ -32,6 +35,11 @@ def _plan(run: Run, names: list[str], replacement: str) -> dict[str, Any]:
         replace_working=run.option("replace_anew", False),
     )
     run.schedule(removal["members"])
+    if hosts := run.hosts("kube_removal_proxy_nodes"):
+        run.read_hosts(hosts)
+        planned = run.step("removal_proxies", proxies=removal["proxies"])
+        run.schedule(planned["members"])
+        run.printed += (read_step(finding, "next_step") for finding in planned["findings"])
     return removal
 
 
@@ -46,12 +54,20 @@ def _remove_members(run: Run, plan: dict[str, Any]) -> None:
         run.world.set_members(members, f"remove the etcd member {member['name']}")
 
 
+def _take_out_of_service(run: Run, schedule: dict[str, Any], prefix: str) -> None:
+    for machine in run.reachable(run.hosts(f"{prefix}_proxies")):
+        site.update_proxy(run, machine)
+    for name in run.hosts(f"{prefix}_drain"):
+        service.leave(run, name, ["pods", "api_server"], balancers=schedule["balancers_to_drain"][name])
+    for machine in run.play(f"{prefix}_api_server"):
+        service.stop_pods(machine, [API], temporary=True)
+
+
 def _remove(run: Run, removal: dict[str, Any], turn: str) -> None:
     """phases/removal.yml."""
     plan, schedule, prefix = removal["plan"], removal["schedule"], f"kube_removal_{turn}"
     run.derive_layout(schedule["names"])
-    for name in run.hosts(f"{prefix}_drain"):
-        service.leave(run, name, ["pods", "api_server"], balancers=schedule["balancers_to_drain"][name])
+    _take_out_of_service(run, schedule, prefix)
     if run.play(f"{prefix}_through"):
         _remove_members(run, plan)
     for machine in run.play(f"{prefix}_balancer"):
@@ -72,18 +88,21 @@ def remove_node(run: Run) -> None:
 
 
 def replace_node(run: Run) -> None:
-    """The model has no spare control plane, so a machine is always replaced in place."""
     name = run.option("nodes")
-    removal = _plan(run, [name], name)
+    new = run.option("replacement") or name
+    removal, retired = _plan(run, [name], new), [] if new == name else [name]
     first, early = removal["schedule"]["removed_before_join"], removal["schedule"]["removed_before_prepare"]
+    run.derive_layout(retired)
     if hosts := run.hosts("kube_replace_check"):
-        site.plan(run, hosts, [name], removed_first=first, replaced=early)
+        site.plan(run, hosts, [new], removed_first=first, replaced=early)
     _remove(run, removal, "first")
-    run.derive_layout()
-    site.prepare(run, run.hosts("kube_replace_hosts"), [name], removed_first=first)
+    run.derive_layout(retired)
+    site.prepare(run, run.hosts("kube_replace_hosts"), [new], removed_first=first)
     _remove(run, removal, "middle")
-    run.derive_layout()
+    run.derive_layout(retired)
     site.apply(run)
+    _remove(run, removal, "last")
+    run.derive_layout(retired)
     verify(run, run.scheduled.get("kube_removal_report", []))
 
 

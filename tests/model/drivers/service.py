@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     StaticPodRunner,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import Maintenance, plan_maintenance
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.maintenance_plan import usable_balancers
 from tests.model import modules
 from tests.model.machine import Machine
 from tests.model.run import Run, TaskFailedError, fail
@@ -82,7 +83,8 @@ def undo_drain(run: Run, names: Iterable[str]) -> None:
 
 
 def _maintenance(run: Run, name: str, stops: Sequence[str], balancers: Sequence[str] | None = None) -> Maintenance:
-    return plan_maintenance(run.layout, name, stops, run.layout.load_balancers if balancers is None else balancers)
+    usable = usable_balancers(run.layout, {"hostvars": run.hostvars}) if balancers is None else balancers
+    return plan_maintenance(run.layout, name, stops, usable)
 
 
 def check(run: Run, name: str, stops: Sequence[str]) -> None:
@@ -93,7 +95,8 @@ def check(run: Run, name: str, stops: Sequence[str]) -> None:
         run.step("last_api_server_check", host=name, others=[vars(other) for other in others])
     elif plan.checks_control_plane:
         run.machine(run.layout.safety_check_hosts[name])
-        backends_up = min(state.get("backends_up", 0) for state in run.balancer_states().values())
+        states = [state for balancer, state in run.balancer_states().items() if balancer in plan.restore_on]
+        backends_up = min((state.get("backends_up", 0) for state in states), default=len(plan.other_control_planes) + 1)
         control_planes = (ControlPlane(name), *others)
         etcd_gate(run, "take_down", name, control_planes=control_planes, backends_up=backends_up, moves_leader=True)
 

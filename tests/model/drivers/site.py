@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.orphans import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import KUBEADM_CONFIG
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import join_scope
@@ -30,7 +31,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages i
 from tests.model import modules, objects
 from tests.model.drivers import service
 from tests.model.drivers.verify import verify
-from tests.model.inventory import ADDRESSES, CNI, ENCRYPTION, VERSION, VIP_VARIABLE
+from tests.model.inventory import ADDRESSES, CNI, ENCRYPTION, PROXIES, VERSION, VIP_VARIABLE, node_endpoint
 from tests.model.kubeadm import CA, HAPROXY_CA
 from tests.model.machine import Balancer, Machine
 from tests.model.run import Run, task_failure
@@ -40,7 +41,8 @@ from tests.unit import preflight_world
 def _preflight_world(run: Run, hosts: Sequence[str], rules: Mapping[str, Any]) -> preflight_world.World:
     """The inputs that the site_plan step collects."""
     preflight, now = preflight_world.World(), run.world.now.timestamp()
-    preflight.cluster |= {name: run.variables[name] for name in (VERSION, VIP_VARIABLE, CNI)}
+    preflight.cluster |= {name: run.variables[name] for name in (VERSION, VIP_VARIABLE, CNI, PROXIES)}
+    preflight.cluster["kube_local_proxy_port"] = local_proxy.PORT
     preflight.rules |= rules
     preflight.nodes = run.read_hosts(hosts, probes=True)
     preflight.hosts = {
@@ -110,6 +112,12 @@ def configure_balancer(run: Run, machine: Machine, ca_pem: str, second_endpoint:
         machine.changed("configure HAProxy")
 
 
+def update_proxy(run: Run, machine: Machine) -> None:
+    """A node that has a proxy keeps its CAs."""
+    if machine.proxy_backends:
+        machine.configure_proxy(run.layout.control_plane_addresses, machine.files[HAPROXY_CA])
+
+
 def _remove_orphans(run: Run, machine: Machine) -> None:
     world = run.world
     cluster = modules.etcd_sample(world, [machine.name]).cluster
@@ -139,9 +147,7 @@ def store_encryption_settings(run: Run) -> None:
 
 def _join(run: Run, machine: Machine, *, control_plane: bool) -> None:
     node = config.node_inputs({"name": machine.name, "address": machine.address})
-    documents = config.join_documents(
-        f"{run.variables[VIP_VARIABLE]}:6443", "sha256:", node, control_plane=control_plane
-    )
+    documents = config.join_documents(node_endpoint(run.variables), "sha256:", node, control_plane=control_plane)
     service.kubeadm(machine, "join", documents)
     guard_member(machine, machine, effects=True)
 
@@ -161,6 +167,15 @@ def _join_control_plane(run: Run, machine: Machine) -> None:
     _join(run, machine, control_plane=True)
 
 
+def _configure_proxies(run: Run) -> None:
+    for machine in run.play("kube_site_local_proxy"):
+        inputs = run.inputs[machine.name]
+        ca_pem = inputs["ca_pem"] or run.machine(inputs["seed"]).files[CA]
+        machine.configure_proxy(run.layout.control_plane_addresses, ca_pem)
+    for machine in run.reachable(run.hosts("kube_site_other_proxies")):
+        update_proxy(run, machine)
+
+
 def _start_cluster(run: Run, restore: Callable[[Machine], None] | None) -> None:
     """phases/site_first_control_plane.yml."""
     for machine in run.play("kube_site_init"):
@@ -170,6 +185,7 @@ def _start_cluster(run: Run, restore: Callable[[Machine], None] | None) -> None:
         configure_balancer(
             run, machine, inputs["ca_pem"] or run.machine(inputs["seed"]).files[CA], inputs["second_endpoint"]
         )
+    _configure_proxies(run)
     for machine in run.play("kube_site_restore"):
         if restore and run.inputs[machine.name]["restores_snapshot"]:
             restore(machine)

@@ -26,7 +26,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.nodes import check_nodes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import NO_NETWORK
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import CertificateParser
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import check_cluster
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import (
+    check_cluster,
+    with_local_proxies,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
 from tests.model import modules
 from tests.model.inventory import VIP_VARIABLE
@@ -78,10 +81,11 @@ def _cluster_verify(run: Run, expected: ExpectedCluster) -> Mapping[str, Any]:
     world, layout = run.world, run.layout
     if not world.ready_apis:
         return run.cluster_info()
-    urls = {**layout.control_plane_urls, "VIP": layout.vip_url}
+    urls = {**layout.control_plane_urls, **({"VIP": layout.vip_url} if layout.vip_url else {})}
     responses = [ReadyzResponse(name, url, modules.readyz(world, url) or 0, "") for name, url in urls.items()]
     rows = check_nodes([read_node(node) for node in world.node_objects()], expected)
-    rows += check_api_servers([one for one in responses[:-1] if one.subject in world.store.nodes], responses[-1])
+    vip = responses[-1] if layout.vip_url else None
+    rows += check_api_servers([one for one in responses if one.subject in world.store.nodes], vip)
     for name in world.working_kubelets:
         if name in world.store.nodes and not world.network_of_new_pods(world.machines[name]):
             rows.append(Row("probe pods", name, "fail", "ContainerCreating", NO_NETWORK))
@@ -106,7 +110,8 @@ def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: boo
         "control_planes": layout.control_planes,
         "etcd_members": layout.etcd_hosts,
     }
-    rows: Rows = check_cluster(arguments, HostResults(nodes, tuple(layout.nodes), tuple(layout.load_balancers)))[0]
+    results = HostResults(nodes, tuple(layout.nodes), tuple(layout.load_balancers))
+    rows: Rows = check_cluster(arguments, with_local_proxies(results, layout.as_dict()))[0]
     rows = excuse_unfinished(rows, ClosingRun(run.playbook, hosts), find_unfinished(nodes))
     rows += [row.result() for row in warning_rows(run.playbook, find_unfinished(nodes))]
     if run.playbook == "verify":

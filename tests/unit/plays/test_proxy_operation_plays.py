@@ -58,7 +58,10 @@ def test_a_worker_that_goes_down_meanwhile_does_not_stop_a_replacement(tmp_path:
     working, fresh = plays.answers["node_info"]["cp1"], {"node": blank_node("cp1", ADDRESSES["cp1"])}
     # The removal's plan and the check of the join come before the reset.
     plays.answers["node_info"]["cp1"] = [working, working, fresh, working]
-    plays.answers["host_config"] = {**plays.answers.get("host_config", {}), "w2": OFF}
+    plays.answers["host_config"] = {
+        **plays.answers.get("host_config", {}),
+        "w2": {"unreachable": True, "msg": "no route"},
+    }
     assert plays.play("replace_node", "-e", "nodes=cp1", "-e", "replace_anew=true") == 0, plays.output
     assert (backends(plays, "w1")[0], backends(plays, "w1")[-1]) == (["cp2", "cp3"], list(PLANES))
     assert backends(plays, "cp1")[-1] == list(PLANES)

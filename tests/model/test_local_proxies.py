@@ -1,0 +1,61 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Clusters whose nodes reach the API through their own proxies."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.model.actions import Action, Create, Destroy, Enlist, Play, PowerOff, PowerOn, Unlist
+from tests.model.invariants import stranded_nodes
+from tests.model.rules import OPERATIONS
+from tests.model.scenario import Scenario
+from tests.model.simulation import PASSED
+
+PROXIES_ONLY, WITH_VIP = Create(local_proxies=True, vip=False), Create(local_proxies=True)
+REMOVAL = Play("remove_node", nodes="cp3", remove_confirm_no_tolerance=True)
+
+
+def passes(scenario: Scenario, *actions: Action) -> None:
+    for action in actions:
+        outcome = scenario.do(action)
+        assert outcome.status == PASSED, f"{action}: {outcome.message}"
+
+
+def test_a_worker_that_misses_the_replacement_of_every_control_plane_is_repaired() -> None:
+    scenario = Scenario(PROXIES_ONLY, PowerOff("w1"), Destroy("cp1"))
+    for old, new in (("cp1", "cp4"), ("cp2", "cp5"), ("cp3", "cp6")):
+        passes(scenario, Enlist(new), Play("replace_node", nodes=old, replacement=new))
+        assert any("update its proxy" in step for step in scenario.outcome.next_steps)
+        scenario.do(Unlist(old))
+    scenario.do(PowerOn("w1"))
+    assert list(stranded_nodes(scenario.world)) == ["the proxy on w1 has no live backend"]
+    assert [action.playbook for action in scenario.recovery() if isinstance(action, Play)] == ["site"]
+
+
+@pytest.mark.slow
+def test_a_removal_recovers_from_an_interruption_at_any_step() -> None:
+    steps = Scenario(PROXIES_ONLY, REMOVAL).outcome.steps
+    assert steps.index("w1: configure the proxy") < steps.index("remove the etcd member cp3")
+    for step in steps:
+        Scenario(PROXIES_ONLY, REMOVAL.stopped_at(step)).recovery()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("create", [PROXIES_ONLY, WITH_VIP], ids=["proxies", "vip"])
+@pytest.mark.parametrize(
+    "name",
+    ["upgrade", "add-worker", "replace-control-plane", "renew", "rotate-ca", "restore", "restore-cluster", "startup"],
+)
+def test_an_operation_ends_with_a_healthy_cluster(create: Create, name: str) -> None:
+    scenario = Scenario(create, *OPERATIONS[name])
+    assert scenario.outcome.status == PASSED, scenario.outcome.message
+    scenario.recovery()
+
+
+@pytest.mark.slow
+def test_dead_load_balancers_stop_neither_the_nodes_nor_an_upgrade() -> None:
+    scenario = Scenario(WITH_VIP, PowerOff("lb1"), PowerOff("lb2"), *OPERATIONS["upgrade"])
+    assert "w1: install the kubelet" in scenario.outcome.steps, scenario.outcome.message
+    assert "w1" in scenario.world.working_kubelets
