@@ -42,8 +42,8 @@ from tests.lanes import KUBE_VERSION
 NAME, STEPS = "local-proxies", range(1, 18)
 MACHINES = ("cp1", "cp2", "cp3", "w1", "w2")
 ABSENT, HOST = "w2", f"{workload.NAME}.{addons.DOMAIN}"
-# A user's machines have neither, so site must install HAProxy from the package repository.
-REMOVE_PACKAGES = "dpkg --purge haproxy keepalived >/dev/null"
+# HAProxy stays, because a bundle installs no packages.
+REMOVE_PACKAGES = "dpkg --purge keepalived >/dev/null"
 HAS_KEEPALIVED = "command -v keepalived || true"
 REPORTED = re.compile(rf"\b{ABSENT}\b.{{0,300}}\bprox.{{0,300}}quorum\.kubeadm\.site")
 
@@ -151,7 +151,7 @@ def replace_without_worker(lab: ProxyLab, old: str, new: str) -> str:
 def groups(lab: ProxyLab) -> dict[int, Steps]:
     return {
         1: [
-            ("`site` installs HAProxy, the cluster and Traefik", partial(install, lab)),
+            ("`site` installs the cluster and Traefik", partial(install, lab)),
             ("an application responds, and `site` changes nothing", partial(serve_application, lab)),
             ("control planes lose power and freeze", partial(local_proxies_gaps.faults, lab)),
             ("`upgrade`", partial(local_proxies_gaps.upgrade, lab)),
