@@ -144,6 +144,12 @@ FINISHED = f"rm {MARKER}; mv {STOPPED}/kube-scheduler.yaml {MANIFESTS}/; rmdir {
 ROTATION = "/etc/kubernetes/ca-rotation.json"
 OLD_ROTATION = f"""printf '{{"stage": "sign", "started": %s}}' "$(date -d '8 days ago' +%s)" >{ROTATION}"""
 MAINTENANCE = "echo 'set server kube_api/cp3 state {state}' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
+GUARD_DROP_INS = "/run/systemd/system/quorum-kubeadm-eviction-guard.service.d"
+HIDE_ADMIN_CONF = (
+    f"mkdir -p {GUARD_DROP_INS}; "
+    f"printf '[Service]\\nInaccessiblePaths=/etc/kubernetes/admin.conf\\n' >{GUARD_DROP_INS}/alerts.conf"
+)
+RESTART_GUARD = "systemctl daemon-reload; systemctl restart quorum-kubeadm-eviction-guard"
 DROP_VRRP = "iptables -w -{verb} INPUT -p 112 -j DROP"
 
 _QUOTA, _QUOTA_BACK = _file(f"{MANIFESTS}/etcd.yaml", SMALL_QUOTA)
@@ -153,8 +159,10 @@ _OTHER, _OTHER_BACK = _file(f"{PKI}/apiserver.crt", OTHER_CERTIFICATE)
 _NO_CONFIG, _CONFIG = _file(RENEWAL, f"rm {RENEWAL}; systemctl start quorum-kubeadm-certificates.service || true")
 
 FAULTS = (
-    AlertFault("keepalived stops on both load balancers", ("VipMissing", "ApiUnavailable"),
+    AlertFault("keepalived stops on both load balancers", ("VipMissing", "ApiUnavailable", "EvictionGuardActive"),
                {"lb1 lb2": "systemctl stop keepalived"}, {"lb1 lb2": "systemctl start keepalived"}),
+    AlertFault("an eviction guard cannot read admin.conf", ("EvictionGuardFailing",),
+               {"cp3": f"{HIDE_ADMIN_CONF}; {RESTART_GUARD}"}, {"cp3": f"rm -r {GUARD_DROP_INS}; {RESTART_GUARD}"}),
     AlertFault("a firewall between the load balancers drops VRRP", ("VipTwice",),
                {"lb1 lb2": DROP_VRRP.format(verb="I")}, {"lb1 lb2": DROP_VRRP.format(verb="D")},
                never=("ApiUnavailable",)),

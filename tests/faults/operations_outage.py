@@ -124,11 +124,13 @@ def lose_the_endpoint(site: Site) -> str:
         before = containers(site)
         with stopped(site, "haproxy", BALANCERS):
             unready = watch_nodes(site, OUTAGE_SECONDS)
+            reported = json.loads(site.on("cp1", "cat", f"/run/{GUARD}/status.json"))
         unready |= watch_nodes(site, RECOVERY_SECONDS)
         after = containers(site)
     disturbed = sorted(pod for pod in before if after.get(pod) != before[pod])
     problems = [f"evicted or restarted: {', '.join(disturbed)}"] if disturbed else []
     problems += [f"not Ready: {', '.join(sorted(unready))}"] if unready else []
+    problems += [] if reported["extended"] == len(WORKERS) else [f"the guard reports: {reported['text']}"]
     return "; ".join(problems) or Passed(f"{len(before)} pods on the workers kept running for {OUTAGE_SECONDS} s")
 
 
@@ -183,7 +185,9 @@ def switch_off_and_on(site: Site) -> str:
 
     problem = run_site(site, "-e", "kube_control_plane_eviction_guard=false")
     left = guarded()
+    account = site.kubectl("-n", "kube-system", "get", "serviceaccount", GUARD, "--ignore-not-found").strip()
     problems = [problem, f"still installed on {', '.join(left)}" if left else "", run_site(site)]
+    problems += ["its service account was left"] if account else []
     problems += [] if guarded() == list(PLANES) else ["not installed again"]
     return "; ".join(filter(None, problems))
 

@@ -143,6 +143,10 @@ ONE_LOST = {of("etcd_server_has_leader", "kube-etcd", "cp1"): LOST, up("kube-etc
 LEADERS = [of(LEADER, "kube-scheduler", name, name="kube-scheduler") for name in PLANES]
 
 
+def guard(metric: str, name: str) -> str:
+    return of(f"quorum_kubeadm_eviction_guard_{metric}", "kube-machines", name)
+
+
 def rotation_since(days: int) -> World:
     """A CA rotation that started this long before the world does."""
     metric = "quorum_kubeadm_ca_rotation_started_timestamp_seconds"
@@ -158,6 +162,8 @@ CASES: dict[str, World] = {
     "ApiErrors": {ERRORS: "0+100x90"},
     "VipMissing": {VIP: "0x90", vip("lb1"): LOST},
     "VipTwice": {vip("lb2"): "1x90"},
+    "EvictionGuardActive": {guard("extended_leases", name): "2x90" for name in PLANES},
+    "EvictionGuardFailing": {guard("failing", "cp1"): "1x90"},
     "LoadBalancerDown": off(up("kube-haproxy", "lb1")),
     "LocalProxyBroken": proxy("w1", "0x90", "0x90") | proxy("cp1", used="2x90"),
     "EtcdQuorumLost": TWO_LOST,

@@ -6,4 +6,5 @@
 from __future__ import annotations
 
 EVICTION_GUARD = "quorum-kubeadm-eviction-guard"
+EVICTION_GUARD_STATUS = f"/run/{EVICTION_GUARD}/status.json"
 DEFRAG_SERVICE = "quorum-kubeadm-defrag.service"

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import glob
+import json
 import os
 import re
 import socket
@@ -19,6 +20,7 @@ from typing import Any
 from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
 from ..common.paths import STATIC_PODS
+from ..common.units import EVICTION_GUARD_STATUS
 from .component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
 from .daemons import read_daemons
 from .facts import actual_path, read_disk
@@ -72,6 +74,7 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
         "errors": errors,
         "outdated_pods": read_outdated_pods(host, static_pods, time.time()),
         "leaked_addresses": 0 if "containerd" in errors else len(leaked_reservations(host)),
+        "eviction_guard": read_guard_status(host, time.monotonic()),
         "old_log_bytes": old_log_bytes(host),
         "logs": _read_logs(host, units, errors, [name for name in static_pods if name in errors]),
         "etcd_metrics": metrics.result() if metrics else {},
@@ -130,6 +133,16 @@ def _unhealthy(url: str) -> str:
 def _runtime_error(host: Host) -> str:
     result = host.run(["ctr", "version"], timeout=PROBE_SECONDS)
     return "" if result.code in (0, 127) else f"does not respond: {' '.join(result.err.split())[-200:]}"
+
+
+def read_guard_status(host: Host, now: float) -> dict[str, Any] | None:
+    """The outcome of the eviction guard's last check, with its age in seconds. now: the monotonic time."""
+    try:
+        status = dict(json.loads(host.read_text(EVICTION_GUARD_STATUS) or ""))
+        age = now - status.pop("monotonic")
+    except (ValueError, TypeError, KeyError):
+        return None
+    return {**status, "age": round(age)}
 
 
 def _available_memory(host: Host) -> int | None:

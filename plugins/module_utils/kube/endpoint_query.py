@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from .client import KubeApi
+from .client import APPLY, KubeApi
 
 COLLECTION = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 NAME = "quorum-kubeadm-endpoint-query"
@@ -25,9 +25,12 @@ def open_query(api: KubeApi) -> str:
 
 
 def send_query(api: KubeApi) -> str:
-    """Create the query, or share the one of another guard. Returns its UID."""
-    lease = api.create(
-        COLLECTION, {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": NAME}}
+    """Create the query, or share the one of another guard. Returns its UID.
+
+    It is applied, because RBAC cannot limit a POST to one name.
+    """
+    lease = api.patch(
+        PATH, {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": NAME}}, APPLY
     )
     return str(lease["metadata"]["uid"])
 

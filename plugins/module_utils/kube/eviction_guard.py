@@ -67,21 +67,25 @@ class EndpointOutage:
         self._limit = limit
         # The guard's last actions, as lines for the journal.
         self.actions: list[str] = []
+        # The numbers of workers whose Leases it has extended, and whose time limit has expired.
+        self.extended, self.expired = 0, 0
         self._leases: dict[str, NodeLease] = {}
         self._query = ""
         self._next_reading = float("-inf")
 
+    def is_due(self, now: float) -> bool:
+        """Whether a window has passed since the last reading. now: a monotonic time."""
+        return now >= self._next_reading
+
     def protect(self, now: float) -> None:
-        """Extend the Leases of the workers that are cut off, at most once per window. now: a monotonic time."""
-        if now < self._next_reading:
-            return
+        """Extend the Leases of the workers that are cut off."""
         with self._connect() as api:
             before, leases = self._leases, read_worker_leases(api)
             is_answered = self._is_answered(api)
             self._leases, self._next_reading = leases, now + WINDOW_SECONDS
             try:
                 if is_answered:
-                    self.actions = [REACHED_BY_PEER]
+                    self.actions, self.extended, self.expired = [REACHED_BY_PEER], 0, 0
                 else:
                     self._extend(api, cut_off_workers(before, leases))
             finally:
@@ -108,4 +112,5 @@ class EndpointOutage:
         self.actions = [
             f"{outcome} {host_list(lease.node for lease in leases)}." for outcome, leases in outcomes.items() if leases
         ]
+        self.extended, self.expired = len(protected), len(expired)
         extend_leases(self._connect, protected)

@@ -3,121 +3,113 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The systemd service that runs the eviction guard on a control plane. Ansible is not needed on the host.
 
-Its only argument is the time limit in seconds.
+Its only argument is the time limit in seconds. The guard runs in a child process that cannot read admin.conf.
 """
 
 from __future__ import annotations
 
+import json
+import os
+import signal
 import sys
 import time
-from collections.abc import Iterator
-from contextlib import AbstractContextManager, closing, contextmanager
+from collections.abc import Callable
+from contextlib import AbstractContextManager, suppress
+from dataclasses import asdict
 from datetime import timedelta
-from ipaddress import ip_address
-from typing import Protocol
-from urllib.parse import urlsplit
+from typing import Any
 
-from ..common.http_client import probe
+from ..common.prometheus import gauge
+from ..common.units import EVICTION_GUARD, EVICTION_GUARD_STATUS
 from ..errors import KubeadmError
+from ..host.atomic_write import new_file
 from ..host.host import Host
-from ..host.network import parse_addresses
-from ..host.network_probes import resolve
-from ..kube import kubeconfig
-from ..kube.client import KubeApi, api_for
-from ..kube.endpoint_query import answer_query
-from ..kube.eviction_guard import EndpointOutage
-from ..kube.https import HttpsTransport, tls_context
+from ..host.unprivileged import Unprivileged
+from ..kube import guard_account, kubeconfig
+from ..kube.client import KubeApi
+from .eviction_guard_supervisor import GuardStatus, Supervisor
+from .eviction_guard_worker import EvictionGuard, GuardAccess, GuardReport, LocalGuardHost, connect, describe
 
 ADMIN_CONF = "/etc/kubernetes/admin.conf"
 CONTROLLER_MANAGER_CONF = "/etc/kubernetes/controller-manager.conf"
+ENABLED = f"/etc/systemd/system/multi-user.target.wants/{EVICTION_GUARD}.service"
+# The directory exists only on monitored machines.
+METRICS = "/var/lib/quorum-kubeadm-metrics/quorum_kubeadm_eviction_guard.prom"
 # The first extension comes at most 24 s into an outage. The node controller gives up on a node after 40 s or more.
-PAUSE_SECONDS, PROBE_SECONDS = 5.0, 3.0
-RESPONDS = "The API endpoint responds."
+PAUSE_SECONDS = 5.0
+# After this time without an answer from the child, the service exits and systemd restarts it.
+CHECK_SECONDS = 300.0
 
 
-class GuardHost(Protocol):
-    def endpoint_problem(self) -> str:
-        """Why the endpoint does not respond, or ""."""
-
-    def holds_endpoint(self) -> bool:
-        """Whether this host reaches the endpoint without using the network."""
-
-    def endpoint_api(self) -> AbstractContextManager[KubeApi]:
-        """A client that connects through the endpoint."""
-
-    def local_api(self) -> AbstractContextManager[KubeApi]:
-        """A client for the API server that the controller manager uses."""
-
-
-class LocalGuardHost:
+class LocalAdministrator:
     """The kubeconfigs are read on every call, so that new certificates and addresses need no restart."""
 
-    def __init__(self, host: Host) -> None:
-        self._host = host
+    def access(self) -> GuardAccess:
+        admin, local = kubeconfig.load(ADMIN_CONF), kubeconfig.load(CONTROLLER_MANAGER_CONF)
+        return GuardAccess(admin.server, local.server, admin.ca_pem, admin.tls_server_name)
 
-    def endpoint_problem(self) -> str:
-        server = kubeconfig.load(ADMIN_CONF).server.rstrip("/")
-        # Any status will do, because an API server that refuses anonymous requests has still been reached.
-        status, _error = probe(f"{server}/livez", PROBE_SECONDS)
-        return "" if status else f"The API endpoint {server} does not respond."
-
-    def holds_endpoint(self) -> bool:
-        """True if in doubt, because a wrong answer to another guard would end the protection."""
-        endpoint = set(map(ip_address, resolve(urlsplit(kubeconfig.load(ADMIN_CONF).server).hostname or "")))
-        own = {ip_address(entry["address"]) for entry in parse_addresses(self._host.run(["ip", "-j", "addr"]).out)[0]}
-        return not own or all(address in own or address.is_loopback for address in endpoint)
-
-    def endpoint_api(self) -> AbstractContextManager[KubeApi]:
-        return _admin_api(ADMIN_CONF)
-
-    def local_api(self) -> AbstractContextManager[KubeApi]:
-        return _admin_api(CONTROLLER_MANAGER_CONF)
+    def api(self) -> AbstractContextManager[KubeApi]:
+        return connect(kubeconfig.load(ADMIN_CONF), kubeconfig.load(CONTROLLER_MANAGER_CONF).server)
 
 
-@contextmanager
-def _admin_api(server_from: str) -> Iterator[KubeApi]:
-    """A client with the administrator's credentials, for the server that another kubeconfig names."""
-    admin, server = kubeconfig.load(ADMIN_CONF), kubeconfig.load(server_from).server
-    with closing(HttpsTransport(tls_context(admin), admin.tls_server_name)) as transport:
-        yield api_for(admin, [server], transport, timeout=PROBE_SECONDS, dry_run=False)
+def start_guard(limit: timedelta) -> Callable[[GuardAccess], GuardReport]:
+    """Start the child process. Returns a function that runs one check in it."""
+    host = LocalGuardHost(Host(), GuardAccess("", ""))
+    guard = EvictionGuard(host, limit)
+
+    def check(access: dict[str, Any]) -> dict[str, Any]:
+        host.access = GuardAccess(**access)
+        return asdict(guard.check(time.monotonic()))
+
+    child = Unprivileged(check, CHECK_SECONDS)
+    return lambda access: GuardReport(**child(asdict(access)))
 
 
-class EvictionGuard:
-    def __init__(self, host: GuardHost, limit: timedelta) -> None:
-        self._host = host
-        self._limit = limit
-        self._outage: EndpointOutage | None = None
+def metrics(status: GuardStatus, now: float) -> str:
+    """The time is rounded, so that the file rarely changes."""
+    gauges = (
+        ("extended_leases", "The number of workers whose Leases the guard is extending.", status.extended),
+        ("failing", "Whether the guard cannot prevent evictions.", status.is_failing),
+        ("check_timestamp_seconds", "The minute of the guard's last check.", now // 60 * 60),
+    )
+    return "".join(gauge(f"quorum_kubeadm_eviction_guard_{name}", text, [({}, value)]) for name, text, value in gauges)
 
-    def check(self, now: float) -> str:
-        """Probe the endpoint, and protect the workers if it is down. Returns the state for the journal."""
-        try:
-            problem = self._host.endpoint_problem()
-            if not problem:
-                self._outage = None
-                return self._answer_peers()
-            self._outage = self._outage or EndpointOutage(self._host.local_api, self._limit)
-            self._outage.protect(now)
-        except KubeadmError as exc:
-            return f"Evictions cannot be prevented from this control plane. {exc}"
-        return " ".join((problem, *self._outage.actions))
 
-    def _answer_peers(self) -> str:
-        try:
-            with self._host.endpoint_api() as api:
-                answer_query(api, self._host.holds_endpoint)
-        except KubeadmError as exc:
-            return f"{RESPONDS} This cannot be confirmed to the other control planes. {exc}"
-        return RESPONDS
+def _publish(path: str, text: str) -> None:
+    """A full disk must not stop the guard. Readers notice an outdated file."""
+    if Host().read_text(path) != text:
+        with suppress(OSError), new_file(path, 0o644, sync=False) as stream:
+            stream.write(text.encode())
+
+
+def _log(text: str) -> None:
+    sys.stdout.write(f"{text}\n")
+    sys.stdout.flush()
+
+
+def _stop(*_signal: object) -> None:
+    """Whatever removes the guard disables it first. A guard that still runs elsewhere creates the account again."""
+    with suppress(OSError):
+        os.unlink(METRICS)
+    try:
+        if not os.path.exists(ENABLED):
+            with LocalAdministrator().api() as api:
+                guard_account.delete_account(api)
+    except KubeadmError as exc:
+        _log(f"The service account was not deleted. {describe(exc)}")
+    raise SystemExit(0)
 
 
 def main() -> int:
-    guard, logged = EvictionGuard(LocalGuardHost(Host()), timedelta(seconds=int(sys.argv[1]))), ""
+    supervisor, logged = Supervisor(LocalAdministrator(), start_guard(timedelta(seconds=int(sys.argv[1])))), ""
+    signal.signal(signal.SIGTERM, _stop)
     while True:
-        state = guard.check(time.monotonic())
-        if state != logged:
-            sys.stdout.write(f"{state}\n")
-            sys.stdout.flush()
-            logged = state
+        status = supervisor.run_once(time.monotonic())
+        _publish(EVICTION_GUARD_STATUS, json.dumps({**asdict(status), "monotonic": time.monotonic()}))
+        _publish(METRICS, metrics(status, time.time()))
+        if status.text != logged:
+            _log(status.text)
+            logged = status.text
         time.sleep(PAUSE_SECONDS)
 
 

@@ -51,6 +51,8 @@ RUNNING = ("active", "reloading", "refreshing")
 # How long to wait for a failed check. Components that start after a join get longer than those that should be running.
 PATIENCE_SECONDS = 3600.0
 SHORT_PATIENCE_SECONDS = 20.0
+# The eviction guard checks every few seconds.
+GUARD_SILENT_SECONDS = 120
 SITE = Playbook("site")
 
 
@@ -253,11 +255,29 @@ def check_eviction_guard(hosts: HostResults) -> list[Row]:
     planes = [name for name in facts if "kube-apiserver" in (facts[name].get("kubernetes") or {}).get("manifests", ())]
     if not hosts.wants_eviction_guard:
         running = [name for name in planes if eviction_guard.is_running(facts[name])]
-        found = f"{EVICTION_GUARD} is running, although {eviction_guard.SWITCH} is false"
+        found = f"{EVICTION_GUARD} is running, although the inventory turns it off or has local proxies"
         return [Row("eviction guard", names(running), "warn", found, NextStep(SITE))] if running else []
     unguarded = [name for name in planes if eviction_guard.is_missing(facts[name])]
     found = f"{EVICTION_GUARD} is not running, so an outage of the API endpoint can evict pods"
-    return [Row("eviction guard", names(unguarded), "warn", found, NextStep(SITE))] if unguarded else []
+    rows = [Row("eviction guard", names(unguarded), "warn", found, NextStep(SITE))] if unguarded else []
+    statuses = {
+        name: (facts[name].get("health") or {}).get("eviction_guard") for name in planes if name not in unguarded
+    }
+    return rows + [row for name, status in statuses.items() if status for row in _guard_activity(name, status)]
+
+
+def _guard_activity(host: str, status: Mapping[str, Any]) -> list[Row]:
+    step = NextStep("Read its journal: ", Shell(f"journalctl -u {EVICTION_GUARD} -n 20", host))
+    if status["age"] > GUARD_SILENT_SECONDS:
+        found = f"its last check was {status['age']} s ago"
+    elif status["is_failing"]:
+        found = f"it cannot prevent evictions: {status['text']}"
+    elif status["extended"]:
+        found = f"it is extending Leases, so workers look Ready although they are cut off: {status['text']}"
+        step = NextStep(Manual("Restore the API endpoint before the guard's time limit expires"))
+    else:
+        return []
+    return [Row("eviction guard", host, "warn", found, step)]
 
 
 def check_vip(hosts: HostResults, vip: str) -> list[Row]:

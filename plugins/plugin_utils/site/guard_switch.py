@@ -14,6 +14,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.eviction_guard
 
 
 def wants_eviction_guard(control_planes: Iterable[str], hostvars: Mapping[str, Any]) -> bool:
-    """False only if the inventory turns it off on every control plane. `site` refuses values that differ."""
-    values = [hostvars[name].get(SWITCH, True) for name in control_planes if name in hostvars]
-    return not values or any(boolean(value, strict=False) for value in values)
+    """False only if it is off on every control plane. `site` refuses values that differ."""
+    hosts = [hostvars[name] for name in control_planes if name in hostvars]
+    return not hosts or any(map(_is_on, hosts))
+
+
+def _is_on(values: Mapping[str, Any]) -> bool:
+    """With local proxies, no heartbeat depends on the endpoint."""
+    has_proxies = boolean(values.get("kube_local_proxy", False), strict=False)
+    return bool(boolean(values.get(SWITCH, True), strict=False)) and not has_proxies

@@ -126,6 +126,31 @@ groups:
           page: docs/alerts.md#viptwice
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#viptwice
 
+      # Every control plane extends the same Leases.
+      - alert: EvictionGuardActive
+        expr: max by (cluster) (quorum_kubeadm_eviction_guard_extended_leases) > 0
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: The eviction guard is keeping {{ $value }} silent workers Ready
+          cause: The workers cannot reach the API endpoint. Their pods are evicted when the guard's time limit expires
+          next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
+          page: docs/alerts.md#evictionguardactive
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#evictionguardactive
+
+      - alert: EvictionGuardFailing
+        expr: quorum_kubeadm_eviction_guard_failing == 1 or time() - quorum_kubeadm_eviction_guard_check_timestamp_seconds > 180
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: The eviction guard on {{ $labels.instance }} cannot prevent evictions
+          cause: Its credential or its API server does not work, its time limit has expired, or it hangs
+          next: "On {{ $labels.instance }}: journalctl -u quorum-kubeadm-eviction-guard"
+          page: docs/alerts.md#evictionguardfailing
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#evictionguardfailing
+
       - alert: LoadBalancerDown
         expr: up{job="kube-haproxy"} == 0
         for: 5m

@@ -23,7 +23,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import endpoin
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node_heartbeat import LEASES, lease_age
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import eviction_guard_main as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import eviction_guard_worker as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.eviction_guard_main import PAUSE_SECONDS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import build_program
 from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
@@ -32,7 +33,7 @@ START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 GRACE_SECONDS = 40
 OUTAGE, ALWAYS = range(30, 330), range(10_000)
 PLANES = ("cp1", "cp2", "cp3")
-SLOWEST_PERIOD = int(subject.PAUSE_SECONDS + subject.PROBE_SECONDS)
+SLOWEST_PERIOD = int(PAUSE_SECONDS + subject.PROBE_SECONDS)
 
 
 class Cluster:
@@ -54,6 +55,7 @@ class Cluster:
         self.other_objects: dict[str, Any] = {}
         self.patched: list[str] = []
         self.queries = 0
+        self.reports: list[subject.GuardReport] = []
         self.last_seen: dict[str, float] = {}
         # When the node controller gave up on each node.
         self.lost: dict[str, int] = {}
@@ -86,7 +88,7 @@ class Cluster:
 
     def run(self, guards: int = 3, period: int = 5, seconds: int = 420) -> list[str]:
         """Returns the distinct states that the guards have logged."""
-        services, states = self.start_guards(guards), []
+        services = self.start_guards(guards)
         for self.now in range(1, seconds):
             services = self.start_guards(guards) if self.now in self.restarts else services
             for offset, node in enumerate(self.nodes):
@@ -95,8 +97,8 @@ class Cluster:
                     self.heartbeat(node)
                 self.observe(node, self.now)
             due = [name for turn, name in enumerate(services) if self.now % period == turn and self.is_alive(name)]
-            states += [services[name].check(self.now) for name in due]
-        return list(dict.fromkeys(states))
+            self.reports += [services[name].check(self.now) for name in due]
+        return list(dict.fromkeys(report.text for report in self.reports))
 
     @contextmanager
     def connect(self) -> Iterator[KubeApi]:
@@ -105,15 +107,16 @@ class Cluster:
         api.start_time = START + timedelta(seconds=self.now)
         # Each connection sends one request at a time.
         api.on(f"PATCH {LEASES}/*", lambda request: self._renew(request, len(api.requests) * self.patch_seconds))
-        api.on(f"POST {endpoint_query.COLLECTION}", self._admit_query)
+        api.on(f"PATCH {endpoint_query.PATH}", self._admit_query)
         api.on("GET /api/v1/nodes", [{"metadata": {"name": name}} for name in PLANES])
         api.on(f"GET {LEASES}", lambda _request: list(self.leases.values()))
         yield api
 
-    def _admit_query(self, request: ApiRequest) -> Response | None:
+    def _admit_query(self, request: ApiRequest) -> Response:
         self.queries += 1
-        request.body["metadata"]["uid"] = f"query-{self.queries}"
-        return reply(500) if self.refuses_queries else None
+        if self.refuses_queries:
+            return reply(500)
+        return reply(200, self.other_objects.setdefault(request.path, {"metadata": {"uid": f"query-{self.queries}"}}))
 
     def _renew(self, request: ApiRequest, delay: float) -> Response:
         node, patch = request.path.removeprefix(f"{LEASES}/"), request.body
@@ -203,6 +206,7 @@ def test_an_extended_lease_still_shows_the_last_heartbeat() -> None:
     states = cluster.run(seconds=OUTAGE.stop)
     assert (lease_age(cluster.leases["w1"], START + timedelta(seconds=OUTAGE.stop)) or 0) >= len(OUTAGE)
     assert states[-1] == "The endpoint is down. Preventing evictions on w1, w2."
+    assert (cluster.reports[-1].extended, cluster.reports[-1].is_failing) == (2, False)
 
 
 def test_a_concurrent_heartbeat_is_kept_and_the_other_nodes_are_still_protected() -> None:
@@ -315,6 +319,7 @@ def test_the_time_limit_survives_restarts_of_the_guards(restarts: range, skew: i
     for moment in cluster.lost.values():
         assert OUTAGE.start + 120 < moment <= OUTAGE.start + 120 + 24 + GRACE_SECONDS
     assert "The endpoint is down. The time limit has expired for w1, w2." in states
+    assert all(report.is_failing for report in cluster.reports if "expired" in report.text)
 
 
 def test_a_guard_that_notices_the_outage_later_does_not_prolong_it() -> None:
@@ -364,6 +369,7 @@ def test_one_refused_lease_is_reported_and_the_others_are_extended() -> None:
     states = cluster.run(guards=1, seconds=120)
     assert list(cluster.lost) == ["w1"]
     assert any("answered 422" in state for state in states)
+    assert all(report.is_failing and not report.needs_token for report in cluster.reports[-6:])
 
 
 @pytest.mark.parametrize(
@@ -377,13 +383,10 @@ def test_one_refused_lease_is_reported_and_the_others_are_extended() -> None:
         ("192.0.2.10", [], True),
     ],
 )
-def test_who_holds_the_endpoint(
-    monkeypatch: pytest.MonkeyPatch, endpoint: str, addresses: list[str], holds: bool
-) -> None:
-    monkeypatch.setattr(subject.kubeconfig, "load", lambda _path: SimpleNamespace(server=f"https://{endpoint}:6443"))
+def test_who_holds_the_endpoint(endpoint: str, addresses: list[str], holds: bool) -> None:
     listing = json.dumps([{"ifname": "eth0", "addr_info": [{"local": address} for address in addresses]}])
     host = SimpleNamespace(run=lambda _argv: SimpleNamespace(out=listing))
-    assert subject.LocalGuardHost(host).holds_endpoint() is holds
+    assert subject.LocalGuardHost(host, subject.GuardAccess(f"https://{endpoint}:6443", "")).holds_endpoint() is holds
 
 
 def test_the_program_needs_no_packages_and_survives_a_missing_kubeconfig(tmp_path: Path) -> None:
@@ -393,6 +396,7 @@ def test_the_program_needs_no_packages_and_survives_a_missing_kubeconfig(tmp_pat
     script = (
         f"import sys; sys.path.insert(0, {str(program)!r}); import {module[:-3].replace('/', '.')} as guard; "
         f"guard.ADMIN_CONF = {str(tmp_path / 'none.conf')!r}; "
+        "guard.start_guard = guard._publish = lambda *_args: None; "
         "guard.time.sleep = lambda _seconds: sys.exit(); guard.main()"
     )
     done = subprocess.run(
