@@ -17,6 +17,7 @@ import jinja2.meta
 import jinja2.nativetypes
 import yaml
 from ansible.plugins.filter.core import FilterModule as AnsibleFilters
+from ansible.plugins.filter.urlsplit import split_url
 
 from tests.consistency.rules import rule
 
@@ -66,7 +67,7 @@ VARIABLES = (
 def environment() -> jinja2.Environment:
     made = jinja2.nativetypes.NativeEnvironment(trim_blocks=True, undefined=jinja2.StrictUndefined)
     # Ansible's `default` recognizes only the undefined values of its own templating.
-    made.filters |= {**AnsibleFilters().filters(), "default": made.filters["default"]}
+    made.filters |= {**AnsibleFilters().filters(), "default": made.filters["default"], "urlsplit": split_url}
     for path in (ROOT / "plugins" / "filter").glob("*.py"):
         found = importlib.import_module(f"{COLLECTION}.{path.stem}").FilterModule().filters()
         made.filters |= {f"quorum.kubeadm.{name}": call for name, call in found.items()}

@@ -63,7 +63,7 @@ def ask(found: dict[str, Any], **changed: Any) -> PreflightResult:
     hostvars = found["_meta"]["hostvars"]
     names = {group: members(found, of) for group, of in GROUPS.items()}
     own = {**next(iter(hostvars.values())), **changed}
-    given = {name: own.get(name, value) for name, value in defaults("kube").items()} | {"kube_vip": own["kube_vip"]}
+    given = {name: own.get(name, value) for name, value in defaults("kube").items()}
     for _depth in range(2):
         given = {
             name: TEMPLATES.from_string(value).render(own | given)
@@ -203,14 +203,14 @@ def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> Non
 @pytest.mark.slow
 def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
     """Uses the variables of the play of site, not test-specific ones."""
-    phase = load(ROOT / "playbooks" / "phases" / "site_first_control_plane.yml")
-    (play,) = (play for play in phase if "kube_lb_backends" in play.get("vars", {}))
+    (task,) = load(ROOT / "playbooks" / "tasks" / "cluster" / "configure_haproxy.yml")
     role = ROOT / "roles" / "kube_lb"
     files = ("haproxy.cfg", "keepalived.conf")
-    play |= {
+    play: dict[str, Any] = {
+        "gather_facts": False,
         "hosts": "kube_lb",
         "connection": "local",
-        "vars": play["vars"]
+        "vars": task["vars"]
         | {"role_path": str(role), "kube_lb_interface": "eth0", "kube_lb_ca": "a CA", "ansible_become": False}
         | {"kube_lb_keepalived_subsecond_checks": False},
         "pre_tasks": [{"ansible.builtin.import_tasks": str(ROOT / "playbooks" / "tasks/cluster/layout.yml")}],
@@ -232,7 +232,7 @@ def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
     # Role defaults are loaded as files here and would override the inventory, so its values are applied after them.
     given = inventory(COLOCATED)["_meta"]["hostvars"]["cp1"]
     play["vars_files"].append(str(tmp_path / "given.yml"))
-    (tmp_path / "given.yml").write_text(yaml.safe_dump({k: v for k, v in given.items() if k.startswith("kube_api")}))
+    (tmp_path / "given.yml").write_text(yaml.safe_dump({k: v for k, v in given.items() if k.startswith("kube_")}))
     (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
     shown = ansible("ansible-playbook", "-i", str(COLOCATED), str(tmp_path / "play.yml"))
     written = {tuple(head.split()): text for head, text in re.findall(r"@(cp\d \S+)\n(.*?)@", shown, re.DOTALL)}

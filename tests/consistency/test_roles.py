@@ -175,6 +175,8 @@ def test_names_that_a_role_reads_are_its_own_or_shared(role: str) -> None:
     shared = {*options(SHARED), *(["kube_control_plane_endpoint"] if role == SHARED else [])}
     if role == "kube_control_plane":
         shared |= {*ETCD_TUNING, "etcd_ca_cert"}
+    # Preflight checks this port on every node with a local proxy.
+    shared |= {"__kube_local_endpoint", *(["kube_lb_health_port"] if role == "kube_preflight" else [])}
     for path, text in expressions(role):
         for name in undeclared(text):
             own = name.startswith((f"{role}_", f"__{role}_", "ansible_"))
@@ -214,7 +216,9 @@ def test_required_inputs_have_no_default_anywhere() -> None:
     required = {name for role in ROLES for name, option in options(role).items() if option.get("required")}
     given = {name for role in ROLES for name in defaults(role)}
     assert not required & given
-    assert "kube_vip" in required, "a cluster's address is the user's to choose"
+    assert (defaults("kube")["kube_vip"], defaults("kube")["kube_local_proxy"]) == ("", False), (
+        "a cluster's address is the user's to choose"
+    )
 
 
 @pytest.mark.parametrize(

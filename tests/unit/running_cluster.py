@@ -47,6 +47,7 @@ INPUTS: dict[str, Any] = {
 }
 OTHERS = {
     "join_endpoint": "10.0.0.100:6443",
+    "local_endpoint": "",
     "external_etcd": False,
     "pod_network": ["flannel", "vxlan"],
     "pod_pool": "",

@@ -8,7 +8,7 @@ argument_specs:
     description: Runs C(kubeadm join), and pins the cluster's CA by its public key.
     options:
       kube_worker_endpoint:
-        description: Host and port of the API.
+        description: Host and port of the API. With C(kube_local_proxy), the node uses its proxy instead.
         type: str
         default: "{{ kube_vip | quorum.kubeadm.host_port(kube_api_port) }}"
       kube_worker_ca_pem:

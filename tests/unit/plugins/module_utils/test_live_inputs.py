@@ -76,6 +76,8 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         "(kube_vip and kube_api_port) is 10.0.0.101:6443, but the running cluster has 10.0.0.100:6443",
         MOVE_ENDPOINT,
     ),
+    "kube_local_proxy": ({"local_endpoint": "127.0.0.1:7445"}, FATAL, "nodes use 10.0.0.100:6443", MOVE_ENDPOINT),
+    "kube_local_proxy_port": ({"local_endpoint": "127.0.0.1:7000"}, FATAL, "proxies at 127.0.0.1:7000", MOVE_ENDPOINT),
     "kube_api_port": ({"api_port": 8443}, FATAL, "is 10.0.0.100:8443", MOVE_ENDPOINT),
     "kube_api_bind_port": ({"bind_port": 7443}, FATAL, "kube_api_bind_port is 7443", BACK),
     "kube_control_plane_endpoint": (

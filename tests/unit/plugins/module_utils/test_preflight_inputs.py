@@ -44,6 +44,7 @@ UNSAFE = set("\n\r\t\0;|&$`<>(){}\"'\\*?!#[]")
 FINE: list[tuple[str, Any]] = [
     ("kube_ignore_preflight_errors", ["a"]),
     ("kube_source_packages", True),
+    ("kube_local_proxy", True),
     ("kube_kubeconfig", "١٢٣"),
 ]
 

@@ -271,7 +271,7 @@ def test_vip_on_no_network_of_the_load_balancer() -> None:
     world.cluster["kube_vip"] = "192.0.2.10"
     assert {finding.host for finding in world.findings("vip")} == set(BALANCERS)
     world.cluster["kube_vip_interface"] = "eth0"
-    assert not world.findings("vip")
+    assert {finding.level for finding in world.findings("vip")} == {"warning"}
     world.cluster["kube_vip_interface"] = "eth7"
     assert {finding.found for finding in world.findings("vip")} == {"the host has no interface eth7"}
 
