@@ -144,8 +144,9 @@ plugin_routing:
         warning_text: Use quorum.kubeadm.step with the step removal_plan instead.
   modules:
     # Not action redirects: Ansible would then treat these modules as one, and mix up their module_defaults.
-    adopt_node: &shared
+    adopt_balancer: &shared
       action_plugin: quorum.kubeadm.run_module
+    adopt_node: *shared
     bootstrap_token: *shared
     bundle_files: *shared
     bundle_images: *shared

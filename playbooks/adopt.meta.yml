@@ -19,6 +19,14 @@ argument_specs:
     options:
       allow_downtime:
         description: Accept API downtime while an etcd with one or two members is converted.
+      adopt_vip:
+        description: Put the hand-built keepalived and HAProxy of an adopted cluster under kube_lb.
+        type: bool
+        default: false
+      adopt_vip_rollback:
+        description: Restore the keepalived and HAProxy from before O(adopt_vip).
+        type: bool
+        default: false
       adopt_rollback:
         description: Restore the files and ConfigMaps from before the adoption. Possible until the endpoint or a version changes.
         type: bool

@@ -27,7 +27,7 @@ argument_specs:
         type: bool
         default: false
       renew_valid_days:
-        description: Lifetime of the new certificates, or 0 for one year. Set it if the CA expires sooner.
+        description: Lifetime of the new certificates, or 0 for kube_certificate_valid_days. Set it if the CA expires sooner.
         type: int
         default: 0
         metavar: DAYS

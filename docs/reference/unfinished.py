@@ -45,6 +45,7 @@ The interrupted playbook then prints these steps:
   and resume.
 - **An adoption.** Take the machine out of the inventory, delete its Node, and resume. Then put a fresh one back, and
   run `replace_node`.
+- **The takeover of a VIP.** Take the machine out of `kube_lb`, and resume. Then put it back, and run `replace_node`.
 
 ## Stale records
 

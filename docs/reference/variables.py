@@ -70,7 +70,7 @@ TOPICS = {
     "Software sources": "kube_source_* kube_bundle_* kube_image_repository",
     "Certificates and CAs": (
         "kube_certificates_* kube_ca_* kube_front_proxy_ca_* etcd_ca_* etcd_encryption_algorithm "
-        "kube_control_plane_encryption_algorithm"
+        "kube_control_plane_encryption_algorithm kube_certificate_valid_days"
     ),
     "Backups": "etcd_backup_* etcd_snapshot_*",
     "Monitoring": "kube_monitor_*",
@@ -147,6 +147,7 @@ ADVANCED = (
     "*_limit_nofile *_oom_score_adjust *_health_port containerd_sandbox_image etcd_backup_ca etcd_backup_delay_minutes "
     "etcd_cluster_token etcd_wait_seconds kube_bundle_share_* kube_certificates_timeout kube_cni_flannel_image "
     "kube_control_plane_credentials_minutes kube_control_plane_etcd_image_tag kube_control_plane_pods_timeout "
+    "kube_control_plane_coredns_repository kube_control_plane_etcd_cert_sans "
     "kube_control_plane_timeout kube_lb_drain_seconds kube_lb_metrics kube_lb_restore_seconds "
     "kube_preflight_arp_address kube_preflight_min_* kube_preflight_*_seconds kube_worker_timeout "
     "kubelet_settle_timeout kubelet_stable_seconds"

@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record 
     parse_record,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.lifetimes import LEAF
 from ansible_collections.quorum.kubeadm.plugins.modules.ca_rotation_host import REQUIRED, SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -32,7 +33,9 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_gu
 READ_FILES = ("apply", "prove", "admit", "readmit")
 
 
-def issued_for(options: Mapping[str, Any], keyring: Mapping[str, Any], files: Contents) -> dict[str, Any]:
+def issued_for(
+    options: Mapping[str, Any], keyring: Mapping[str, Any], files: Contents, days: object = LEAF.default
+) -> dict[str, Any]:
     """A host gets only the CA keys that it already has a predecessor of.
 
     keyring: the result of ca_rotation_keys. For `admit`, which needs no rotation, the host's own keys instead.
@@ -48,7 +51,7 @@ def issued_for(options: Mapping[str, Any], keyring: Mapping[str, Any], files: Co
     if step == "prepare":
         return {"record": keyring["record"], "keys": {name: keys[name] for name in keys if KEY_HOLDERS[name] in roles}}
     rotation = parse_record(keyring["record"]).rotation
-    stage = HostStage(rotation, options["stage"] or PREPARE, roles, files, datetime.now(UTC), keys)
+    stage = HostStage(rotation, options["stage"] or PREPARE, roles, files, datetime.now(UTC), keys, LEAF.parse(days))
     if step == "apply":
         return {"changes": stage.changes(options["part"])}
     if step == "readmit":
@@ -74,7 +77,8 @@ class ActionModule(FencedAction):
         if options["step"] in ("prepare", *READ_FILES):
             register = CA_ROTATION_HOST_KEYS if options["step"] == "admit" else CA_ROTATION_KEYS
             try:
-                issued = issued_for(options, plain(result_of(task_vars or {}, [register])), files)
+                days = self._templar.template((task_vars or {}).get(LEAF.variable, LEAF.default))
+                issued = issued_for(options, plain(result_of(task_vars or {}, [register])), files, days)
             except KubeadmError as exc:
                 return result | {"failed": True, **exc.result()}
             arguments["issued_b64"] = base64.b64encode(json.dumps(issued).encode()).decode()

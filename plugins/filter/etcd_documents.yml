@@ -30,6 +30,14 @@ DOCUMENTATION:
       description: Key algorithm for the certificates.
       type: str
       default: ECDSA-P256
+    certificate_days:
+      description: Lifetime of the certificates in days.
+      type: int
+      default: 365
+    ca_days:
+      description: Lifetime of the CA in days.
+      type: int
+      default: 3650
 
 EXAMPLES: |
   - name: etcd | Create the CA

@@ -41,12 +41,12 @@ def join_documents(
 
 
 def etcd_documents(
-    node: Mapping[str, Any], version: str, cert_sans: list[str], encryption_algorithm: str = "ECDSA-P256"
+    node: Mapping[str, Any], version: str, cert_sans: list[str], encryption_algorithm: str = "ECDSA-P256", **days: int
 ) -> list[dict[str, Any]]:
     """The documents for kubeadm's phases on an external etcd machine."""
     try:
         return etcd_config.etcd_documents(
-            kubeadm_config.node_inputs(node), version, list(cert_sans), encryption_algorithm
+            kubeadm_config.node_inputs(node), version, list(cert_sans), encryption_algorithm, **days
         )
     except KubeadmError as exc:
         raise AnsibleFilterError(str(exc)) from exc

@@ -152,6 +152,7 @@ node:
     - C(origin), whose software is on the host. C(marked_files) (those of this collection), C(tools) (traces of other
       tools, by name), C(names) (of this host in Kubernetes and etcd), C(served) (by load balancers of others),
       C(haproxy) (C(local_port), C(serves_vip), C(backends) and C(ca_pem) of this collection's configuration, or null),
+      C(foreign_vips) (of a running keepalived that this collection has not configured),
       C(cni_files), C(held_packages). C(backups) (C(unencrypted) destinations), null if none are configured.
     - C(kernel) (features, sysctls, has_config, missing_options, missing_packages).
     - C(units) by name (active, enabled, main_pid, started_at).
@@ -318,7 +319,7 @@ def collect(host: Host, params: dict[str, Any]) -> dict[str, Any]:
         "units": {name: units[f"{name}.service"].info() for name in UNITS},
         "kubernetes": read_kubernetes(host) | read_kubelet_service(host),
         "receipts": valid_receipts,
-        "origin": read_origin(host),
+        "origin": read_origin(host, units["keepalived.service"].main_pid),
         "component_files": component_files(host, params),
         "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
         "firewall": firewall.read_firewall(host, units),

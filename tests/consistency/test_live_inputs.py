@@ -19,7 +19,14 @@ OF_A_RUN = re.compile(
     r"|kube_control_plane_(?:credentials_minutes|timeout|pods_timeout|gate_seconds|allow_downtime)"
 )
 # These apply to whatever is created or upgraded next, and never conflict with what is running.
-OF_THE_NEXT = {"kube_control_plane_encryption_algorithm", "kube_control_plane_etcd_image_tag"}
+OF_THE_NEXT = {
+    "kube_ca_valid_days",
+    "kube_certificate_valid_days",
+    "kube_control_plane_coredns_repository",
+    "kube_control_plane_encryption_algorithm",
+    "kube_control_plane_etcd_cert_sans",
+    "kube_control_plane_etcd_image_tag",
+}
 # move_node changes the address, although other playbooks refuse it.
 ELSEWHERE = {"kube_node_ip"}
 

@@ -59,6 +59,11 @@ class Run:
         """Return the number of changed tasks for each host that has any."""
         return {host: int(row["changed"]) for host, row in self.budget["hosts"].items() if row["changed"]}
 
+    def changed_tasks(self) -> list[str]:
+        """Return the names of the tasks that reported a change."""
+        _before, *parts = TASK.split(self.text)
+        return [name for name, results in zip(parts[::2], parts[1::2], strict=True) if "\nchanged: " in results]
+
     def calls(self) -> dict[str, int]:
         """Return the number of remote calls for each host that has any."""
         return {host: int(row["remote_calls"]) for host, row in self.budget["hosts"].items() if row["remote_calls"]}

@@ -73,7 +73,7 @@ def problem_of(run: Run, *, unchanged: bool = False) -> str:
         return run.problem()
     if not run.verify.get("ok"):
         return f"verify: {run.verify.get('counts')}"
-    return f"changed: {run.changed()}" if unchanged and run.changed() else ""
+    return f"changed: {run.changed()} in {run.changed_tasks()}" if unchanged and run.changed() else ""
 
 
 def refused(run: Run, *words: str) -> str:

@@ -71,6 +71,7 @@ SUBJECTS = {
     "rotate_ca": "All CAs and the service account key rotated, rolled back, extended, and replaced after a leak",
     "adoption": "Adoption of a cluster that was built by hand",
     "adoption-ha": "Adoption of a hand-built HA cluster with encryption and an audit log",
+    "adoption-keepalived": "Adoption of a cluster with its own keepalived, and the takeover of its VIP",
     "adoption-kubespray": "Adoption of a cluster that kubespray has built, or of an imitation",
     "adoption-external": "Adoption with etcd on dedicated machines",
     "move": "`move_node` on workers and control planes, with and without the old address",

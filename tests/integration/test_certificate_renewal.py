@@ -53,7 +53,7 @@ print(json.dumps(sorted(names_of(open("{PKI}/apiserver.crt").read()))))
 class Plane:
     """cp1 with etcd. `life`: lifetime of the certificates that kubeadm issues."""
 
-    def __init__(self, directory: Path, life: str) -> None:
+    def __init__(self, directory: Path, life: str, ca_life: str = "87600h") -> None:
         self.directory, self.home = directory, directory / "kubernetes"
         (self.home / "manifests").mkdir(parents=True)
         self.documents: list[dict[str, Any]] = [
@@ -65,7 +65,7 @@ class Plane:
             {
                 "apiVersion": "kubeadm.k8s.io/v1beta4", "kind": "ClusterConfiguration",
                 "kubernetesVersion": f"v{VERSION}", "encryptionAlgorithm": "ECDSA-P256",
-                "controlPlaneEndpoint": f"{LOOPBACK}:6443",
+                "controlPlaneEndpoint": f"{LOOPBACK}:6443", "caCertificateValidityPeriod": ca_life,
             },
         ]  # fmt: skip
         self._kubeadm(life)
@@ -179,9 +179,7 @@ def test_a_name_that_came_into_the_inventory_is_added(tmp_path: Path) -> None:
 
 def test_ca_that_expires_first_is_refused(tmp_path: Path) -> None:
     """kubeadm would sign without a warning."""
-    plane = Plane(tmp_path, "1s")
-    authority = {**plane.documents[1], "certificateValidityPeriod": "87700h"}
-    plane.documents[1] = authority
+    plane = Plane(tmp_path, "1s", ca_life="720h")
     refused, look = plane.run(plane.module())
     assert refused["failed"]
     assert "nothing was changed" in refused["msg"]

@@ -46,6 +46,7 @@ VARIANTS: dict[str, tuple[Action, ...]] = {
     "roll-back-ca": (Play("rotate_ca", rotate_rollback=True),),
     "extend-ca": (Play("rotate_ca", rotate_mode="extend"),),
     "leak": (Play("rotate_ca", rotate_mode="leak"),),
+    "adopt-vip": (Play("adopt", adopt_vip=True),),
     "retire-endpoint": (Play("change_endpoint", endpoint_retire=True),),
 }
 OPERATIONS = BASIC_OPERATIONS | VARIANTS

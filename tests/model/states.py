@@ -20,6 +20,7 @@ UNFINISHED: dict[str, tuple[Action, ...]] = {
     "restore": stopped("restore", "cp2: activate the restored data"),
     "ca-rotation": OPERATIONS["rotate-ca"],
     "adoption": stopped("adopt", "w1: write the record"),
+    "vip-takeover": stopped("adopt-vip", "w1: write the record"),
     "endpoint-switch": stopped("change-endpoint", "cp2: write admin.conf"),
     "endpoint-removal": (*OPERATIONS["change-endpoint"], *stopped("retire-endpoint", "lb1: configure HAProxy")),
     "old-endpoint": OPERATIONS["change-endpoint"],

@@ -15,6 +15,7 @@ FOLDER = Path(__file__).resolve().parents[1] / "unit" / "plugins"
 # The names of the test files in each directory, without `test_` and `.py`.
 NAMES = {
     "module_utils": """
+        adopt_balancer
         adopt_node apt_sources atomic_write backup_config backup_coordination backup_manifest backup_plan bundle
         certificate_inventory crc32c defrag_run drill_failure encryption_host etcd_client etcd_service etcd_wal
         eviction_guard fast_imports fetch file_cache finished_pods firewall host_config_plan host_facts host_files

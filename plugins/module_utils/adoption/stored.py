@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import ipaddress
+import math
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import Any
 
 from ..common.addresses import LOOPBACKS, first
@@ -19,6 +21,7 @@ from ..errors import InputError
 from ..host.kubernetes import yaml_scalar
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import cluster_dns
+from ..kubeadm.lifetimes import CA, LEAF, parse_duration
 from ..site.running_settings import SECTIONS
 from ..site.setting_values import flatten
 from .survey import MIGRATE, Survey, non_empty
@@ -31,6 +34,7 @@ LOCAL_PROXY = "reaches the API through a proxy on the node, which new workers wo
 CARRIED = (
     "apiVersion", "kind", "kubernetesVersion", "clusterName", "controlPlaneEndpoint", "imageRepository",
     "encryptionAlgorithm", "networking.", "dns.disabled", "proxy.disabled", "etcd.local.imageTag",
+    LEAF.field, CA.field, "dns.imageRepository", "dns.imageTag", "etcd.local.serverCertSANs", "etcd.local.peerCertSANs",
     "etcd.local.extraArgs", "etcd.local.extraEnvs", "apiServer.certSANs", "apiServer.timeoutForControlPlane",
     *(f"{part}.extra{kind}" for part in SECTIONS.values() for kind in ("Args", "Envs", "Volumes")),
 )  # fmt: skip
@@ -38,8 +42,15 @@ CARRIED = (
 FIXED = {
     "certificatesDir": "/etc/kubernetes/pki",
     "etcd.local.dataDir": "/var/lib/etcd",
-    "caCertificateValidityPeriod": "87600h0m0s",
-    "certificateValidityPeriod": "8760h0m0s",
+}
+# kubeadm's feature gates, and the values with which they leave no trace that the playbooks could not keep.
+HARMLESS_GATES = {
+    "ControlPlaneKubeletLocalMode": (True, False),
+    "EtcdLearnerMode": (True, False),
+    "NodeLocalCRISocket": (True, False),
+    "PublicKeysECDSA": (True, False),
+    "RootlessControlPlane": (False,),
+    "WaitForAllControlPlaneComponents": (True, False),
 }
 UNSET: tuple[Any, ...] = (None, "", "0s", {}, [])
 # kubeadm omits these fields, or writes null, unless they are set. So an empty value turns a default off.
@@ -131,15 +142,46 @@ def _check_fields(survey: Survey, cluster: Mapping[str, Any]) -> None:
     repository = {"imageRepository": cluster.get("imageRepository")}
     dns = mapping(cluster.get("dns"))
     unused = {"etcd": {"local": repository}, "dns": dns if dns.get("disabled") else repository}
-    for path, value in flatten(beyond(cluster, unused)).items():
+    gates = mapping(cluster.get("featureGates"))
+    harmless = {name: value for name, value in gates.items() if value in HARMLESS_GATES.get(name, ())}
+    if harmless:
+        survey.differs(f"kubeadm's feature gates {', '.join(sorted(harmless))} are dropped", "adopt")
+    for path, value in flatten(beyond(cluster, unused | {"featureGates": harmless})).items():
         if path in FIXED and value != FIXED[path]:
-            step = MIGRATE if path.endswith("Dir") else NextStep("Remove the field: ", EDIT)
-            survey.refuse(f"kubeadm-config has {path}: {value}, but the playbooks need {FIXED[path]}", step)
+            survey.refuse(f"kubeadm-config has {path}: {value}, but the playbooks need {FIXED[path]}", MIGRATE)
         elif path not in FIXED and not path.startswith(CARRIED):
             survey.refuse(
                 f"kubeadm-config sets {path}, which no variable sets",
                 NextStep("If it is not needed, remove it: ", EDIT),
             )
+
+
+def _lifetimes(survey: Survey, cluster: Mapping[str, Any]) -> Document:
+    variables = {}
+    for lifetime in (one for one in (LEAF, CA) if cluster.get(one.field)):
+        period = parse_duration(str(cluster[lifetime.field]))
+        days = math.ceil(period / timedelta(days=1)) if period else 0
+        if problem := lifetime.problem(days):
+            found = f"kubeadm-config has {lifetime.field}: {cluster[lifetime.field]}, but {problem}"
+            survey.refuse(found, NextStep("Change or remove the field, which affects only new certificates: ", EDIT))
+        elif days != lifetime.default:
+            variables[lifetime.variable] = days
+    return variables
+
+
+def _optional_fields(survey: Survey, cluster: Mapping[str, Any]) -> Document:
+    dns, etcd = mapping(cluster.get("dns")), mapping(mapping(cluster.get("etcd")).get("local"))
+    own_dns = {} if dns.get("disabled") else beyond(dns, {"imageRepository": cluster.get("imageRepository")})
+    if "imageTag" in own_dns:
+        survey.differs(f"CoreDNS is pinned to {own_dns['imageTag']}, and will follow Kubernetes", "upgrade")
+    names = {str(name) for key in ("serverCertSANs", "peerCertSANs") for name in items(etcd.get(key))}
+    # This gate takes precedence over encryptionAlgorithm.
+    is_ecdsa = mapping(cluster.get("featureGates")).get("PublicKeysECDSA")
+    return _lifetimes(survey, cluster) | non_empty({
+        "kube_control_plane_coredns_repository": own_dns.get("imageRepository"),
+        "kube_control_plane_etcd_cert_sans": sorted(names),
+        "kube_control_plane_encryption_algorithm": "ECDSA-P256" if is_ecdsa else "",
+    })  # fmt: skip
 
 
 def _certificate_names(
@@ -203,6 +245,7 @@ def survey_stored(survey: Survey, stored: Mapping[str, Any], plane: Mapping[str,
         "kube_control_plane_audit": {},
     }
     variables |= non_empty({"kube_control_plane_cert_sans": _certificate_names(survey, cluster, plane, variables)})
+    variables |= _optional_fields(survey, cluster)
     variables |= _kube_proxy(survey, cluster, stored["kube-proxy"], variables["kube_pod_cidr"])
     variables |= _kubelets(survey, stored, variables)
     survey.cluster_variables |= variables

@@ -49,7 +49,7 @@ GOALS = {
     TRUST: "Trust the old and the new keys",
     SIGN: "Sign with the new keys, and replace every certificate and pod token",
     DROP: "Stop trusting the old keys. This cannot be undone",
-    EXTEND: "Reissue the CAs for ten years with the same keys, and replace expired certificates",
+    EXTEND: "Reissue the CAs with the same keys, and replace expired certificates",
     UNSIGN: "Sign with the old keys again, and replace every certificate and token",
     UNTRUST: "Stop trusting the new keys",
 }

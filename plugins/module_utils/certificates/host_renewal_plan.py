@@ -9,7 +9,6 @@ still use older files. After an interruption, the plan therefore contains only t
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
@@ -21,6 +20,7 @@ from ..common.x509 import comparable_name
 from ..errors import InputError
 from ..host.second_manifests import SecondManifest
 from ..host.second_manifests import refusals as manifest_refusals
+from ..kubeadm.lifetimes import parse_duration
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD
 from .inventory import CONTROL_PLANE, KUBEADM, ON_ETCD, CertificateLocation
 from .unfinished_rotation import EXTEND
@@ -39,8 +39,6 @@ VALIDITY = timedelta(hours=8760)
 # A certificate is never due with more than a third of a new one's lifetime left, so a fresh one is never due.
 DUE_FRACTION = 3
 RENEW, FINALIZE, JOIN = "renew", "finalize", "join"
-_PART = re.compile(r"(\d+)(h|m|s)")
-_SECONDS = {"h": 3600, "m": 60, "s": 1}
 
 
 @dataclass(frozen=True)
@@ -167,16 +165,15 @@ def certificate_validity(documents: Sequence[Mapping[str, Any]]) -> timedelta:
     """The lifetime of certificates that kubeadm issues with these documents."""
     cluster = next((one for one in documents if one.get("kind") == "ClusterConfiguration"), {})
     period = str(cluster.get("certificateValidityPeriod") or "")
-    if not period:
-        return VALIDITY
-    if not re.fullmatch(r"(?:\d+[hms])+", period):
+    validity = parse_duration(period) if period else VALIDITY
+    if validity is None:
         raise InputError(
             "This is not a valid duration",
             where="certificateValidityPeriod",
             found=period,
             next_step="Use kubeadm's format, for example 8760h0m0s",
         )
-    return timedelta(seconds=sum(int(number) * _SECONDS[unit] for number, unit in _PART.findall(period)))
+    return validity
 
 
 def wanted_api_names(documents: Sequence[Mapping[str, Any]]) -> frozenset[str]:
@@ -299,7 +296,8 @@ def _ca_problems(name: str, ca: CaStatus | None, request: RenewalRequest) -> Ite
         return
     if ca.expires <= request.now:
         yield _expired_ca(name, ca)
-    elif ca.expires < request.now + request.validity:
+    # Certificates that last as long as their CA always outlive it. The expiry checks report the CA a year ahead.
+    elif ca.expires < request.now + min(request.validity, VALIDITY):
         left = ca.expires - request.now
         command = Playbook("renew_certificates", renew_valid_days=left.days)
         yield NextStep(

@@ -22,6 +22,10 @@ CA_ROTATION = "/etc/kubernetes/ca-rotation.json"
 MARKER = "/etc/kubernetes/quorum-kubeadm.json"
 ENCRYPTION_MARKER = "/etc/kubernetes/encryption/enabling"
 UNFINISHED_ADOPTION = "/var/lib/quorum-kubeadm/adopted/unfinished"
+UNFINISHED_VIP = "/var/lib/quorum-kubeadm/adopted-vip/unfinished"
+# What a rollback of a VIP's takeover needs: the endpoint and its VRRP settings, and the files of both services.
+VIP_RECORD = "/var/lib/quorum-kubeadm/adopted-vip/record.json"
+VIP_ORIGINALS = tuple(f"/var/lib/quorum-kubeadm/adopted-vip/{name}" for name in ("keepalived.conf", "haproxy.cfg"))
 ENDPOINT_RESTART_DUE = "/var/lib/quorum-kubeadm/endpoint-restart"
 MOVE_RECORD = "/var/lib/quorum-kubeadm/move.json"
 LEAK_RECORD = "/var/lib/quorum-kubeadm/leak.json"

@@ -161,6 +161,19 @@ ADOPTION = Operation(
     refuses=("remove_node", *STOPS_SERVICES),
     stale_if="adopt has finished on this node",
 )
+# A removal rewrites the load balancers, and a rewritten keepalived cannot hear an original one.
+VIP_TAKEOVER = Operation(
+    "vip-takeover",
+    "the takeover of a VIP or its rollback",
+    paths.UNFINISHED_VIP,
+    ("adopt",),
+    options={"adopt_vip": True},
+    advice=Playbook("adopt", adopt_vip_rollback=True).saying("To roll back, use -e adopt_vip_rollback=true"),
+    permits=("renew_certificates",),
+    refuses=("remove_node",),
+    other_paths=(paths.VIP_RECORD, *paths.VIP_ORIGINALS),
+    stale_if="all load balancers have their original keepalived.conf, or none has",
+)
 OLD_ENDPOINT = Operation(
     "old-endpoint",
     "the retirement of the previous API endpoint",
@@ -189,6 +202,7 @@ OPERATIONS = (
     RESTORE,
     CA_ROTATION,
     ADOPTION,
+    VIP_TAKEOVER,
     Operation(
         "endpoint-switch",
         "a change of the API endpoint",

@@ -87,6 +87,8 @@ class SoftwareOrigin:
     running: frozenset[str] = frozenset()
     # By service: what each load balancer serves from configuration files that this collection does not manage.
     served: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    # The VIPs of a running keepalived that this collection has not configured.
+    foreign_vips: tuple[str, ...] = ()
     haproxy: HaproxyConfig = field(default_factory=HaproxyConfig)
     # Names in /etc/cni/net.d.
     cni_files: tuple[str, ...] = ()
@@ -118,6 +120,7 @@ def parse_origin(raw: Any, units: Any) -> SoftwareOrigin:
         installed=installed | running,
         running=running,
         served={str(service): tuple(names) for service, names in (raw.get("served") or {}).items()},
+        foreign_vips=tuple(raw.get("foreign_vips") or ()),
         haproxy=HaproxyConfig(**(raw.get("haproxy") or {})),
         cni_files=tuple(raw.get("cni_files") or ()),
         held_packages=tuple(raw.get("held_packages") or ()),

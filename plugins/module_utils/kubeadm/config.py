@@ -21,7 +21,7 @@ from ..common.flag_values import invalid, render_flags
 from ..common.next_steps import SetVariable
 from ..common.urls import host_port
 from ..errors import InputError
-from . import patches, shutdown_delay, tolerations
+from . import lifetimes, patches, shutdown_delay, tolerations
 
 Document = dict[str, Any]
 
@@ -72,6 +72,11 @@ class ClusterInputs:
     # 0 selects the default, which depends on whether these documents create a cluster.
     toleration_seconds: int = 0
     new_cluster: bool = False
+    certificate_days: int = lifetimes.LEAF.default
+    ca_days: int = lifetimes.CA.default
+    # "" for image_repository.
+    coredns_repository: str = ""
+    etcd_cert_sans: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -143,13 +148,16 @@ def _volume(name: str, path: str, *, read_only: bool, kind: str) -> dict[str, An
 
 def _cert_sans(inputs: ClusterInputs) -> list[str]:
     """The VIP has its own check."""
-    for name in inputs.cert_sans:
-        if name != inputs.vip and not (
-            isinstance(name, str) and (is_address(name) or CERTIFICATE_NAME.fullmatch(name))
-        ):
-            step = "Write a list with one DNS name or IP address per entry, without a scheme or port"
-            raise invalid("kube_control_plane_cert_sans", f"{str(name)[:80]!r} is not a name or an address", step)
+    _names("kube_control_plane_cert_sans", [name for name in inputs.cert_sans if name != inputs.vip])
     return sorted(set(inputs.cert_sans))
+
+
+def _names(variable: str, names: list[str]) -> list[str]:
+    for name in names:
+        if not (isinstance(name, str) and (is_address(name) or CERTIFICATE_NAME.fullmatch(name))):
+            step = "Write a list with one DNS name or IP address per entry, without a scheme or port"
+            raise invalid(variable, f"{str(name)[:80]!r} is not a name or an address", step)
+    return sorted(set(names))
 
 
 def _count(variable: str, name: str, value: Any) -> int:
@@ -222,6 +230,8 @@ def _etcd(inputs: ClusterInputs) -> Document:
     local: Document = {"dataDir": inputs.etcd_data_dir}
     if inputs.etcd_image_tag:
         local["imageTag"] = inputs.etcd_image_tag
+    if names := _names("kube_control_plane_etcd_cert_sans", inputs.etcd_cert_sans):
+        local |= {"serverCertSANs": names, "peerCertSANs": list(names)}
     args = dict(inputs.etcd_args)
     if ":" in first(inputs.service_cidr):
         # kubeadm would use [::1], but the metrics and health checks expect 127.0.0.1.
@@ -237,6 +247,13 @@ def _endpoint(inputs: ClusterInputs) -> str:
     return inputs.endpoint or host_port(inputs.vip, inputs.api_port)
 
 
+def _dns(inputs: ClusterInputs) -> Document:
+    """Stored in the cluster, so that upgrades do not install a disabled CoreDNS."""
+    if not inputs.coredns:
+        return {"dns": {"disabled": True}}
+    return {"dns": {"imageRepository": inputs.coredns_repository}} if inputs.coredns_repository else {}
+
+
 def cluster_configuration(inputs: ClusterInputs) -> Document:
     # Stored in the cluster, so that upgrades do not install kube-proxy.
     proxy = {"proxy": {"disabled": True}} if inputs.proxy_disabled else {}
@@ -248,8 +265,9 @@ def cluster_configuration(inputs: ClusterInputs) -> Document:
         "controlPlaneEndpoint": _endpoint(inputs),
         "imageRepository": inputs.image_repository,
         "encryptionAlgorithm": inputs.encryption_algorithm,
-        # Stored in the cluster, so that upgrades do not install CoreDNS.
-        **({} if inputs.coredns else {"dns": {"disabled": True}}),
+        **lifetimes.LEAF.as_field(inputs.certificate_days),
+        **lifetimes.CA.as_field(inputs.ca_days),
+        **_dns(inputs),
         "networking": {
             "podSubnet": inputs.pod_cidr,
             "serviceSubnet": inputs.service_cidr,

@@ -10,6 +10,7 @@ import re
 
 from ..errors import InputError
 from .config import API_VERSION, Document, NodeInputs, init_document
+from .lifetimes import CA, LEAF
 
 _LABEL = r"[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?"
 # A DNS name as Kubernetes accepts it, optionally a wildcard.
@@ -17,7 +18,12 @@ SAN = re.compile(rf"(?=.{{1,253}}\Z)(?:\*\.)?{_LABEL}(?:\.{_LABEL})*", re.ASCII)
 
 
 def etcd_documents(
-    node: NodeInputs, version: str, cert_sans: list[str], encryption_algorithm: str = "ECDSA-P256"
+    node: NodeInputs,
+    version: str,
+    cert_sans: list[str],
+    encryption_algorithm: str = "ECDSA-P256",
+    certificate_days: int = LEAF.default,
+    ca_days: int = CA.default,
 ) -> list[Document]:
     """The documents for the kubeadm phases that generate an external etcd's certificates."""
     wrong = [name for name in cert_sans if not _is_san(name)]
@@ -37,6 +43,8 @@ def etcd_documents(
             "kind": "ClusterConfiguration",
             "kubernetesVersion": f"v{version}",
             "encryptionAlgorithm": encryption_algorithm,
+            **LEAF.as_field(certificate_days),
+            **CA.as_field(ca_days),
             "etcd": {"local": {"dataDir": "/var/lib/etcd", "serverCertSANs": sans, "peerCertSANs": sans}},
         },
     ]

@@ -12,6 +12,7 @@ from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read
 from ..operation import checks as shared
 from ..operation.checks import AGAIN, is_essential
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
+from ..site import foreign_vip
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
 from .reboot_needed import INSTALL_PLUGIN
 from .reboot_order import RebootOrder, RebootRequest, has_updates, is_out_of_service
@@ -125,6 +126,8 @@ def _availability(cluster: PoweredCluster, request: RebootRequest, order: Reboot
     yield from shared.check_evictions(cluster, rebooting, out_of_service, NOUN)
     yield from shared.check_capacity(cluster, order.turns.batches, out_of_service, NOUN)
     yield from _only_monitor(cluster, order)
+    serving = foreign_vip.foreign_balancers({one.name: one.facts for one in cluster.responding}, cluster.vip)
+    yield from foreign_vip.check_reboot(serving, rebooting, allow_downtime=request.allow_downtime)
 
 
 def check_reboot(cluster: PoweredCluster, request: RebootRequest, order: RebootOrder) -> list[Finding]:

@@ -15,6 +15,7 @@ from ..host.software_origin import RUNTIME_PACKAGES
 from ..releases.download_sources import PACKAGES, files_of
 from ..reset.owned import UNIT_FILES
 from ..site.facts import NodeInfo
+from ..site.foreign_vip import TAKE_OVER, foreign_balancers
 from ..site.inputs import LB, HostInputs
 from ..software.bundle import MACHINES
 from ..software.cleartext import http_hosts
@@ -174,8 +175,15 @@ def _balancer_packages(context: PreflightContext, host: HostInputs) -> tuple[str
 
 def shared_balancers(context: PreflightContext) -> Iterator[Finding]:
     """`site` overwrites the entire HAProxy and keepalived configuration."""
+    serving = foreign_balancers(context.nodes, context.inputs.vip_host) if context.is_established else []
     for host, node in context.hosts_with_facts():
-        for service, names in node.origin.served.items():
+        if host.name in serving and LB in host.groups:
+            text = "its own keepalived serves the API's VIP, and site would replace it on all machines at once"
+            yield fatal(host.name, "load-balancer", text, NextStep("Take the VIP over first: ", TAKE_OVER))
+            continue
+        # keepalived's instances may be in included files.
+        included = {"keepalived": node.origin.foreign_vips} if not node.origin.served.get("keepalived") else {}
+        for service, names in {**node.origin.served, **included}.items():
             # The packages ship example configurations, which only matter if the service is running.
             if names and service in node.origin.running and service in _balancer_packages(context, host):
                 path = UNIT_FILES[f"{service}.service"]

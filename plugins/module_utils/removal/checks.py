@@ -14,11 +14,12 @@ from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
 from ..etcd.split_brain import split_findings
+from ..site import foreign_vip
 from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.facts import NodeInfo
 from ..site.identity import CHECK, check_identity
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
-from .machines import ALIVE, DEAD, GONE, POWER_OFF, UNCLEAR, HostStatus, MachineToRemove
+from .machines import ALIVE, DEAD, GONE, POWER_OFF, STAYING, UNCLEAR, HostStatus, MachineToRemove
 from .request import RemovalRequest, etcd_reader, joins_first, plan_etcd_removal, reachable_hosts
 
 AGAIN = THEN_RERUN
@@ -305,6 +306,13 @@ def _endpoint(request: RemovalRequest) -> Iterator[Finding]:
             )
 
 
+def _foreign_vip(request: RemovalRequest) -> Iterator[Finding]:
+    cluster = request.cluster
+    leaving = [machine.name for machine in request.machines if machine.state not in STAYING]
+    planes = [machine.name for machine in request.leaving(CONTROL_PLANE)]
+    yield from foreign_vip.check_removal(cluster.foreign_balancers, leaving, cluster.hosts_with(LB), planes)
+
+
 CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _names,
     _replacement,
@@ -314,6 +322,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _control_planes,
     _endpoint,
     _load_balancers,
+    _foreign_vip,
     _split_brain,
     _etcd,
     _workers,

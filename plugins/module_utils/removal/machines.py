@@ -122,6 +122,8 @@ class ClusterFacts:
     # The load balancer that holds the VIP, or "" if it is not one of those that responded.
     vip_holder: str = ""
     vip_responds: bool = False
+    # The hosts that serve the VIP with a hand-built keepalived.
+    foreign_balancers: tuple[str, ...] = ()
     # The control plane whose name or address is the API endpoint, or "".
     endpoint_host: str = ""
 

@@ -13,9 +13,11 @@ from ..common.findings import FATAL, Finding
 from ..etcd.membership_plan import MembershipPlan
 from ..kube.drain_findings import blocked
 from ..kube.workloads import takes_pods
+from ..load_balancer.foreign_vip import foreign_balancers
 from ..site import evidence
 from ..site.endpoint_host import endpoint_host, resolved_on
 from ..site.facts import NodeInfo, parse_node_info
+from ..site.foreign_vip import foreign_balancers
 from ..site.inputs import CONTROL_PLANE, LB
 from .checks import check
 from .machines import (
@@ -184,6 +186,7 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
         live_balancers=frozenset(name for name, result in inputs.balancers.items() if result.get("servers")),
         vip_holder=holders[0] if holders else "",
         vip_responds=inputs.vip_responds,
+        foreign_balancers=tuple(foreign_balancers({node.name: node for node in facts}, inputs.vip)),
         endpoint_host=endpoint_host(inputs.vip, addresses, resolved_on(facts)),
     )
 

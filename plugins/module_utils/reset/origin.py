@@ -71,7 +71,16 @@ def read_held(host: Host) -> list[str]:
     return sorted({*held, *KUBERNETES_PACKAGES}) if host.exists(APT_PREFERENCES) else held
 
 
-def read_origin(host: Host) -> dict[str, Any]:
+def read_foreign_vips(host: Host, pid: int) -> list[str]:
+    """The VIPs of a running keepalived that this collection has not configured. pid: 0 if none is running."""
+    if not pid or owned.is_marked(host.read_text(owned.UNIT_FILES[owned.KEEPALIVED], owned.MARK_WITHIN_BYTES)):
+        return []
+    from ..host.keepalived_config import read_vips  # noqa: PLC0415 - most hosts have no such keepalived
+
+    return read_vips(host, pid)
+
+
+def read_origin(host: Host, keepalived_pid: int = 0) -> dict[str, Any]:
     """The facts for node_info, in the format that parse_origin expects."""
     traces = {tool.name: [path for path in tool.traces if host.exists(path)] for tool in TOOLS}
     return {
@@ -79,6 +88,7 @@ def read_origin(host: Host) -> dict[str, Any]:
         "tools": {name: paths for name, paths in traces.items() if paths},
         "names": read_names(host),
         "served": read_served(host),
+        "foreign_vips": read_foreign_vips(host, keepalived_pid),
         "haproxy": read_haproxy(host),
         "cni_files": host.names(owned.CNI_DIR),
         "held_packages": read_held(host),

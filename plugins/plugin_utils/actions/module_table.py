@@ -32,6 +32,7 @@ READS = {
 }
 # These modules change their host, and are refused once the run has lost the cluster lock.
 CHANGES = {
+    "adopt_balancer",
     "adopt_node",
     "certificate_renewal",
     "encryption_config",

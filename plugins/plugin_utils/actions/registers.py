@@ -33,6 +33,7 @@ HOST_CHANGES = (
 )
 
 ADOPTION_SURVEY = "__adopt_survey"
+ADOPTED_BALANCER = "__adopt_balancer"
 
 DRIFT = "__drift"
 DIFF_AUDIT_POLICY = "__diff_audit_policy"

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from ...module_utils.ca_rotation import probes
@@ -37,6 +37,7 @@ from ...module_utils.ca_rotation.slots import (
 from ...module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS, reported_roles
 from ...module_utils.common import pem, x509
 from ...module_utils.common.next_steps import NextStep, Playbook
+from ...module_utils.common.paths import KUBELET_CONF
 from ...module_utils.common.x509 import expiry_of
 from ...module_utils.errors import RefusedError
 from ..certificates import issue
@@ -56,6 +57,8 @@ class HostStage:
     files: Contents
     now: datetime
     keys: Keys = field(default_factory=dict, repr=False)
+    # The lifetime of the certificates that kubeadm would renew.
+    lifetime: timedelta = issue.LEAF_LIFETIME
 
     @property
     def _signer(self) -> str:
@@ -127,7 +130,9 @@ class HostStage:
             # The key cannot be compared, because it never leaves the host, so it is always written.
             return {"trust": self._bundle(slot), "key": self.keys[slot.subject][self._signer]}
         if self._needs_reissue(slot):
-            pair = issue.reissued(self.files[slot.path]["cert"], self._pair(slot.subject, self._signer), self.now)
+            is_kubeadms = slot.path.startswith("/etc/kubernetes/") and slot.path != KUBELET_CONF
+            lifetime, ca = self.lifetime if is_kubeadms else issue.LEAF_LIFETIME, self._pair(slot.subject, self._signer)
+            pair = issue.reissued(self.files[slot.path]["cert"], ca, self.now, lifetime=lifetime)
             return {**change, "cert": pair.cert + self._chain(slot), "key": pair.key}
         if self._lacks_chain(slot):
             return {"cert": pem.blocks(self.files[slot.path]["cert"])[0] + self._chain(slot)}

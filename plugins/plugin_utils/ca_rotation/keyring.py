@@ -8,7 +8,7 @@ from __future__ import annotations
 import secrets
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from ...module_utils.ca_rotation.checks import CHECK
 from ...module_utils.ca_rotation.record import CAS, CLUSTER_CA, EXTEND, LEAK, NEW, OLD, SERVICE_ACCOUNT, Rotation
@@ -54,12 +54,12 @@ def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa
         )
 
 
-def _successor(subject: str, mode: str, old: KeyPair, own: OwnCa | None, now: datetime) -> KeyPair:
+def _successor(subject: str, mode: str, old: KeyPair, own: OwnCa | None, now: datetime, lifetime: timedelta) -> KeyPair:
     if subject == SERVICE_ACCOUNT:
         return issue.new_signing_key(old.key)
     if own:
         return own.pair
-    return issue.self_signed(old, now) if mode == EXTEND else issue.new_ca(old.cert, now)
+    return issue.self_signed(old, now, lifetime) if mode == EXTEND else issue.new_ca(old.cert, now, lifetime)
 
 
 def _new_chain(mode: str, old: KeyPair, new: str, supplied: str, earlier: Sequence[str]) -> str:
@@ -72,11 +72,16 @@ def _new_chain(mode: str, old: KeyPair, new: str, supplied: str, earlier: Sequen
 
 
 def new_rotation(
-    mode: str, current: Mapping[str, KeyPair], chain: str, own: Mapping[str, OwnCa], now: datetime
+    mode: str,
+    current: Mapping[str, KeyPair],
+    chain: str,
+    own: Mapping[str, OwnCa],
+    now: datetime,
+    lifetime: timedelta = issue.CA_LIFETIME,
 ) -> tuple[Rotation, Keys]:
     """current: the pair of each subject to rotate. chain: the one that the API servers send now."""
     _require_matching(current)
-    new = {subject: _successor(subject, mode, old, own.get(subject), now) for subject, old in current.items()}
+    new = {subject: _successor(subject, mode, old, own.get(subject), now, lifetime) for subject, old in current.items()}
     chains = {}
     if CLUSTER_CA in current:
         earlier = [_unexpired(chain, now)]
@@ -93,7 +98,12 @@ def new_admin_group() -> str:
 
 
 def extended_rotation(
-    rotation: Rotation, keys: Keys, others: Mapping[str, KeyPair], chain: str, now: datetime
+    rotation: Rotation,
+    keys: Keys,
+    others: Mapping[str, KeyPair],
+    chain: str,
+    now: datetime,
+    lifetime: timedelta = issue.CA_LIFETIME,
 ) -> tuple[Rotation, Keys]:
     """A rotation in progress, with its old CAs extended. A new CA is extended only if it has expired as well.
 
@@ -104,11 +114,11 @@ def extended_rotation(
     certificates = {**rotation.certificates, **{name: dict.fromkeys((OLD, NEW), others[name].cert) for name in others}}
     for subject in (name for name in CAS if name in certificates):
         old, new = (KeyPair(certificates[subject][age], keys[subject][age]) for age in (OLD, NEW))
-        old = issue.self_signed(old, now)
+        old = issue.self_signed(old, now, lifetime)
         if subject not in rotation.replaced:
             new = old
         elif expiry_of(new.cert) <= now.timestamp():
-            new = issue.self_signed(new, now)
+            new = issue.self_signed(new, now, lifetime)
         certificates[subject] = {OLD: old.cert, NEW: new.cert}
     chains = {age: _unexpired(rotation.chains.get(age, chain), now) for age in (OLD, NEW) if CLUSTER_CA in certificates}
     if CLUSTER_CA in rotation.replaced:

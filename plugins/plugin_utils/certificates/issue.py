@@ -103,26 +103,26 @@ def _copy_of_ca(ca: x509.Certificate, start: datetime, end: datetime) -> x509.Ce
     return builder.add_extension(_key_identifier(ca), critical=False)
 
 
-def new_ca(previous: str, now: datetime) -> KeyPair:
+def new_ca(previous: str, now: datetime, lifetime: timedelta = CA_LIFETIME) -> KeyPair:
     """A CA with a new key of the same type. The time in its subject tells it from its predecessor."""
     old = load(previous)
     key = _key_like(old.public_key())
     stamp = x509.NameAttribute(NameOID.SERIAL_NUMBER, f"{now:%Y%m%d%H%M%S}")
     name = x509.Name([*old.subject.get_attributes_for_oid(NameOID.COMMON_NAME), stamp])
-    builder = _builder(name, key.public_key(), now - CLOCK_SKEW, now + CA_LIFETIME).issuer_name(name)
+    builder = _builder(name, key.public_key(), now - CLOCK_SKEW, now + lifetime).issuer_name(name)
     builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
     builder = builder.add_extension(CA_USAGE, critical=True)
     builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
     return _pair(builder.sign(key, hashes.SHA256()), key)
 
 
-def self_signed(ca: KeyPair, now: datetime | None = None) -> KeyPair:
+def self_signed(ca: KeyPair, now: datetime | None = None, lifetime: timedelta = CA_LIFETIME) -> KeyPair:
     """A root with this CA's name, key and constraints, so it verifies the same certificates.
 
-    With `now`, it is valid for ten years from then. Otherwise it keeps the CA's validity.
+    With `now`, it is valid for `lifetime` from then. Otherwise it keeps the CA's validity.
     """
     old = load(ca.cert)
-    start, end = (now - CLOCK_SKEW, now + CA_LIFETIME) if now else (old.not_valid_before_utc, old.not_valid_after_utc)
+    start, end = (now - CLOCK_SKEW, now + lifetime) if now else (old.not_valid_before_utc, old.not_valid_after_utc)
     return _pair(_signed(_copy_of_ca(old, start, end), ca), _load_key(ca.key))
 
 
@@ -159,14 +159,16 @@ def is_pair(pair: KeyPair) -> bool:
         return False
 
 
-def reissued(pem: str, ca: KeyPair, now: datetime, groups: Sequence[str] | None = None) -> KeyPair:
-    """A certificate with the same subject, names and usages, and a new key. It is valid for at least a year."""
+def reissued(
+    pem: str, ca: KeyPair, now: datetime, groups: Sequence[str] | None = None, lifetime: timedelta = LEAF_LIFETIME
+) -> KeyPair:
+    """A certificate with the same subject, names and usages, and a new key. It is valid for at least `lifetime`."""
     old = load(pem)
     key, subject = _key_like(old.public_key()), old.subject
     if groups is not None:
         others = [one for one in subject if one.oid != NameOID.ORGANIZATION_NAME]
         subject = x509.Name([*(x509.NameAttribute(NameOID.ORGANIZATION_NAME, name) for name in groups), *others])
-    end = min(max(now + LEAF_LIFETIME, old.not_valid_after_utc), load(ca.cert).not_valid_after_utc)
+    end = min(max(now + lifetime, old.not_valid_after_utc), load(ca.cert).not_valid_after_utc)
     builder = _with_copied(_builder(subject, key.public_key(), now - CLOCK_SKEW, end), old.extensions)
     return _pair(_signed(builder, ca), key)
 

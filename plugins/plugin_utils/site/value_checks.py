@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import check_modes, parse_user_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.lifetimes import CA, LEAF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import check_receivers
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos_settings import duration_seconds
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.registries import parse_logins, parse_registries
@@ -110,6 +111,7 @@ BOOLEANS = ("kube_proxy",)
 CHECKS: dict[str, Callable[[Any], str]] = {
     "containerd_registry_mirrors": _parsed_by(parse_registries),
     "etcd_extra_env": _environment,
+    **{lifetime.variable: lifetime.problem for lifetime in (CA, LEAF)},
     "kube_control_plane_etcd_external": _unknown_keys(EXTERNAL_ETCD_KEYS),
     "kube_control_plane_eviction_guard_seconds": _guard_limit,
     "kube_control_plane_host_files": _files(check_modes),

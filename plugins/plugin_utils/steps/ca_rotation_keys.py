@@ -33,6 +33,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.lifetimes import CA, LEAF
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -63,6 +64,10 @@ def keys_of(options: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         for subject in plan["subjects"]
     }
     chain = facts.holders(CLUSTER_CA)[0].files.get(CA_CHAIN, {}).get("trust", "")
+    variables = hostvars[facts.holders(CLUSTER_CA)[0].name]
+    lifetime = CA.of(variables)
+    # An invalid value must stop the run now, before a host needs it.
+    LEAF.of(variables)
     rotation = facts.rotation
     if rotation and not plan["starts"]:
         # A CA that is only extended keeps its key, so no host needs to have stored it.
@@ -71,10 +76,10 @@ def keys_of(options: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         keys = keyring.stored_keys(rotation, [*stored, unchanged])
         if plan["amends"]:
             others = {subject: pair for subject, pair in current.items() if subject not in rotation.subjects}
-            rotation, keys = keyring.extended_rotation(rotation, keys, others, chain, now)
+            rotation, keys = keyring.extended_rotation(rotation, keys, others, chain, now, lifetime)
     else:
         own = host_results.read_own_cas(facts, current, hostvars, now)
-        rotation, keys = keyring.new_rotation(plan["mode"], current, chain, own, now)
+        rotation, keys = keyring.new_rotation(plan["mode"], current, chain, own, now, lifetime)
         if plan["mode"] == LEAK:
             rotation = replace(
                 rotation, admin_group=options.get("admin_group") or facts.leak_group or rotation.admin_group

@@ -164,7 +164,7 @@ argument_specs:
         type: int
         default: 90
       etcd_renew_valid_days:
-        description: Lifetime of the new certificates in days. V(0) is kubeadm's default, one year.
+        description: Lifetime of the new certificates in days. V(0) uses C(kube_certificate_valid_days).
         type: int
         default: 0
       etcd_renew_all:

@@ -16,6 +16,8 @@ kube_kubelet_serving_certificates: false
 kube_pod_cidr: 10.244.0.0/16
 kube_service_cidr: 10.96.0.0/12
 kube_dns_domain: cluster.local
+kube_certificate_valid_days: 365
+kube_ca_valid_days: 3650
 kube_ca_cert: ""
 kube_ca_key: ""
 kube_ca_chain: ""

@@ -3,6 +3,7 @@ kube_control_plane_endpoint: "{{ kube_vip | quorum.kubeadm.host_port(kube_api_po
 kube_control_plane_cert_sans: []
 kube_control_plane_schedulable: false
 kube_control_plane_coredns: true
+kube_control_plane_coredns_repository: ""
 kube_control_plane_coredns_replicas: ""
 kube_control_plane_coredns_resources: {}
 kube_control_plane_coredns_forward_zones: {}
@@ -27,6 +28,7 @@ kube_control_plane_restores: false
 kube_control_plane_kubelet_config: {}
 kube_control_plane_kube_proxy_config: {}
 kube_control_plane_etcd_image_tag: "{{ kube_version | quorum.kubeadm.release_component('etcd') }}-0"
+kube_control_plane_etcd_cert_sans: []
 kube_control_plane_etcd_endpoints: []
 kube_control_plane_etcd_external: {}
 kube_control_plane_encryption_algorithm: ECDSA-P256

@@ -154,6 +154,15 @@ argument_specs:
           - If it is empty, etcd runs on the machines of the group C(etcd), or on the control planes.
         type: dict
         default: {}
+      kube_control_plane_etcd_cert_sans:
+        description: Additional names and addresses in the certificates of new stacked etcd members.
+        type: list
+        elements: str
+        default: []
+      kube_control_plane_coredns_repository:
+        description: The repository from which nodes pull CoreDNS after an installation or upgrade, if it is not C(kube_image_repository).
+        type: str
+        default: ""
       kube_control_plane_encryption_algorithm:
         description: Key algorithm for the cluster's certificates. ECDSA keys are much faster to generate and verify than RSA keys.
         type: str
@@ -339,7 +348,7 @@ argument_specs:
         type: int
         default: 90
       kube_control_plane_renew_valid_days:
-        description: Lifetime of the new certificates in days. V(0) uses kubeadm's default of a year.
+        description: Lifetime of the new certificates in days. V(0) uses C(kube_certificate_valid_days).
         type: int
         default: 0
       kube_control_plane_renew_all:

@@ -112,6 +112,14 @@ argument_specs:
         description: Cluster DNS domain.
         type: str
         default: cluster.local
+      kube_certificate_valid_days:
+        description: Lifetime of new certificates in days, at least 90. Kubelets renew their own, with the controller manager's lifetime.
+        type: int
+        default: 365
+      kube_ca_valid_days:
+        description: Lifetime of new or extended CAs in days, at least 730.
+        type: int
+        default: 3650
       kube_ca_cert:
         description:
           - Certificate of the cluster CA, in PEM format. It may be an intermediate CA. If empty, kubeadm creates a CA.

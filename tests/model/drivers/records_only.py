@@ -8,7 +8,8 @@ from tests.model.run import Run
 
 def leave_record(run: Run) -> None:
     """Write the operation's record on the selected host. Then delete it everywhere, as a resumed run does."""
-    operation = next(operation for operation in OPERATIONS if operation.resumed_by[0] == run.playbook)
+    own = [operation for operation in OPERATIONS if operation.resumed_by[0] == run.playbook]
+    operation = max(own, key=lambda one: len([name for name in one.options if run.option(name)]))
     name = run.option("nodes", "w1")
     run.take_lock()
     run.read_hosts(run.world.inventory.hosts)

@@ -105,12 +105,13 @@ def test_the_defaults_are_carried_over(plane: KubesprayNode, monkeypatch: pytest
     assert SSL not in str(survey.cluster_variables)
 
 
-def test_the_path_moves_off_the_local_proxies_and_upgrades_etcd(plane: KubesprayNode, tmp_path: Path) -> None:
+def test_the_path_moves_the_local_proxies_and_upgrades_etcd(plane: KubesprayNode, tmp_path: Path) -> None:
     request = plan.AdoptionRequest({"cp1": plane.survey(), "w1": KubesprayNode(tmp_path / "w1", "w1").survey()})
     assert plan.plan_adoption(request).refusals == []
     differences = "\n".join(report.difference_lines(request))
-    for words in ("w1: the kubelet reaches", "kube-proxy reaches", "nginx-proxy.yml stays", "quay.io/coreos"):
+    for words in ("w1: HAProxy replaces the static pod", "quay.io/coreos"):
         assert words in differences
+    assert "change_endpoint" not in differences
     path = "\n".join(report.path_lines(request, ["inventory"]))
     assert (
         path.index("change_endpoint") < path.index("add_nodes") < path.index("rolling_r") < path.index("Upgrade etcd")
@@ -125,8 +126,6 @@ def separate_pki(node: KubesprayNode) -> None:
 REFUSED: dict[str, Callable[[KubesprayNode], object]] = {
     "contradicts kubeadm-config": lambda node: node.base.cluster.update(etcd={"external": {}}),
     "etcd.local.imageRepository": lambda node: node.base.cluster["etcd"]["local"].update(imageRepository="mirror"),
-    "etcd.local.peerCertSANs": lambda node: node.base.cluster["etcd"]["local"].update(peerCertSANs=["db.example"]),
-    "dns.imageTag": lambda node: node.base.cluster["dns"].pop("disabled"),
     "disable --now k8s-certs": lambda node: node.append(f"{UNITS}/timers.target.wants/k8s-certs-renew.timer", ""),
     "kubelet.env sets HTTPS_PROXY": lambda node: node.append(f"{ETC}/kubelet.env", f"HTTPS_PROXY={SECRET}\n"),
     "another serverTLSBootstrap": lambda node: node.append(f"{ETC}/kubelet-config.yaml", "serverTLSBootstrap: true\n"),

@@ -53,6 +53,7 @@ def refusal(playbook: str, *names: str, targets: tuple[str, ...] = ()) -> str:
         ("/etc/kubernetes/ca-rotation.json", {"started": 1, "stage": "sign"}, "ca-rotation"),
         (f"{LIB}/restore.json", {"playbook": "restore_etcd", "options": {}}, "restore"),
         (f"{LIB}/adopted/unfinished", "", "adoption"),
+        (f"{LIB}/adopted-vip/unfinished", "switching", "vip-takeover"),
         (f"{LIB}/endpoint.json", {"stage": "switching"}, "endpoint-switch"),
         (f"{LIB}/endpoint.json", "damaged", "endpoint-switch"),
         (f"{LIB}/endpoint.json", {"stage": "switched"}, "old-endpoint"),
@@ -120,7 +121,7 @@ def test_a_marker_refuses_only_the_move_of_its_own_host() -> None:
 @EACH
 def test_repairs_are_permitted_and_a_refusing_record_has_a_way_out(operation: Operation) -> None:
     # A node that is not adopted yet could not be reset after its removal.
-    expected = ["remove_node"] if operation is operations.ADOPTION else []
+    expected = ["remove_node"] if operation in (operations.ADOPTION, operations.VIP_TAKEOVER) else []
     assert [playbook for playbook in REPAIRS if not operation.allows(playbook)] == expected
     assert operation.stale_if or (operation.permits is None and not operation.refuses)
 
