@@ -37,15 +37,31 @@
     - name: Plan | Read the hosts
       quorum.kubeadm.endpoint_info:
         <<: &target
-          endpoint: "{{ kube_control_plane_endpoint }}"
+          endpoint: "{{ __cluster.client_servers.endpoint | replace('https://', '') }}"
           vip: "{{ kube_vip }}"
           port: "{{ kube_api_port }}"
+          proxy_port: "{{ kube_local_proxy_port if __cluster.local_proxy_url else 0 }}"
         address: "{{ __cluster.control_plane_addresses[inventory_hostname] | default(omit) }}"
         bind_port: "{{ kube_api_bind_port }}"
         watch_seconds: "{{ lookup('quorum.kubeadm.option', 'endpoint_watch_seconds') if lookup('quorum.kubeadm.option', 'endpoint_retire') else 0 }}"
       register: __endpoint_host
       ignore_unreachable: true
       failed_when: false # the plan reports this with everything else
+
+    - name: Plan | Read the load balancers that have left kube_lb
+      quorum.kubeadm.endpoint_info:
+        <<: *target
+        watch_seconds: "{{ lookup('quorum.kubeadm.option', 'endpoint_watch_seconds') }}"
+      loop: >-
+        {{ lookup('quorum.kubeadm.option', 'endpoint_balancers') | quorum.kubeadm.as_list
+           if lookup('quorum.kubeadm.option', 'endpoint_retire') else [] }}
+      loop_control:
+        loop_var: __member
+      delegate_to: "{{ __member }}"
+      register: __endpoint_leaving
+      run_once: true
+      ignore_unreachable: true
+      ignore_errors: true # noqa: ignore-errors - the plan reports this with everything else
 
     - name: Plan | Read the cluster
       quorum.kubeadm.endpoint_cluster:
@@ -66,6 +82,8 @@
           <<: &request
             <<: *target
             roles: "{{ __cluster.host_roles }}"
+            local_proxies: "{{ __cluster.local_proxies }}"
+            leaving: "{{ __endpoint_leaving.results | default([]) }}"
             places: "{{ __endpoint_cluster.places }}"
             certificate_names: "{{ kube_control_plane_cert_sans | quorum.kubeadm.as_list }}"
             provider: "{{ kube_cni }}"
@@ -164,23 +182,47 @@
         dropped_names: "{{ __endpoint.plan.dropped_names }}"
         config: "{{ __kube_control_plane_init_documents }}"
 
+# HAProxy serves its port for as long as keepalived holds the VIP.
+- name: Load balancers | Release the retired VIP on the machines that have left kube_lb
+  hosts: "{{ groups['kube_endpoint_stop_keepalived'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Load balancers | Stop keepalived
+      quorum.kubeadm.host_config:
+        units: [{name: keepalived.service, enabled: false, state: stopped}]
+
+- name: Load balancers | Stop HAProxy where it serves only the retired endpoint
+  hosts: "{{ groups['kube_endpoint_stop_haproxy'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Load balancers | Stop HAProxy
+      quorum.kubeadm.host_config:
+        units: [{name: haproxy.service, enabled: false, state: stopped}]
+
+    # A repeated run finds the host by this file, so it goes last.
+    - name: Load balancers | Delete its configuration
+      quorum.kubeadm.host_config:
+        absent: [/etc/haproxy/kube-ca.crt, /etc/haproxy/haproxy.cfg]
+
 - name: Load balancers | Configure the endpoints
   hosts: "{{ groups['kube_endpoint_balancer'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    # A worker for which site has no work has no __site.
+    __endpoint_site: "{{ hostvars[groups['kube_control_plane'][0]].__site }}"
   tasks:
+    - name: Load balancers | Install HAProxy for the local proxy
+      ansible.builtin.include_tasks: tasks/cluster/install_proxy.yml
+      when: inventory_hostname in __cluster.local_proxies
+
     - name: Load balancers | Configure HAProxy and keepalived
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.kube_lb
-        rolespec_validate: false
+      ansible.builtin.import_tasks: tasks/cluster/configure_haproxy.yml
       vars:
-        kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"
-        kube_lb_ca: "{{ __site.ca_pem }}"
-        kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
-        kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] }}"
-        kube_lb_keepalived_subsecond_checks: "{{ __kube_preflight_node.node.keepalived_subsecond_checks }}"
-        kube_lb_interface: "{{ kube_vip | quorum.kubeadm.vip_interface(__kube_preflight_node.node.addresses, kube_vip_interface) }}"
-        kube_lb_second_endpoint: "{{ __site.second_endpoint }}"
+        haproxy_ca: "{{ __endpoint_site.ca_pem }}"
+        haproxy_second_endpoint: "{{ __endpoint_site.second_endpoint }}"
 
 - name: Endpoint | Check that every node reaches the new endpoint
   hosts: "{{ groups['kube_endpoint_node'] | default([]) }}"
@@ -206,7 +248,7 @@
     - name: Cluster | Update admin.conf
       quorum.kubeadm.endpoint_step:
         step: admins
-        server: "{{ __endpoint.plan.target.server }}"
+        server: "{{ __endpoint.plan.node_server }}"
 
     - name: Cluster | Update the kubeconfig on the controller
       quorum.kubeadm.kubeconfig:
@@ -226,7 +268,7 @@
     - name: Kubelets | Restart the kubelet
       quorum.kubeadm.endpoint_step:
         step: kubelet
-        server: "{{ __endpoint.plan.target.server }}"
+        server: "{{ __endpoint.plan.node_server }}"
 
 - name: Pod network | Restart kube-proxy and the pod network with the new endpoint
   hosts: "{{ groups['kube_endpoint_switched'] | default([]) }}"
@@ -241,6 +283,17 @@
         target: "{{ __endpoint.plan.target }}"
       delegate_to: "{{ kube_api_via }}"
       run_once: true
+
+- name: Control planes | Run the eviction guard only without local proxies
+  hosts: "{{ groups['kube_endpoint_guard'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Control planes | Install or remove the eviction guard
+      ansible.builtin.include_role:
+        name: quorum.kubeadm.kube_control_plane
+        tasks_from: eviction_guard
+        rolespec_validate: false
 
 - name: Record | Record the result on every machine
   hosts: "{{ groups['kube_endpoint_all'] | default([]) }}"

@@ -28,7 +28,7 @@ options:
     type: str
     default: none
   target:
-    description: The new endpoint, with C(vip), C(port) and C(server).
+    description: The new endpoint, with C(vip), C(port), C(server), and C(proxy_port) if it has local proxies.
     type: dict
   names:
     description: Names to add to C(certSANs).
@@ -104,8 +104,8 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
         return {"changed": False, "references": cluster.references(params["addresses"])}
     target = Endpoint(**params["target"])
     if params["state"] == "stored":
-        return {"changed": cluster.store(target.server, params["names"], params["dropped_names"])}
-    proxy = cluster.switch_kube_proxy(target.server)
+        return {"changed": cluster.store(target.node_server, params["names"], params["dropped_names"])}
+    proxy = cluster.switch_kube_proxy(target.node_server)
     return {"changed": cluster.switch_pod_network(target) or proxy}
 
 

@@ -17,17 +17,21 @@ description:
     tries the new endpoint. The result contains no credentials.
 options:
   endpoint:
-    description: The new endpoint as an address or a name, with an optional port.
+    description: The new endpoint as an address or a name, with an optional port. It may be empty.
     type: str
     required: true
   vip:
-    description: The new VIP.
+    description: The new VIP. It may be empty.
     type: str
     required: true
   port:
     description: The port at the new VIP.
     type: int
     required: true
+  proxy_port:
+    description: The new port of the local proxies, or V(0) for none.
+    type: int
+    default: 0
   address:
     description: The address of this host's API server. Only for control planes.
     type: str
@@ -36,7 +40,7 @@ options:
     type: int
     default: 6443
   watch_seconds:
-    description: How long a load balancer watches for clients of the previous endpoint.
+    description: How long a load balancer or a local proxy watches for clients of the previous endpoint.
     type: int
     default: 0
 extends_documentation_fragment:
@@ -66,35 +70,50 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import host_port, with_port
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import with_port
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import watch_clients
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost, served_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, still_busy
-from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import latest_change
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
+    Endpoint,
+    latest_change,
+)
 
 SETTLE_SECONDS = 120.0
 SPEC: dict[str, Any] = {
     "endpoint": {"type": "str", "required": True},
     "vip": {"type": "str", "required": True},
     "port": {"type": "int", "required": True},
+    "proxy_port": {"type": "int", "default": 0},
     "address": {"type": "str"},
     "bind_port": {"type": "int", "default": 6443},
     "watch_seconds": {"type": "int", "default": 0},
 }
 
 
+def previous_ports(facts: dict[str, Any], target: Endpoint) -> list[int]:
+    """The ports of this host whose clients a retirement may cut off."""
+    change, balancer = latest_change([facts["change"]]), facts["balancer"]
+    if change is None:
+        # A load balancer that has left the inventory's groups gets no record.
+        return [balancer["port"]] if balancer and balancer["vip"] != target.vip and target.proxy_port else []
+    proxies = [port for port in facts["proxy_ports"] if port != target.proxy_port]
+    return [change.previous.port, *proxies] if balancer else proxies
+
+
 def run(host: Host, params: dict[str, Any]) -> dict[str, Any]:
     # The step of a killed run may still be in progress.
     still_busy(SETTLE_SECONDS, host.real(LOCK))
-    servers = dict.fromkeys([with_port(params["endpoint"], params["port"]), host_port(params["vip"], params["port"])])
+    server = with_port(params["endpoint"], params["port"])
+    target = Endpoint(params["vip"], params["port"], server, proxy_port=params["proxy_port"])
+    servers = dict.fromkeys(filter(None, [server, target.address, target.node_server]))
     facts = EndpointHost(host, 0).read(list(servers))
     if params["address"]:
         facts["certificate_names"] = sorted(served_names(params["address"], params["bind_port"]))
-    change = latest_change([facts["change"]])
-    if change and facts["balancer"] and params["watch_seconds"]:
-        facts["clients"] = watch_clients(host, [change.previous.port], params["watch_seconds"], time.sleep)
+    if (ports := previous_ports(facts, target)) and params["watch_seconds"]:
+        facts["clients"] = watch_clients(host, ports, params["watch_seconds"], time.sleep)
     return {"changed": False, "endpoint": facts}
 
 

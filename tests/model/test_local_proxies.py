@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import Action, Create, Destroy, Enlist, Play, PowerOff, PowerOn, Unlist
+from tests.model.actions import Action, Create, Destroy, Enlist, Play, PowerOff, PowerOn, Set, Unlist
 from tests.model.invariants import stranded_nodes
+from tests.model.inventory import PROXIES, VIP_VARIABLE
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED
@@ -52,6 +53,25 @@ def test_an_operation_ends_with_a_healthy_cluster(create: Create, name: str) -> 
     scenario = Scenario(create, *OPERATIONS[name])
     assert scenario.outcome.status == PASSED, scenario.outcome.message
     scenario.recovery()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("create", "edits"),
+    [
+        (Create(), [Set(PROXIES, value=True)]),
+        (Create(), [Set(PROXIES, value=True), Set(VIP_VARIABLE, ""), Unlist("lb1"), Unlist("lb2")]),
+        (WITH_VIP, [Set(PROXIES, value=False)]),
+    ],
+    ids=["both", "proxies", "back"],
+)
+def test_a_change_of_the_endpoint_resumes_at_any_step(create: Create, edits: list[Action]) -> None:
+    switch, retire = Play("change_endpoint"), Play("change_endpoint", endpoint_retire=True)
+    for step in Scenario(create, *edits, switch).outcome.steps:
+        scenario = Scenario(create, *edits, switch.stopped_at(step))
+        assert set(scenario.world.working_kubelets) == set(scenario.world.store.nodes), step
+        passes(scenario, switch, retire)
+        assert bool(scenario.world.machines["w1"].proxy_backends) == (create != WITH_VIP)
 
 
 @pytest.mark.slow

@@ -12,6 +12,11 @@
     kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
     kube_lb_serves_vip: "{{ inventory_hostname in __cluster.load_balancers }}"
     kube_lb_local_port: "{{ kube_local_proxy_port if inventory_hostname in __cluster.local_proxies else 0 }}"
+    # On a control plane, the API server has its own port.
+    kube_lb_other_local_ports: >-
+      {{ (haproxy_second_endpoint | default({})).local_ports | default([])
+         | reject('eq', kube_api_bind_port | int if inventory_hostname in __cluster.control_planes else 0) | list
+         if inventory_hostname in __cluster.nodes else [] }}
     kube_lb_check_seconds: "{{ 1 if inventory_hostname in __cluster.load_balancers else __cluster.local_proxy_check_seconds }}"
     kube_lb_second_endpoint: "{{ haproxy_second_endpoint | default({}) }}"
     kube_lb_peers: "{{ __cluster.vrrp_peers[inventory_hostname] | default([]) }}"

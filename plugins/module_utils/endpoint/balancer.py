@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read which endpoints a load balancer serves, and which clients are connected to them."""
+"""Read which endpoints a load balancer or a local proxy serves, and which clients are connected to them."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ _INSTANCE = re.compile(
     re.MULTILINE | re.DOTALL,
 )
 _PORT = re.compile(r"^frontend kube_api\n\s+bind \S+:(\d+)", re.MULTILINE)
+_LOCAL_BINDS = re.compile(r"^frontend kube_api_local\n((?:\s+bind .*\n)+)", re.MULTILINE)
 ESTABLISHED, LISTENING = "01", "0A"
 SAMPLE_SECONDS = 0.5
 
@@ -32,6 +33,13 @@ def read_served(host: Host) -> dict[str, Any]:
         return {}
     vip = str(ipaddress.ip_address(instance[3]))
     return {"vip": vip, "port": int(port[1]), "vrid": int(instance[2]), "interface": instance[1]}
+
+
+def read_proxy_ports(host: Host) -> list[int]:
+    """The ports of this node's local proxy. It has two until the previous one is retired."""
+    text = host.read_text(HAPROXY) or ""
+    binds = _LOCAL_BINDS.search(text) if text.startswith(MARK) else None
+    return [int(port) for port in re.findall(r":(\d+)\n", binds[1])] if binds else []
 
 
 def _socket_address(text: str) -> tuple[str, int]:

@@ -15,10 +15,10 @@ from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, RemoveHost, Rerun, SetVariable, Wait
 from ..common.text_tables import host_list
-from ..common.urls import host_port, split_endpoint
-from ..load_balancer.endpoint_change import EndpointChange
+from ..common.urls import split_endpoint
+from ..load_balancer.endpoint_change import RETIRING, Endpoint, EndpointChange
 from .facts import CONTROL_PLANE, LOAD_BALANCER, EndpointFacts, EndpointMachine, EndpointRequest
-from .names import COMPONENT_CONFS, OTHER_CA
+from .names import COMPONENT_CONFS, LOCAL, OTHER_CA, REACHED
 
 CHECK = "endpoint"
 REFERENCES_SHOWN = 12
@@ -48,6 +48,31 @@ def check_machines(facts: EndpointFacts) -> Iterator[Finding]:
         yield fatal(
             name, CHECK, "this node is not in the inventory", NextStep("Add it there", OR, ", or remove it: ", remove)
         )
+
+
+def check_request(facts: EndpointFacts, target: Endpoint) -> Iterator[Finding]:
+    if not target.vip and not target.proxy_port:
+        step = NextStep(SetVariable("kube_vip"), OR, ", or ", SetVariable("kube_local_proxy", "true"))
+        yield fatal("", CHECK, "the inventory has neither a VIP nor local proxies", step)
+    elif not target.vip and (balancers := [machine.name for machine in facts.with_role(LOAD_BALANCER)]):
+        found = f"kube_vip is not set, but kube_lb has {host_list(balancers)}"
+        yield fatal("", CHECK, found, "Empty that group. Its hosts keep serving the VIP until you retire it")
+
+
+def check_leaving(facts: EndpointFacts, change: EndpointChange) -> Iterator[Finding]:
+    """A mistyped name must not stop the load balancer of another cluster."""
+    step = NextStep(Manual("Leave it out of endpoint_balancers"))
+    members = {machine.name for machine in facts.machines}
+    for machine in facts.leaving:
+        vip = machine.balancer.get("vip")
+        if machine.name in members:
+            yield fatal(machine.name, CHECK, "it is a node or a member of kube_lb", step)
+        elif machine.problem:
+            yield fatal(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
+        elif not vip and change.stage == RETIRING:
+            continue
+        elif vip not in (change.previous.vip, *facts.cluster.stored_names) or vip == change.target.vip:
+            yield fatal(machine.name, CHECK, f"it serves {vip or 'no VIP'}, which is not being retired", step)
 
 
 def _unless_resuming(facts: EndpointFacts) -> str:
@@ -97,20 +122,30 @@ def check_target(change: EndpointChange) -> Iterator[Finding]:
     if target.vrid and target.vrid == previous.vrid and target.vip != previous.vip:
         found = f"the old and the new VIP would both have the VRRP router ID {target.vrid}"
         yield fatal("", CHECK, found, NextStep(SetVariable("kube_lb_vrid"), " to an unused ID"))
-    if (port := split_endpoint(target.server)[1]) != str(target.port):
+    if target.vip and (port := split_endpoint(target.server)[1]) != str(target.port):
         found = f"kube_control_plane_endpoint uses port {port}, but kube_api_port is {target.port}"
         yield fatal("", CHECK, found, "Omit the port from the endpoint, or set both to the same port")
 
 
-def check_routes(facts: EndpointFacts) -> Iterator[Finding]:
+def check_routes(facts: EndpointFacts, target: Endpoint) -> Iterator[Finding]:
     """The new endpoint need not respond yet, but it must not lead to another cluster."""
     for machine in facts.nodes:
         for name, addresses in machine.resolved.items():
-            if not addresses:
+            if not addresses and not target.proxy_port:
                 yield fatal(machine.name, CHECK, f"it cannot resolve {name}", f"Add {name} to DNS, or to /etc/hosts")
         for server, problem in machine.probes.items():
             if problem == OTHER_CA:
                 yield fatal(machine.name, CHECK, f"{server}: {problem}", "Choose another endpoint, or correct its DNS")
+
+
+def check_proxy_port(facts: EndpointFacts, request: EndpointRequest) -> Iterator[Finding]:
+    """HAProxy could not listen there, but the other proxy would pass the check that precedes the switch."""
+    target, proxies = request.target, set(request.local_proxies)
+    for machine in facts.nodes:
+        is_missing = machine.name in proxies and target.proxy_port not in machine.proxy_ports
+        if is_missing and machine.probes.get(target.node_server) == REACHED:
+            found = f"something else already serves the API at {target.node_server}"
+            yield fatal(machine.name, CHECK, found, NextStep(SetVariable("kube_local_proxy_port"), " to a free port"))
 
 
 def _overridable(request: EndpointRequest, check: str, found: str, step: str) -> Finding:
@@ -125,7 +160,9 @@ def check_references(facts: EndpointFacts, request: EndpointRequest, change: End
     for machine in facts.nodes:
         for name, addresses in machine.resolved.items():
             if old in addresses and old != new:
-                step = NextStep(Manual(f"Point {name} to {new}"), ", and ", Wait("its TTL has passed"))
+                step = NextStep(
+                    Manual(f"Point {name} to {new or 'the control planes'}"), ", and ", Wait("its TTL has passed")
+                )
                 yield fatal(machine.name, CHECK, f"it still resolves {name} to {old}", step)
     for reference in facts.references[:REFERENCES_SHOWN]:
         yield _overridable(request, "reference", f"{reference} has the old endpoint", "Update it")
@@ -141,20 +178,36 @@ def _is_closed(change: EndpointChange, address: str, port: int) -> bool:
 
 
 def check_clients(facts: EndpointFacts, request: EndpointRequest, change: EndpointChange) -> Iterator[Finding]:
-    previous, new = change.previous, change.target.server
-    names, old = {machine.address: machine.name for machine in facts.machines}, host_port(previous.vip, previous.port)
-    seen = [
-        (names.get(one["client"], one["client"]), one["active"])
-        for machine in facts.with_role(LOAD_BALANCER)
-        for one in machine.clients
-        if _is_closed(change, one["address"], one["port"])
+    target, previous = change.target, change.previous
+    if previous.proxy_port not in (0, target.proxy_port):
+        local = [
+            (machine.name, one["active"])
+            for machine in facts.nodes
+            for one in machine.clients
+            if one["address"] in LOCAL and one["port"] == previous.proxy_port
+        ]
+        yield from _report_clients(request, local, previous.node_server, target.node_server)
+    if previous.for_clients in ("", target.for_clients):
+        return
+    names, old = {machine.address: machine.name for machine in facts.machines}, previous.address or previous.server
+    clients = [
+        one for host in facts.machines for one in host.clients if _is_closed(change, one["address"], one["port"])
     ]
+    clients += [one for machine in facts.leaving for one in machine.clients]
+    seen = [(names.get(one["client"], one["client"]), one["active"]) for one in clients]
+    yield from _report_clients(request, seen, old, target.server or "the control planes")
+    if not previous.vrid and not facts.leaving:
+        found = f"the clients of {old} are unknown, because kube_lb does not serve it"
+        yield warning("", "client", found, "Check its load balancer's connections before you remove it")
+
+
+def _report_clients(
+    request: EndpointRequest, seen: Sequence[tuple[str, bool]], old: str, new: str
+) -> Iterator[Finding]:
+    """seen: each client, and whether it is still connected."""
     if active := {client for client, is_active in seen if is_active}:
         found = f"these clients are connected to {old}: {host_list(active)}"
         yield _overridable(request, "client", found, f"Point them to {new}, or restart them")
     if recent := {client for client, _is_active in seen} - active:
         found = f"these clients used {old} in the last minute: {host_list(recent)}"
         yield warning("", "client", found, f"Make sure that they now use {new}")
-    if not previous.vrid:
-        found = f"the clients of {old} are unknown, because kube_lb does not serve it"
-        yield warning("", "client", found, "Check its load balancer's connections before you remove it")

@@ -93,8 +93,11 @@ class ClusterEndpoint:
             return edits.with_endpoint(text, server, edits.changed_names(edits.stored_names(text), add, drop))
 
         # kubeadm-config comes last, because it tells a repeated reconcile whether the endpoint is outdated.
-        published = self._edit(CLUSTER_INFO, "kubeconfig", self._server_edit(server, CLUSTER_INFO))
+        published = self.publish(server)
         return self._edit(KUBEADM_CONFIG, "ClusterConfiguration", configuration) or published
+
+    def publish(self, server: str) -> bool:
+        return self._edit(CLUSTER_INFO, "kubeconfig", self._server_edit(server, CLUSTER_INFO))
 
     def switch_kube_proxy(self, server: str) -> bool:
         if not self._api.find(PROXY_CONFIG) or not self._api.find(WORKLOADS[KUBE_PROXY]):
@@ -106,7 +109,8 @@ class ClusterEndpoint:
 
     def switch_pod_network(self, target: Endpoint) -> bool:
         """Only the two variables change, so the running release stays even if the collection has a newer one."""
-        values = {refs.HOST_VARIABLE: target.vip, refs.PORT_VARIABLE: str(target.port)}
+        address, port = target.node_address
+        values = {refs.HOST_VARIABLE: address, refs.PORT_VARIABLE: str(port)}
         workloads, changed = self._network_workloads(), False
         if calico := self._calico_config():
             changed = self._update(CALICO_CONFIG, calico, values, restarts=True)

@@ -31,7 +31,7 @@ from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_change import RECORD
 from ..site.facts import READY_STATUS
-from .balancer import read_served
+from .balancer import read_proxy_ports, read_served
 from .names import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 
 KUBERNETES = "/etc/kubernetes"
@@ -77,7 +77,7 @@ class EndpointHost:
         return (parse_kubeconfig(self._text(KUBELET_CONF), self._host.read_text) or {}).get("ca_pem") or ""
 
     def read(self, servers: Sequence[str]) -> dict[str, Any]:
-        """servers: the new endpoint, with its name and with its address."""
+        """servers: the new endpoint, with its name, with its address and at the local proxy."""
         names = (KUBELET_CONF, *ADMIN_CONFS, *COMPONENT_CONFS)
         kubeconfigs = {name: server_of(text) for name in names if (text := self._text(name))}
         is_node, is_due = KUBELET_CONF in kubeconfigs, self._host.exists(RESTART_DUE)
@@ -89,6 +89,7 @@ class EndpointHost:
             "kubelet_outdated": self._kubelet.restart_reason() if is_node and not is_due else "",
             "has_ca_key": self._host.exists(f"{KUBERNETES}/pki/ca.key"),
             "balancer": read_served(self._host),
+            "proxy_ports": read_proxy_ports(self._host),
             "resolved": {name: resolve(name) for name in hosts},
             "probes": {server: probe_server(server, self._ca_pem()) for server in servers if is_node},
         }
@@ -139,7 +140,7 @@ class EndpointHost:
                     ),
                 )
 
-    def _set_server(self, name: str, server: str) -> bool:
+    def set_server(self, name: str, server: str) -> bool:
         path, text = f"{KUBERNETES}/{name}", self._text(name)
         edited = with_server(text, server, path)
         if edited != text:
@@ -147,7 +148,7 @@ class EndpointHost:
         return edited != text
 
     def switch_admins(self, server: str) -> bool:
-        edited = [self._set_server(name, server) for name in ADMIN_CONFS if self._text(name)]
+        edited = [self.set_server(name, server) for name in ADMIN_CONFS if self._text(name)]
         return any(edited)
 
     def switch_kubelet(self, server: str) -> bool:
@@ -174,7 +175,7 @@ class EndpointHost:
         return True
 
     def _restart_kubelet(self, server: str) -> str:
-        self._set_server(KUBELET_CONF, server)
+        self.set_server(KUBELET_CONF, server)
         self._kubelet.restart()
         started = time.time()
         return self._wait(lambda: self.lease_problem(started))

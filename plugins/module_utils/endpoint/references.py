@@ -13,6 +13,7 @@ from typing import Any
 from ..common.unchecked import mapping, rows
 from ..common.urls import bracketed, host_port, split_endpoint
 from ..load_balancer.endpoint_change import EndpointChange
+from .names import LOCAL
 
 HOST_VARIABLE, PORT_VARIABLE = "KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"
 Object = Mapping[str, Any]
@@ -20,10 +21,8 @@ Object = Mapping[str, Any]
 
 def hosts_of(change: EndpointChange) -> tuple[list[str], list[str]]:
     """The addresses and names of the target, and those that only the previous endpoint has."""
-    target, previous = (
-        list(dict.fromkeys([one.vip, split_endpoint(one.server)[0]])) for one in (change.target, change.previous)
-    )
-    return target, [host for host in previous if host not in target]
+    target = change.target.hosts
+    return target, [host for host in change.previous.hosts if host not in target]
 
 
 def retired_addresses(change: EndpointChange, own_addresses: Collection[str]) -> list[str]:
@@ -32,11 +31,13 @@ def retired_addresses(change: EndpointChange, own_addresses: Collection[str]) ->
     own_addresses: the addresses and node names of the control planes. kubeadm puts both in every API certificate.
     """
     kept, dropped = hosts_of(change)
-    found = [host for host in dropped if host not in own_addresses]
+    found = [host for host in dropped if host not in (*own_addresses, *LOCAL)]
     previous = change.previous
     if previous.port != change.target.port:
         shared = [host for host in (previous.vip, split_endpoint(previous.server)[0]) if host in kept]
         found += [host_port(host, previous.port) for host in dict.fromkeys(shared)]
+    if previous.proxy_port not in (0, change.target.proxy_port):
+        found += previous.node_servers
     return found
 
 

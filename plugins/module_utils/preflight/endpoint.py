@@ -114,7 +114,7 @@ def previous_endpoint(context: PreflightContext) -> Iterator[Finding]:
     if not change or context.inputs.rules.changes_endpoint:
         return
     retire = OLD_ENDPOINT.command()
-    found = f"the previous API endpoint {change.previous.server} has not been retired"
+    found = f"the previous API endpoint {change.abandoned} has not been retired"
     yield warning("", "endpoint", found, NextStep("When no client needs it: ", retire))
     second = context.plan.second_endpoint.get("vip")
     stored = [node.settings.running.cluster for _host, node in context.joined_control_planes() if node.settings]

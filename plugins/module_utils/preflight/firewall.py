@@ -47,6 +47,8 @@ class _Cluster:
     addons: tuple[pt.Port, ...]
     # Differs from kube_api_port until change_endpoint has retired the previous port.
     second_api_port: int
+    # The addresses of the machines that serve that endpoint. They may have left kube_lb.
+    second_balancers: tuple[str, ...]
 
 
 @dataclass(frozen=True)
@@ -86,7 +88,9 @@ def _cluster(context: PreflightContext, addons: Sequence[pt.Port]) -> _Cluster:
     addresses[SECOND_NODES] = second if len(pods) > 1 else ()
     networks = _networks(context, (*addresses[pt.MACHINES], *second))
     second_port = context.plan.second_endpoint.get("port") or context.inputs.api_port
-    return _Cluster(addresses, networks, context.inputs.cni, pods, ports, tuple(addons), second_port)
+    former = context.plan.second_endpoint.get("interfaces", ()) if context.inputs.local_proxy_port else ()
+    balancers = tuple(host.node_ip for host in hosts if LB in host.groups or host.name in former)
+    return _Cluster(addresses, networks, context.inputs.cni, pods, ports, tuple(addons), second_port, balancers)
 
 
 def _tunnels_over(second_ip: str, settings: FirewallSettings, cluster: _Cluster) -> bool:
@@ -165,7 +169,10 @@ def _firewall(host: HostInputs, node: NodeInfo, cluster: _Cluster) -> _Firewall:
     addons = tuple(_addon_needs(host, cluster))
     public = tuple(need for need in addons if need.sources[0] in rl.EVERYWHERE.values())
     needs = (*pt.needs(host.node_ip, around), *pt.needs(host.second_ip, tunnels), *_proxy_needs(host, cluster), *addons)
-    previous = pt.needs(host.node_ip, replace(around, ports={**ports, "kube_api_port": cluster.second_api_port}))
+    served = {**addresses, pt.LOAD_BALANCERS: cluster.second_balancers}
+    previous = pt.needs(
+        host.node_ip, pt.Surroundings(served, around.features, {**ports, "kube_api_port": cluster.second_api_port})
+    )
     needs += tuple(need for need in previous if need not in needs)
     owned = owned_openings(node.firewall)
 

@@ -8,9 +8,12 @@ is fatal.
 
 Options:
     roles: The roles of each host.
-    endpoint: The new endpoint as an address or a name, with an optional port.
-    vip: The new VIP.
+    endpoint: The new endpoint as an address or a name, with an optional port. It may be empty.
+    vip: The new VIP. It may be empty.
     port: The port at the new VIP.
+    proxy_port: The new port of the local proxies, or 0 for none.
+    local_proxies: The nodes that run one.
+    leaving: The `results` of a loop of `endpoint_info` over the load balancers that have left `kube_lb`.
     places: `endpoint_cluster#module:places`.
     references: `endpoint_cluster#module:references`.
     certificate_names: The value of `kube_control_plane_cert_sans`.
@@ -33,7 +36,7 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address, parse_address
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import with_port
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint, with_port
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
     CONTROL_PLANE,
     LOAD_BALANCER,
@@ -59,6 +62,9 @@ SPEC: dict[str, Any] = {
     "endpoint": {"type": "str", "required": True},
     "vip": {"type": "str", "required": True},
     "port": {"type": "int", "required": True},
+    "proxy_port": {"type": "int", "default": 0},
+    "local_proxies": {"type": "list", "elements": "str", "default": []},
+    "leaving": {"type": "list", "elements": "dict", "default": []},
     "places": {"type": "dict", "required": True},
     "references": {"type": "list", "elements": "str", "default": []},
     "certificate_names": {"type": "list", "elements": "str", "default": []},
@@ -77,6 +83,13 @@ def read_machine(name: str, roles: list[str], hostvars: Mapping[str, Any]) -> En
     return EndpointMachine(name, tuple(roles), address=address_of(name, hostvars[name]), **result["endpoint"])
 
 
+def read_leaving(result: Mapping[str, Any]) -> EndpointMachine:
+    name = result[result["ansible_loop_var"]]
+    if "endpoint" not in result:
+        return EndpointMachine(name, (), problem=problem_of(result)[1])
+    return EndpointMachine(name, (), **result["endpoint"])
+
+
 def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endpoint:
     """An invalid VIP or router ID passes here, because site's preflight reports it."""
     balancer = next((name for name, roles in options["roles"].items() if LOAD_BALANCER in roles), None)
@@ -85,7 +98,9 @@ def read_target(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Endp
         vip = str(parse_address(vip))
         given = str(hostvars[balancer].get("kube_lb_vrid", 0)) if balancer else ""
         router = (int(given) or vrid(vip)) if given.isdigit() else 0
-    return Endpoint(vip, options["port"], with_port(options["endpoint"], options["port"]), router)
+    server = with_port(options["endpoint"], options["port"])
+    port = options["port"] if vip else int(split_endpoint(server)[1] or 0)
+    return Endpoint(vip, port, server, router, proxy_port=options["proxy_port"])
 
 
 class Step(OperationStep):
@@ -108,8 +123,11 @@ class Step(OperationStep):
         request = EndpointRequest(
             read_target(options, hostvars),
             **{name: options[name] for name in ("retire", "force", "certificate_names", "provider", "uses_proxy")},
+            local_proxies=options["local_proxies"],
+            api_port=options["port"],
         )
-        facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"])
+        leaving = [read_leaving(result) for result in options["leaving"]]
+        facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"], leaving)
         plan = plan_endpoint(facts, request)
         groups = {f"{PREFIX}{name}": hosts for name, hosts in plan.groups.items()}
         # In check mode, only site's preflight follows.

@@ -3,6 +3,8 @@ kube_lb_os_family: Debian
 kube_lb_installed_packages: []
 kube_lb_serves_vip: true
 kube_lb_local_port: 0
+kube_lb_other_local_ports: []
+kube_lb_staged: false
 kube_lb_check_seconds: 1
 kube_lb_interface: "{{ kube_vip_interface }}"
 kube_lb_advert_seconds: 0.3

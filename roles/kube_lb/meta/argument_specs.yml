@@ -27,6 +27,15 @@ argument_specs:
         description: Set by the playbooks. The port on 127.0.0.1 at which HAProxy serves its own node, or V(0) for none.
         type: int
         default: 0
+      kube_lb_other_local_ports:
+        description: Set by the playbooks. Ports on 127.0.0.1 that are also served until C(change_endpoint) retires them.
+        type: list
+        elements: int
+        default: []
+      kube_lb_staged:
+        description: Set by the playbooks. Only write the files, because another program still has the port.
+        type: bool
+        default: false
       kube_lb_check_seconds:
         description: Set by the playbooks. Interval of the health checks, which grows with the number of local proxies.
         type: int

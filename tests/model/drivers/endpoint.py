@@ -13,15 +13,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots i
     KUBELET_CONF,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import names_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import HAPROXY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import RECORD
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import kubeadm, modules, objects
 from tests.model.drivers import site
 from tests.model.drivers.verify import verify
-from tests.model.inventory import CNI, VIP_VARIABLE
+from tests.model.inventory import CNI, PROXIES, VIP_VARIABLE
 from tests.model.machine import Machine
 from tests.model.run import Run, fail
 
@@ -37,6 +39,7 @@ def _endpoint_info(machine: Machine) -> dict[str, Any]:
         "kubeconfigs": {path.rpartition("/")[2]: kubeconfig_text.server_of(machine.files[path]) for path in files},
         "has_ca_key": API_CERTIFICATE in machine.files,
         "certificate_names": sorted(names_of(machine.files[API_CERTIFICATE])) if machine.is_running(API) else [],
+        "proxy_ports": [local_proxy.PORT] if machine.proxy_backends else [],
     }
     if machine.balancer:
         vip = machine.balancer.vips[0]
@@ -67,6 +70,8 @@ def _plan(run: Run) -> Plan:
         endpoint=vip,
         vip=vip,
         port=6443,
+        proxy_port=local_proxy.PORT if run.variables[PROXIES] else 0,
+        local_proxies=run.layout.local_proxies,
         places=_places(run),
         provider=run.variables[CNI],
         retire=run.option("endpoint_retire", False),
@@ -83,11 +88,11 @@ def _record(run: Run, plan: Plan, key: str) -> None:
 
 
 def _point_kubeconfig(machine: Machine, path: str, plan: Plan) -> None:
-    machine.write(path, kubeconfig_text.with_server(machine.files[path], plan["target"]["server"], path))
+    machine.write(path, kubeconfig_text.with_server(machine.files[path], plan["node_server"], path))
 
 
 def _point_config_map(run: Run, path: str, key: str, plan: Plan) -> None:
-    text = kubeconfig_text.with_server(run.world.store.objects[path]["data"][key], plan["target"]["server"], path)
+    text = kubeconfig_text.with_server(run.world.store.objects[path]["data"][key], plan["node_server"], path)
     run.world.apply(objects.named(path, data={key: text}), f"update {path.rpartition('/')[2]}")
 
 
@@ -95,7 +100,7 @@ def _store(run: Run, plan: Plan) -> None:
     cluster = kubeadm.stored_configuration(run.world)
     names = sorted({*cluster["apiServer"]["certSANs"], *plan["stored_names"]} - set(plan["dropped_names"]))
     changes = {
-        "controlPlaneEndpoint": plan["target"]["server"],
+        "controlPlaneEndpoint": plan["node_server"],
         "apiServer": {**cluster["apiServer"], "certSANs": names},
     }
     kubeadm.store_configuration(run.world, cluster | changes)
@@ -106,10 +111,16 @@ def _serve(run: Run, plan: Plan) -> None:
     for machine in run.play("kube_endpoint_certificate"):
         names = {*names_of(machine.files[API_CERTIFICATE]), *plan["names"]} - set(plan["dropped_names"])
         machine.put(kubeadm.issue_certificate(machine, "apiserver", "", tuple(names)), "reissue the certificate")
+    for machine in run.play("kube_endpoint_stop_haproxy"):
+        machine.put({HAPROXY: None, kubeadm.HAPROXY_CA: None}, "stop the proxy")
+    inputs = run.inputs[run.layout.control_planes[0]]
     for machine in run.play("kube_endpoint_balancer"):
-        inputs = run.inputs[machine.name]
-        site.configure_balancer(run, machine, inputs["ca_pem"], inputs["second_endpoint"])
-    if run.play("kube_endpoint_node") and not run.world.api_at(plan["target"]["vip"]):
+        if machine.name in run.layout.load_balancers:
+            site.configure_balancer(run, machine, inputs["ca_pem"], inputs["second_endpoint"])
+        else:
+            machine.configure_proxy(run.layout.control_plane_addresses, inputs["ca_pem"])
+    address = plan["node_server"].rpartition(":")[0]
+    if not all(run.world.api_at(address, machine) for machine in run.play("kube_endpoint_node")):
         raise fail("the new endpoint does not respond")
 
 

@@ -104,7 +104,7 @@ def prepare(run: Run, hosts: Sequence[str], new: Sequence[str] | None = None, **
 
 def configure_balancer(run: Run, machine: Machine, ca_pem: str, second_endpoint: Mapping[str, Any]) -> None:
     """The kube_lb role. HAProxy forgets a drain only when it reloads."""
-    vips = (run.variables[VIP_VARIABLE], *([second_endpoint["vip"]] if second_endpoint else []))
+    vips = (run.variables[VIP_VARIABLE], *([second_endpoint["vip"]] if "vip" in second_endpoint else []))
     desired, current = Balancer(tuple(run.layout.control_planes), vips), machine.balancer
     has_ca = pem.blocks(machine.files.get(HAPROXY_CA, "")) == pem.blocks(ca_pem)
     if not (current and has_ca and Balancer(current.backends, current.vips) == desired):

@@ -12,6 +12,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import rul
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.openings import Opening
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import Chain, Rule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import parse_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
+    Endpoint,
+    EndpointChange,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import firewall as subject
 from tests.unit.preflight_world import BALANCERS, PLANES, World, blank, existing
 
@@ -314,3 +318,12 @@ def test_with_both_families_flannel_has_two_tunnels() -> None:
         Opening("nftables", NFT_FORWARD, pods),
         Opening("nftables", NFT_FORWARD, "", pods),
     }
+
+
+def test_a_node_that_has_left_kube_lb_needs_the_vips_port_until_it_is_retired() -> None:
+    world = closed(existing().with_local_proxies(), "ufw", "cp1", "cp2")
+    previous = Endpoint("10.0.0.100", 8443, "10.0.0.100:8443", 100, {"cp1": "eth0"})
+    world.kubernetes("cp1")["endpoint_change"] = EndpointChange(
+        Endpoint("", 0, "", proxy_port=7445), previous
+    ).as_dict()
+    assert ["8443" in step_of(world, name) for name in ("cp1", "cp2")] == [True, False]
