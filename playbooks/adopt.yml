@@ -237,6 +237,28 @@
     - name: Etcd | Convert the member
       ansible.builtin.include_tasks: tasks/adopt/etcd_member.yml
 
+- name: Cluster | Make the local proxies the endpoint
+  hosts: "{{ groups['kube_adopt_endpoint'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
+  tasks:
+    - name: Cluster | Update admin.conf
+      quorum.kubeadm.adopt_node:
+        state: admins_switched
+        server: "{{ __kube_local_endpoint }}"
+
+    - name: Cluster | Update kubeadm-config, cluster-info and kube-proxy
+      quorum.kubeadm.endpoint_cluster:
+        kubeconfig: /etc/kubernetes/admin.conf
+        endpoints: "{{ __cluster.api_urls }}"
+        state: "{{ __state }}"
+        target: {vip: "", port: 0, server: "", proxy_port: "{{ kube_local_proxy_port | int }}"}
+      loop: [stored, switched]
+      loop_control:
+        loop_var: __state
+      run_once: true
+
 - name: Cluster | Store the configuration
   hosts: "{{ groups['kube_adopt_seed'] | default([]) }}"
   gather_facts: false

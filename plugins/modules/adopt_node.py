@@ -21,6 +21,9 @@ options:
         It also gives a kubespray node kubeadm's paths.
       - V(joined) leaves only the flags of a join in C(kubeadm-flags.env), and adds O(node_ip).
       - V(taken) records that the node runs with the new files, and V(finished) that the whole cluster does.
+      - V(proxy_saved) saves the files of kubespray's proxy. V(proxy_switched) replaces its static pod with the
+        configured HAProxy, and restores it unless the API responds at O(server).
+      - V(admins_switched) writes O(server) into C(admin.conf).
       - V(reverting) records that a rollback has started.
       - V(stored) restores kubeadm's ConfigMaps, on a control plane.
       - V(restored) restores the files, and restarts containerd and the kubelet. V(absent) then deletes the record.
@@ -33,7 +36,12 @@ options:
     required: true
     choices:
       [started, joined, taken, finished, reverting, stored, restored, absent,
+       proxy_saved, proxy_switched, admins_switched,
        etcd_prepared, etcd_switching, etcd_converted, etcd_finished, etcd_reverted, etcd_absent]
+  server:
+    description: The local proxy, as HOST:PORT.
+    type: str
+    default: ""
   member:
     description: The etcd member's new name.
     type: str
@@ -84,7 +92,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import etcd_steps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.etcd_switch import fetch_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import connect
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import STATES, NodeSteps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps import PROXY_STATES, STATES, NodeSteps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
@@ -105,7 +113,8 @@ def etcd_manifest(config: list[dict[str, Any]]) -> str:
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": [*STATES, *etcd_steps.STATES]},
+            "state": {"type": "str", "required": True, "choices": [*STATES, *PROXY_STATES, *etcd_steps.STATES]},
+            "server": {"type": "str", "default": ""},
             "member": {"type": "str", "default": ""},
             "url": {"type": "str", "default": ""},
             "config": {"type": "list", "elements": "dict", "default": []},
@@ -114,8 +123,8 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    node = NodeSteps(Host(), partial(connect, Host()), module.params["packages"], module.params["node_ip"])
     params, manifest = module.params, partial(etcd_manifest, module.params["config"])
+    node = NodeSteps(Host(), partial(connect, Host()), params["packages"], params["node_ip"], params["server"])
     member = etcd_steps.EtcdSteps(Host(), params["packages"], params["member"], params["url"], manifest)
     reach = member.reach if params["state"] in etcd_steps.STATES else node.reach
     try:

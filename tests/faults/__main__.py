@@ -379,7 +379,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "rotate_ca": cas_rotated,
     "adoption": adopted,
     "adoption-ha": in_parts(adoption_ha_cluster.MACHINES, 0.0, adoption_ha.rows),
-    "adoption-kubespray": in_parts(adoption_ha_cluster.NODES, 0.0, adoption_kubespray.rows),
+    "adoption-kubespray": in_parts(adoption_kubespray.MACHINES, 0.0, adoption_kubespray.rows),
     "adoption-external": in_parts(adoption_external.MACHINES, 0.0, adoption_external.rows),
     "move": in_parts(move.MACHINES, upgrades.CPUS, move.rows),
     "networks": in_parts(

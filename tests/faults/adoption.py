@@ -54,7 +54,11 @@ find /etc/apt /etc/containerd /etc/default /etc/kubernetes /etc/modules-load.d /
     \\( -type f -exec sha256sum {} + -printf '%m %u %p\\n' \\) -o -type l -printf '%p -> %l\\n'
 apt-mark showhold
 """
-RUNNING = "ctr -n k8s.io tasks list 2>/dev/null | awk '$3 == \"RUNNING\" {print $1, $2}'"
+# adopt replaces kubespray's proxy.
+RUNNING = """
+proxy=$(ctr -n k8s.io containers list -q 'labels."io.kubernetes.pod.name"~=nginx-proxy' 2>/dev/null | xargs)
+ctr -n k8s.io tasks list 2>/dev/null | awk -v proxy="$proxy" '$3 == "RUNNING" && !index(proxy, $1) {print $1, $2}'
+"""
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
@@ -109,6 +113,12 @@ def refuses(site: Site) -> str:
 
 def record_baseline(site: Site) -> None:
     _baseline(site).write_text(json.dumps(_state(site)), encoding="utf-8")
+
+
+def record_containers(site: Site) -> None:
+    """Accept the containers that run now, and keep the files of the baseline."""
+    before = json.loads(_baseline(site).read_text(encoding="utf-8"))
+    _baseline(site).write_text(json.dumps(before | {"containers": _lines(site, RUNNING)}), encoding="utf-8")
 
 
 def check(site: Site) -> str:

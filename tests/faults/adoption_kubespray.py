@@ -6,13 +6,16 @@
 Step 1 builds an imitation. The other steps also accept a lab on which kubespray itself has built cp1 to cp3 and w1.
 With --keep, each step can run alone:
 
-    python3 -m tests.faults adoption-kubespray --keep --points 1-6
-    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-14
+    python3 -m tests.faults adoption-kubespray --keep --points 1-5
+    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-19
+
+Steps 1 to 6 also run with one control plane, which is faster: set ADOPTION_CONTROL_PLANES=1.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import time
@@ -23,6 +26,7 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from lab import faults, inventory, nodes
 from lab.podman import inside
 from lab.releases import release
@@ -55,9 +59,15 @@ from tests.faults.killing import Point, kill_at
 from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.steps import Passed, StepAction, problem_of, refused
 
+MACHINES = (*PLANES[: int(os.environ.get("ADOPTION_CONTROL_PLANES", len(PLANES)))], WORKER)
+NEW_WORKER = "w2"
 # One member is converted, and the next one is being restarted.
 KILL = Point("on the second etcd member", r"TASK \[.*etcd_member \| Restart the member", seconds=3, nth=2)
-PRINTED = ("set up with kubespray", "nginx-proxy.yml stays", "member etcd1 becomes kubeadm's static pod, named cp1")
+PRINTED = (
+    "set up with kubespray",
+    "HAProxy replaces the static pod",
+    "member etcd1 becomes kubeadm's static pod, named cp1",
+)
 # The lab's values would hide those that adopt derives.
 DERIVED = ("kube_control_plane_kubelet_config", "kube_control_plane_kube_proxy_config")
 KUBELET_FIELDS = (
@@ -139,16 +149,79 @@ def killed(site: Site) -> str:
     return unchanged(site, "containers") if run.reached else f"not killed: {run.text[-1500:]}"
 
 
-def move_to_vip(site: Site) -> str:
-    """The worker's proxy is deleted afterwards, as the documentation says."""
-    if problem := adoption.first_vip(site):
+def uses_proxies(site: Site, port: int, workers: Collection[str] = (WORKER,)) -> str:
+    """The places that do not have the local proxy on this port, or ""."""
+    stored = partial(site.kubectl, "get", "configmap", "-ojsonpath={.data}")
+    texts = {
+        **{name: stored(name, "-nkube-system") for name in ("kubeadm-config", "kube-proxy")},
+        "cluster-info": stored("cluster-info", "-nkube-public"),
+        **{f"{node}: admin.conf": site.on(node, "grep", "server:", f"{ETC}/admin.conf") for node in planes(site)},
+        **{f"{node}: kubelet.conf": site.on(node, "grep", "server:", f"{ETC}/kubelet.conf") for node in workers},
+    }
+    wrong = [name for name, text in texts.items() if not re.search(rf"(127\.0\.0\.1|localhost):{port}\b", text)]
+    listeners = (
+        f"ss -Hltnp 'sport = :{port}' | grep -o 'pid=[0-9]*' | sed 's|pid=\\(.*\\)|/proc/\\1/cgroup|' | xargs -r cat"
+    )
+    for node in workers:
+        if "haproxy.service" not in site.on(node, "sh", "-c", f"test -e {PROXY_POD} || {listeners}"):
+            wrong.append(f"{node}: haproxy.service")
+    return f"not at the local proxy: {', '.join(wrong)}" if wrong else ""
+
+
+def _downtime(site: Site) -> tuple[str, ...]:
+    return ("-e", "allow_downtime=true") if len(members(site)) < len(PLANES) else ()
+
+
+def adopt(site: Site) -> str:
+    problem = problem_of(play(site, "adopt", *_downtime(site)))
+    return problem or uses_proxies(site, PORT) or unchanged(site, "containers")
+
+
+def join_worker(site: Site) -> str:
+    nodes.recreate(site.settings, [NEW_WORKER])
+    host = {NEW_WORKER: {"ansible_host": site.settings.node(NEW_WORKER).address}}
+    adoption.edit_inventory(site, lambda every: every["children"]["kube_node"]["hosts"].update(host))
+    return (
+        problem_of(play(site, "site"))
+        or uses_proxies(site, PORT, (WORKER, NEW_WORKER))
+        or problem_of(play(site, "site"), unchanged=True)
+    )
+
+
+def roll_back(site: Site) -> str:
+    """A node that adopt has not taken over rules out a rollback. Its join has moved a pod of CoreDNS."""
+    if NEW_WORKER in site.kubectl("get", "nodes", "-ojsonpath={.items[*].metadata.name}").split():
+        if problem := problem_of(play(site, "remove_node", "-e", f"nodes={NEW_WORKER}")):
+            return problem
+        adoption.edit_inventory(site, lambda every: every["children"]["kube_node"]["hosts"].pop(NEW_WORKER))
+        nodes.remove(site.settings, [NEW_WORKER])
+        adoption.record_containers(site)
+    run = play(site, "adopt", "-e", "adopt_rollback=true", *_downtime(site))
+    return run.problem() or unchanged(site, "containers", "files")
+
+
+def change_port(site: Site) -> str:
+    adoption.edit_inventory(site, lambda every: every["vars"].update(kube_local_proxy_port=local_proxy.PORT))
+    return problem_of(play(site, "change_endpoint")) or uses_proxies(site, local_proxy.PORT)
+
+
+def retire(site: Site) -> str:
+    if problem := problem_of(play(site, "change_endpoint", "-e", "endpoint_retire=true")):
         return problem
-    texts = [site.on(WORKER, "cat", f"{ETC}/kubelet.conf")]
-    texts.append(site.kubectl("get", "cm", "kube-proxy", "-nkube-system", "-oyaml"))
-    if not all(f"server: https://{site.settings.vip}:{VIP_PORT}" in text for text in texts):
-        return "the kubelet or kube-proxy still uses the local proxy"
-    shell(site, WORKER, f"rm -f {PROXY_POD}; systemctl stop api-proxy || true")
-    return ""
+    return f"{WORKER} still listens on {PORT}" if site.on(WORKER, "ss", "-Hltn", f"sport = :{PORT}").strip() else ""
+
+
+def add_vip(site: Site) -> str:
+    kubelet = partial(site.on, WORKER, "pgrep", "-xo", "kubelet")
+    before = kubelet()
+    adoption.edit_inventory(
+        site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=VIP_PORT)
+    )
+    adoption.edit_inventory(
+        site, lambda every: every["children"].update(kube_lb={"children": {"kube_control_plane": {}}})
+    )
+    problem = problem_of(play(site, "change_endpoint")) or uses_proxies(site, local_proxy.PORT)
+    return problem or ("the kubelet has restarted" if kubelet() != before else "")
 
 
 def replace(site: Site) -> str:
@@ -215,18 +288,24 @@ def keeping_settings(site: Site, work: Callable[[Site], str]) -> StepAction:
 def steps(site: Site) -> Steps:
     checked = partial(keeping_settings, site)
     first = partial(adoption.under_prober, site, f"{site.settings.node(PLANE).address}:{PORT}")
+    second = partial(adoption.under_prober, site, f"{site.settings.node(PLANES[1]).address}:{PORT}")
     vip = partial(adoption.under_prober, site, f"{site.settings.vip}:{VIP_PORT}")
     return [
         ("kubeadm builds a cluster with kubespray's layout", partial(build, site)),
         ("the workloads start", partial(prepare, site)),
+        ("`adopt` takes over the nodes and the worker's proxy, and no other container restarts", checked(adopt)),
+        ("`adopt` and `site` change nothing", checked(adoption.changes_nothing)),
+        ("`site` joins a new worker without a VIP, and then changes nothing", checked(join_worker)),
+        ("the rollback restores every file and the proxy, and no container restarts", checked(roll_back)),
         ("`adopt --check` prints the conversion of etcd and changes nothing", partial(check, site)),
         ("`adopt` is killed while it converts etcd", partial(first, checked(killed))),
-        ("`adopt` resumes, and no container restarts", partial(first, checked(adoption.adopt))),
-        ("`adopt` and `site` change nothing", checked(adoption.changes_nothing)),
-        ("the rollback restores every file, and no container restarts", partial(first, checked(adoption.roll_back))),
-        ("`adopt` takes the cluster over again", partial(first, checked(adoption.adopt))),
-        ("`change_endpoint` moves the cluster from the local proxies to a VIP", checked(move_to_vip)),
-        ("the first control plane is destroyed and replaced", partial(vip, checked(replace))),
+        ("`adopt` resumes, and no container restarts", partial(first, checked(adopt))),
+        ("the rollback keeps the API available", partial(first, checked(roll_back))),
+        ("`adopt` takes the cluster over again", partial(first, checked(adopt))),
+        ("`change_endpoint` gives the control planes a proxy, on another port", checked(change_port)),
+        ("the first control plane is destroyed and replaced", partial(second, checked(replace))),
+        ("`change_endpoint` retires the old port", checked(retire)),
+        ("`change_endpoint` adds a VIP, and no kubelet restarts", checked(add_vip)),
         (f"`upgrade` to {UPGRADED} leaves no difference", partial(vip, checked(upgrade), drains=True)),
         ("`renew_certificates` renews everything", partial(vip, checked(renew))),
         ("`restore_etcd` restores a new backup", checked(restore)),
@@ -236,7 +315,7 @@ def steps(site: Site) -> Steps:
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
-    site.minutes, site.admin = adoption.MINUTES, PLANES[1]
+    site.minutes, site.admin = adoption.MINUTES, planes(site)[:2][-1]
     site.version = adoption.resumed_version(site, only) or INSTALLED
     return numbered_steps.run(site, {1: steps(site)}, only)
 

@@ -93,6 +93,15 @@ for name in {{member,admin,node}}-{{MACHINES}}; do
         openssl x509 -req -CA ca.pem -CAkey ca-key.pem -days 36500 -extfile /run/extensions -out "$name.pem"
 done
 """
+# Like the real proxy, it has the port for as long as the static pod exists.
+STAND_IN = f"""
+while :; do
+    until test -e {PROXY_POD}; do sleep 0.5; done
+    haproxy -db -f /run/proxy.cfg &
+    while test -e {PROXY_POD}; do sleep 0.5; done
+    kill $!; wait
+done
+"""
 PROXY = {"hostnameOverride": PLANE, "clientConnection": {"burst": 10, "qps": 5}, "configSyncPeriod": "15m0s"}
 SCHEDULER_CONFIG = {
     "apiVersion": "kubescheduler.config.k8s.io/v1",
@@ -237,7 +246,8 @@ def _use_local_proxies(site: Site) -> None:
     }
     shell(site, WORKER, f"cat >{PROXY_POD}", yaml.safe_dump(pod))
     servers = "".join(f"    server {address} {address}:{PORT}\n" for address in _addresses(site, planes(site)))
-    proxy = "cat >/run/proxy.cfg; systemd-run -q --unit api-proxy haproxy -db -f /run/proxy.cfg"
+    shell(site, WORKER, "cat >/run/proxy.sh", STAND_IN)
+    proxy = "cat >/run/proxy.cfg; systemd-run -q --unit api-proxy sh /run/proxy.sh"
     shell(site, WORKER, proxy, HAPROXY.replace("bind *", "bind 127.0.0.1") + servers)
     edit = f"sed 's|server: .*|server: https://{{}}:{PORT}|'"
     # A control plane's kubelet keeps its own API server, and admin.conf keeps the first one.

@@ -144,7 +144,7 @@ LAYOUTS = {
     "kube-vip": Layout((endpoint(VIP), static_pods("kube-vip")), {"kube_vip": VIP}, ("kube-vip.yaml stays",), HA),
     "kubespray": Layout(kept=KUBESPRAY, is_kubespray=True),
     "kubespray with local proxies": Layout(
-        (), KUBESPRAY, ("nginx-proxy.yml", "change_endpoint"), HA, is_kubespray=True
+        (), {**KUBESPRAY, "kube_local_proxy_port": 6443}, ("nginx-proxy.yml", "change_endpoint"), HA, is_kubespray=True
     ),
     "KubeOne": Layout((endpoint(VIP), kubeone), KUBEONE, planes=HA),
     "KubeOne with an audit log": Layout(
@@ -197,7 +197,6 @@ LAYOUTS = {
     "an alias of one control plane": Layout(
         (endpoint("k8scp", ADDRESSES["cp1"]),), {"kube_vip": "k8scp"}, ("change_endpoint",), HA
     ),
-    "a proxy on every node": Layout((endpoint("127.0.0.1"),), {"kube_vip": "127.0.0.1"}, planes=HA),
     "host bits": Layout((pod_subnet("10.244.1.0/16"),), {"kube_pod_cidr": "10.244.1.0/16"}),
     "dual-stack": Layout((dual_stack,), {"kube_service_cidr": "10.96.0.0/12,fd00:2::/112"}),
     "no kube-proxy": Layout((lambda node, _folder: node.kube_proxy.clear(),), {"kube_proxy": False}),
@@ -235,17 +234,17 @@ def surveyed(layout: Layout, folder: Path) -> plan.AdoptionRequest:
 
 def running_with(request: plan.AdoptionRequest, *, has_local_proxies: bool) -> World:
     """The same machines for preflight, with the derived inventory."""
-    world, variables = World(), request.seed.cluster_variables
+    world, variables = World(), {"kube_vip": "", **request.cluster_variables}
     for name in [name for name in world.hosts if name not in request.nodes]:
         world.drop(name)
-    world.cluster |= {name: value for name, value in variables.items() if name in CLUSTER}
+    world.cluster |= {name: value for name, value in variables.items() if name in CLUSTER or "local_proxy" in name}
     for name, survey in request.nodes.items():
         world.node_of(name, version=variables["kube_version"])
         world.hosts[name] |= plan.host_variables(request, name)
         world.kubernetes(name)["endpoint_addresses"] = survey.cluster.get("endpoint_addresses", [])
     server = "localhost:6443" if has_local_proxies else host_port(variables["kube_vip"], variables["kube_api_port"])
     world.kubernetes("w1")["kubelet_conf"]["server"] = f"https://{server}"
-    world.answers(variables["kube_vip"], *(ADDRESSES[name] for name in request.control_planes))
+    world.answers(*filter(None, [variables["kube_vip"]]), *(ADDRESSES[name] for name in request.control_planes))
     return world
 
 
@@ -265,6 +264,12 @@ def test_the_layout_is_adopted_with_its_settings(name: str, tmp_path: Path) -> N
     lines = [*report.difference_lines(request), *report.path_lines(request, ["hosts"])]
     text = "\n".join([json.dumps(plan.inventory_of(request, {})), *lines])
     assert [words for words in layout.printed if words not in text] == []
+
+
+def test_an_endpoint_on_the_loopback_address_is_refused_with_advice_that_works(tmp_path: Path) -> None:
+    (refusal,) = plan.plan_adoption(surveyed(Layout((endpoint("127.0.0.1"),), planes=HA), tmp_path)).refusals
+    assert refusal.next_step.startswith(f"Set controlPlaneEndpoint to {ADDRESSES['cp1']}:6443")
+    assert not plan.plan_adoption(surveyed(Layout((endpoint(ADDRESSES["cp1"]),), planes=HA), tmp_path)).refusals
 
 
 @pytest.mark.parametrize("socket", ["unix:///run/cri-dockerd.sock", "unix:///var/run/crio/crio.sock"])

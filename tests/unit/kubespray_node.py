@@ -202,5 +202,5 @@ class KubesprayNode:
         # The node's name comes from a certificate, and the hostname from the kernel.
         files["node"] = files["found"]["hostname"] = self.name
         if self.base.is_control_plane:
-            files["control_plane"]["nodes"] = self.base.nodes
+            files["control_plane"] |= {"nodes": self.base.nodes, "certificate_names": ["127.0.0.1", "localhost"]}
         return survey_host(files)

@@ -41,6 +41,10 @@
     tasks_from: settle
     rolespec_validate: false
 
+- name: adopt | node | Take over the local proxy
+  ansible.builtin.include_tasks: proxy.yml
+  when: inventory_hostname in __cluster.local_proxies
+
 - name: adopt | node | Prepare the control plane
   when: inventory_hostname in __cluster.control_planes
   block:

@@ -24,6 +24,7 @@ from .etcd_survey import as_stacked, survey_etcd
 from .kubelet_config import NODE_IP, flag_values
 from .manifest_proof import Render, prove_manifests
 from .node_files import image_tag
+from .proxies import describe_proxy
 from .services import survey_containerd, survey_kubelet
 from .static_pods import survey_other_pods, survey_static_pods
 from .stored import LOCAL, LOCAL_PROXY, DocumentError, cluster_document, survey_stored
@@ -141,7 +142,10 @@ def _irreversible(survey: Survey, files: Mapping[str, Any]) -> Iterator[str]:
         yield f"the node's address was {node_ip} and is now {files['node_ip']}"
     if files["missing_copies"]:
         yield f"the saved copy of {files['missing_copies'][0]} is missing"
-    if plane and _endpoint(survey, plane["stored_now"]) != survey.cluster["endpoint"]:
+    if plane and _endpoint(survey, plane["stored_now"]) not in (
+        survey.cluster["endpoint"],
+        plane.get("adopted_endpoint"),
+    ):
         yield f"the endpoint was {survey.cluster['endpoint']} and is now {_endpoint(survey, plane['stored_now'])}"
     # Earlier releases adopted no encrypted cluster, so their records lack this entry.
     if plane and flag(plane["running"][API], "encryption-provider-config") != found.get("encryption_config", ""):
@@ -157,7 +161,7 @@ def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None
     if survey.state == MANAGED:
         return
     if found.get(kubespray.NAME):
-        survey.tool = kubespray.NAME
+        survey.tool, survey.proxy = kubespray.NAME, describe_proxy(files)
         kubespray.check_node(survey, found)
         files = kubespray.as_kubeadm(survey, files)
         found = files["found"]

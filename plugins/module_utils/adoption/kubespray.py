@@ -39,7 +39,8 @@ SCHEDULER_NAME = "kubescheduler-config.yaml"
 SCHEDULER_FILE, SCHEDULER_COPY = f"{ETC}/{SCHEDULER_NAME}", f"{directory(SCHEDULER)}/{SCHEDULER_NAME}"
 LIMITS_DROP_IN = "/etc/systemd/system/containerd.service.d/50-adopted.conf"
 RENEWAL_TIMER = "k8s-certs-renew.timer"
-PROXY_PODS = (f"{MANIFESTS}/nginx-proxy.yml", f"{MANIFESTS}/haproxy.yml")
+HAPROXY_POD = f"{MANIFESTS}/haproxy.yml"
+PROXY_PODS = (f"{MANIFESTS}/nginx-proxy.yml", HAPROXY_POD)
 ETCD_REPOSITORY = "quay.io/coreos"
 ETCD_NAMES = re.compile(r"etcd(?:\.kube-system(?:\.svc(?:\..+)?)?)?")
 # The kubelet's unit passes these variables as flags, which the survey reads from the process.

@@ -10,6 +10,7 @@ Every step can be repeated after an interruption.
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
@@ -20,7 +21,7 @@ from ..host.kubeadm_files import KUBELET_CONFIG
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.systemd import read_units
 from ..kubeadm.component_files import ROOT as COMPONENT_FILES
-from ..reset.owned import PKI
+from ..reset.owned import HAPROXY, PKI, UNIT_FILES
 from ..software.bundle_files import RUNTIME
 from . import kubespray
 from .kubespray import BIN, KUBELET_ENV, KUBELET_FILE, SCHEDULER_COPY, SSL
@@ -86,6 +87,13 @@ def _has_linked_pki(host: Host) -> bool:
     return is_link and _is_directory(host, SSL) and not os.path.ismount(ssl)
 
 
+def _read_proxy(host: Host) -> dict[str, Any]:
+    """The static pod haproxy mounts the file that the package would also read."""
+    pod = next(filter(host.exists, kubespray.PROXY_PODS), "")
+    listens = re.search(r"^\s*bind\s", host.read_text(UNIT_FILES[HAPROXY]) or "", re.MULTILINE)
+    return {"pod": pod, "has_own_haproxy": bool(listens) and pod != kubespray.HAPROXY_POD}
+
+
 def read_kubespray(host: Host) -> dict[str, Any]:
     """Empty unless the node has kubespray's default paths."""
     if not host.exists(KUBELET_FILE) or program(host, "kubelet") != f"{BIN}/kubelet":
@@ -97,6 +105,7 @@ def read_kubespray(host: Host) -> dict[str, Any]:
         "files": {path: text for path, text in texts.items() if text is not None},
         "has_linked_pki": is_linked,
         "has_separate_ssl": not is_linked and _is_directory(host, SSL),
+        "proxy": _read_proxy(host),
         "renews_certificates": os.path.lexists(host.real(timer)),
     }
 

@@ -42,6 +42,7 @@ from .containerd_config import RESTRICTS_OOM, SANDBOX, SYSTEMD_CGROUP, effective
 from .containerd_host import NodeContainerd
 from .etcd_files import read_etcd, read_found_etcd
 from .host_settings import LIMITS, WRITEBACK
+from .proxy_host import adopted_endpoint
 from .service_files import drop_in_files, read_service_files
 from .stored import DocumentError, cluster_document, document_of
 from .survey import NOT_A_NODE
@@ -224,6 +225,7 @@ def _read_control_plane(host: Host, node: str, found: Mapping[str, Any], api: Ku
         "sockets": used_sockets(host, running[API]),
         "has_audit_policy": host.exists(AUDIT_POLICY),
         "stored_now": _read_stored(api, is_control_plane=False)["kubeadm-config"],
+        "adopted_endpoint": adopted_endpoint(host),
         "missing_keys": [path for path in CA_KEYS if not host.exists(path)],
         "certificate_names": sorted(names_of(host.read_text(f"{PKI}/apiserver.crt") or "")),
         "nodes": {one["metadata"]["name"]: _node(one) for one in api.list(node_path())},

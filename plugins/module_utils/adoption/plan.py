@@ -16,13 +16,17 @@ from ..common.input_types import as_dict, as_list
 from ..common.login_errors import login_step
 from ..common.lost_machine import leave_out
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, RemoveHost, Shell
+from ..common.urls import host_port, split_endpoint
 from ..common.version import known_version
 from ..kubeadm.patches import VARIABLE as PATCHES
 from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
+from ..site.endpoint_host import endpoint_host
 from ..site.scope import BALANCERS, PLANES, WORKERS
+from . import proxies
 from .etcd_plan import EtcdConversion
 from .group_variables import group_of
+from .stored import EDIT, LOCAL
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Survey
 
 CHECK = "adoption"
@@ -30,6 +34,8 @@ MEMBERS = "etcd"
 ADOPT, ROLLBACK, NOTHING = "adopt", "rollback", "nothing"
 TOOLS = ("kubernetes", "kubelet", "kubeadm")
 Variables = Mapping[str, Any]
+# The inventory must not set these to anything else, unless adopt derives them.
+NOT_DERIVED = {"kube_vip": "", "kube_local_proxy": False}
 
 
 @dataclass(frozen=True)
@@ -68,6 +74,27 @@ class AdoptionRequest:
         """The first control plane that could read the cluster, or an empty survey."""
         return next((one for one in self.nodes.values() if one.cluster), Survey())
 
+    @property
+    def has_own_endpoint(self) -> bool:
+        """Whether the stored endpoint is one control plane's name or address."""
+        planes = {name: self.surveys[name].cluster for name in self.control_planes}
+        addresses = {name: cluster.get("advertise_address", "") for name, cluster in planes.items()}
+        resolved = [address for cluster in planes.values() for address in cluster.get("endpoint_addresses", ())]
+        return bool(endpoint_host(split_endpoint(self.seed.cluster["endpoint"])[0], addresses, resolved))
+
+    @cached_property
+    def proxy_port(self) -> int:
+        """The port of the local proxies that kube_lb takes over, or 0."""
+        return proxies.proxy_port(self.nodes.values()) if self.seed.cluster_variables else 0
+
+    @cached_property
+    def cluster_variables(self) -> dict[str, Any]:
+        variables = self.seed.cluster_variables
+        if not self.proxy_port:
+            return dict(variables)
+        has_balancer = variables["kube_vip"] not in LOCAL and not self.has_own_endpoint
+        return proxies.with_proxies(variables, self.proxy_port, has_balancer=has_balancer)
+
 
 @dataclass(frozen=True)
 class AdoptionPlan:
@@ -101,7 +128,12 @@ def host_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
 
 
 def derived_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
-    return {**request.seed.cluster_variables, **host_variables(request, name)}
+    return {**request.cluster_variables, **host_variables(request, name)}
+
+
+def expected_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
+    """What the inventory must not contradict."""
+    return {**(NOT_DERIVED if request.cluster_variables else {}), **derived_variables(request, name)}
 
 
 def covers(given: Any, derived: Any) -> bool:
@@ -239,12 +271,28 @@ def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
             yield fatal(name, CHECK, found, "Give the kubelet the API server's address with --node-ip, and restart it")
 
 
+def _check_loopback(request: AdoptionRequest) -> Iterator[Finding]:
+    """An adoption that has started is finished with the endpoint that it has."""
+    is_new = all(one.state == FOREIGN for one in request.nodes.values())
+    if is_new and request.cluster_variables.get("kube_vip") in LOCAL:
+        seed = request.seed.cluster
+        found = f"the endpoint {seed['endpoint']} is a proxy on each node, which adopt cannot take over"
+        step = NextStep(
+            f"Set controlPlaneEndpoint to {host_port(seed['advertise_address'], seed['bind_port'])}: ",
+            EDIT,
+            ". The nodes keep their proxies. After the adoption, ",
+            Manual("move them to kube_local_proxy with change_endpoint"),
+        )
+        yield fatal("", CHECK, found, step)
+
+
 def _check_inventory(request: AdoptionRequest) -> Iterator[Finding]:
     for name in request.host_groups:
         given = request.given.get(name, {})
-        for variable, value in derived_variables(request, name).items():
+        for variable, value in expected_variables(request, name).items():
             if variable in given and not covers(given[variable], value):
-                found = f"the inventory's {variable} does not describe the cluster, which has {value}"
+                shown = "none" if value == "" else value
+                found = f"the inventory's {variable} does not describe the cluster, which has {shown}"
                 yield fatal(
                     name, CHECK, found, "Remove the variable, or give it this value. Change it after the adoption"
                 )
@@ -269,7 +317,7 @@ def _plan_rollback(request: AdoptionRequest, refusals: list[Finding]) -> Adoptio
             refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
     pending = [name for name, one in request.nodes.items() if one.state in (STARTED, TAKEN, ADOPTED)]
     refusals += request.etcd.rollback_refusals() if pending else ()
-    if pending and "kube_vip" in _missing(request):
+    if pending and not NOT_DERIVED.keys().isdisjoint(_missing(request)):
         step = NextStep("Run ", Playbook("adopt", adopt_rollback=True), " with the inventory that adopt has written")
         refusals.append(fatal("", CHECK, "the inventory does not describe the cluster", step))
     return AdoptionPlan(ROLLBACK if pending else NOTHING, refusals, pending)
@@ -293,7 +341,7 @@ def plan_adoption(request: AdoptionRequest) -> AdoptionPlan:
             remove = Manual("Remove the node from the cluster", name)
             step = NextStep(remove, ", and ", Playbook("add_nodes", nodes=name).saying("add it again afterwards"))
             refusals.append(fatal(name, CHECK, found, step))
-    for check in (_check_groups, _check_versions, _check_control_planes, _check_inventory):
+    for check in (_check_groups, _check_versions, _check_control_planes, _check_loopback, _check_inventory):
         refusals += check(request) if request.seed.cluster else ()
     refusals += request.etcd.refusals(request.seed.versions.get("kubernetes", ""))
     pending = [name for name, one in request.nodes.items() if one.state in (FOREIGN, STARTED)]
@@ -307,7 +355,7 @@ def inventory_of(request: AdoptionRequest, addresses: Mapping[str, str]) -> dict
         address = {"ansible_host": addresses[name]} if name in addresses else {}
         children.setdefault(group, {"hosts": {}})["hosts"][name] = address | host_variables(request, name)
     groups = {name: group_of(children[name]["hosts"], children[PLANES]["hosts"]) for name in (PLANES, WORKERS)}
-    return {"all": {"vars": dict(request.seed.cluster_variables), "children": children | groups}}
+    return {"all": {"vars": dict(request.cluster_variables), "children": children | groups}}
 
 
 def missing_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
@@ -331,6 +379,7 @@ def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence
     if plan.action == ADOPT:
         groups |= {"kube_adopt_nodes": nodes, "kube_adopt_pending": plan.pending, "kube_adopt_seed": planes[:1]}
         groups |= {"kube_adopt_backup": [*planes[:1], *request.etcd.machines[:1]]}
+        groups |= {"kube_adopt_endpoint": planes} if request.proxy_port else {}
     if plan.action != NOTHING:
         groups |= request.etcd.groups(rollback=plan.action == ROLLBACK)
     if plan.action == ROLLBACK:

@@ -5,15 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.text_tables import host_list
-from ..common.urls import split_endpoint
 from ..common.version import Version, known_version, parse_version
+from ..load_balancer import local_proxy
 from ..releases.version_skew import upgrade_path
 from ..releases.versions import DEFAULT_VERSION, release_for, supported
-from ..site.endpoint_host import endpoint_host
 from .plan import ROLLBACK, AdoptionPlan, AdoptionRequest
 
 QUORUM = 3
@@ -30,12 +29,24 @@ ON_EVERY_NODE = (
 ON_THE_CLUSTER = (("the pod network stays as it is (kube_cni: none)", "upgrade it as before"),)
 
 
-def _has_own_endpoint(request: AdoptionRequest) -> bool:
-    """Whether clients depend on one control plane's name or address."""
-    planes = {name: request.surveys[name].cluster for name in request.control_planes}
-    addresses = {name: cluster.get("advertise_address", "") for name, cluster in planes.items()}
-    resolved = [address for cluster in planes.values() for address in cluster.get("endpoint_addresses", ())]
-    return bool(endpoint_host(split_endpoint(request.seed.cluster["endpoint"])[0], addresses, resolved))
+def _differences(request: AdoptionRequest, name: str) -> Iterator[tuple[str, str]]:
+    """A host's survey does not know whether its proxy is taken over, which leaves nothing for change_endpoint."""
+    survey = request.surveys[name]
+    for found, resolved_by in survey.differences:
+        if not (request.proxy_port and resolved_by.endswith("change_endpoint")):
+            yield found, resolved_by
+    if request.proxy_port and survey.proxy.get("pod"):
+        yield f"HAProxy replaces the static pod {survey.proxy['pod']}, on the same port", "adopt"
+
+
+def _endpoint_steps(request: AdoptionRequest, needed: Collection[str]) -> Iterator[str]:
+    if request.proxy_port == request.seed.cluster.get("bind_port"):
+        first = f"First set kube_local_proxy_port to {local_proxy.PORT}"
+        yield f"Give the control planes a proxy too, without which none can join or be replaced. {first}"
+    elif request.has_own_endpoint and not request.proxy_port:
+        yield "Move the endpoint to a VIP. First set kube_vip and fill kube_lb: see docs/endpoint.md"
+    elif "change_endpoint" in needed:
+        yield "Point the kubelets and kube-proxy at the endpoint"
 
 
 def _is_encrypted(request: AdoptionRequest) -> bool:
@@ -45,7 +56,7 @@ def _is_encrypted(request: AdoptionRequest) -> bool:
 def found_lines(request: AdoptionRequest) -> Iterator[str]:
     seed = request.seed
     yield f"Found Kubernetes {seed.versions['kubernetes']} with etcd {seed.versions['etcd']}, set up with {seed.tool}"
-    yield f"  endpoint     {seed.cluster['endpoint']}" + (" (a control plane's address)" * _has_own_endpoint(request))
+    yield f"  endpoint     {seed.cluster['endpoint']}" + (" (a control plane's address)" * request.has_own_endpoint)
     yield f"  pod network  {', '.join(seed.cluster['pod_networks']) or 'unknown'}"
     rows: dict[str, list[str]] = {}
     for name, one in reversed(request.nodes.items()):
@@ -61,8 +72,8 @@ def found_lines(request: AdoptionRequest) -> Iterator[str]:
 
 def difference_lines(request: AdoptionRequest) -> Iterator[str]:
     rows: dict[tuple[str, str], list[str]] = {row: list(request.nodes) for row in ON_EVERY_NODE}
-    for name, survey in request.nodes.items():
-        for found, resolved_by in survey.differences:
+    for name in request.nodes:
+        for found, resolved_by in _differences(request, name):
             rows.setdefault((found, resolved_by), []).append(name)
     if "audit-policy-file" not in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {}):
         rows["there is no audit log", ENABLE_AUDIT] = []
@@ -82,16 +93,8 @@ def _has_older_etcd(request: AdoptionRequest) -> bool:
 
 
 def _later_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
-    needed = {
-        resolved_by.partition(",")[0] for one in request.nodes.values() for _found, resolved_by in one.differences
-    }
-    if _has_own_endpoint(request):
-        yield (
-            "Move the endpoint to a VIP. First set kube_vip and fill kube_lb: see docs/endpoint.md",
-            Playbook("change_endpoint"),
-        )
-    elif "change_endpoint" in needed:
-        yield "Point the kubelets and kube-proxy at the endpoint", Playbook("change_endpoint")
+    needed = {step.partition(",")[0] for name in request.nodes for _found, step in _differences(request, name)}
+    yield from ((text, Playbook("change_endpoint")) for text in _endpoint_steps(request, needed))
     if len(request.control_planes) < QUORUM:
         yield "Grow to three control planes. First add them to kube_control_plane", Playbook("add_nodes", nodes="NAMES")
     for playbook, text in (
@@ -161,3 +164,5 @@ def step_lines(request: AdoptionRequest, plan: AdoptionPlan) -> Iterator[str]:
     yield f"      take over {nodes}, {conversion}and store the configuration."
     yield "      The Secret kubeadm-certs, in which kubeadm may have left the CA keys, is deleted."
     yield "      containerd and the kubelet restart. Containers keep running."
+    if request.proxy_port:
+        yield "      The local proxies become the endpoint. A node loses the API while its proxy is replaced."

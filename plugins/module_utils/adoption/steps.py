@@ -17,11 +17,12 @@ from ..host.container_cgroups import CONTAINERD, restore_device_cgroups
 from ..host.host import Host
 from ..host.software_origin import UNFINISHED_ADOPTION
 from ..kube.client import KubeApi
-from . import record
+from . import proxy_host, record
 from .node_files import changed_stored, read_found, restore_stored
 from .survey import ADOPTED, FOREIGN, STARTED, TAKEN
 
 STATES = ("started", "joined", "taken", "finished", "reverting", "stored", "restored", "absent")
+PROXY_STATES = ("proxy_saved", "proxy_switched", "admins_switched")
 RESTART_SECONDS = 120.0
 Steps = dict[str, Callable[[], object]]
 
@@ -32,6 +33,8 @@ class NodeSteps:
     connect: Callable[[], KubeApi]
     packages: list[str]
     node_ip: Sequence[str] = ()
+    # The local proxy, as HOST:PORT.
+    server: str = ""
 
     def reach(self, state: str, *, effects: bool) -> list[str]:
         steps = self._plan(state, record.read_state(self.host))
@@ -44,14 +47,21 @@ class NodeSteps:
         if state == "stored":
             return self._plan_stored(self.connect())
         recorded = (STARTED, TAKEN, ADOPTED)
+        with_admins = recorded if host.exists(proxy_host.ENDPOINT_RECORD) else ()
+        with_proxy = recorded if host.exists(proxy_host.PROXY_RECORD) else ()
         # The target state, the states that need the step, its description and its function.
         table = (
             ("started", (FOREIGN,), "save the node's files", self._save),
             ("started", (FOREIGN, STARTED, ADOPTED), f"write {UNFINISHED_ADOPTION}", partial(record.begin, host)),
             ("joined", (STARTED,), "write the flags of a join", partial(record.write_join_flags, host, self.node_ip)),
+            ("proxy_saved", (STARTED,), "save the proxy's files", partial(proxy_host.save_proxy, host)),
+            ("proxy_switched", (STARTED,), "replace the proxy", partial(proxy_host.switch_proxy, host, self.server)),
+            ("admins_switched", recorded, "update admin.conf", partial(proxy_host.switch_admins, host, self.server)),
             ("taken", (STARTED,), "record that the node is taken over", partial(record.mark_taken, host)),
             ("finished", (TAKEN,), f"remove {UNFINISHED_ADOPTION}", partial(record.finish, host)),
             ("reverting", recorded, f"write {UNFINISHED_ADOPTION}", partial(record.begin_rollback, host)),
+            ("restored", with_admins, "restore the server in admin.conf", partial(proxy_host.restore_admins, host)),
+            ("restored", with_proxy, "restore the original proxy", partial(proxy_host.restore_proxy, host)),
             ("restored", recorded, "restore the node's files", partial(record.restore, host)),
             ("restored", recorded, "restart containerd and the kubelet", self._restart),
             ("absent", recorded, "delete the record", partial(record.forget, host)),
@@ -61,6 +71,9 @@ class NodeSteps:
     def _plan_stored(self, api: KubeApi) -> Steps:
         names, added = changed_stored(self.host, api), f"{CONFIG_MAPS}/{CORE_ADDONS}"
         steps: Steps = {f"restore the ConfigMap {one}": partial(restore_stored, self.host, api, one) for one in names}
+        if self.host.exists(proxy_host.ENDPOINT_RECORD):
+            stored = record.read_record(self.host)["found"]["stored"]
+            steps["restore the endpoint"] = partial(proxy_host.restore_cluster_servers, api, stored)
         return steps | ({f"delete the ConfigMap {CORE_ADDONS}": partial(api.delete, added)} if api.find(added) else {})
 
     def _save(self) -> None:

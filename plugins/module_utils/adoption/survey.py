@@ -36,6 +36,8 @@ class Survey:
     cluster: dict[str, Any] = field(default_factory=dict)
     # With an etcd that kubeadm does not run: the host's `member`, and a control plane's `client` flags and `members`.
     etcd: dict[str, Any] = field(default_factory=dict)
+    # On a kubespray node: its proxy's static `pod`, the local `port` in use, and what could prevent a takeover.
+    proxy: dict[str, Any] = field(default_factory=dict)
     # Whether the API was unavailable, so that only the refusals say anything about the host.
     is_partial: bool = False
     # Changes since the adoption that rule out a rollback.

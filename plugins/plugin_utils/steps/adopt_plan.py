@@ -32,7 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.plan impor
     NOTHING,
     AdoptionPlan,
     AdoptionRequest,
-    derived_variables,
+    expected_variables,
     inventory_of,
     missing_variables,
     operation_plan,
@@ -76,7 +76,7 @@ def read_request(task_vars: Mapping[str, Any], hosts: Sequence[str], *, rollback
         groups=plain(task_vars["groups"]),
         rollback=rollback,
     )
-    given = {name: given_values(hostvars[name], derived_variables(request, name)) for name in request.host_groups}
+    given = {name: given_values(hostvars[name], expected_variables(request, name)) for name in request.host_groups}
     return replace(request, given=given)
 
 
