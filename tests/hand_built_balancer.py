@@ -11,7 +11,7 @@ PORT, ROUTER_ID = 8443, 51
 KEEPALIVED, HAPROXY = "/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"
 INSTANCE, SCRIPT = "/etc/keepalived/conf.d/api.conf", "/etc/keepalived/check_apiserver.sh"
 # keepalived uses only the first eight characters.
-PASSWORD = "Tr0ub4dor-and-more"  # noqa: S105 - only the tests use it
+PASSWORD = "Tr0ub4dor-and-more"
 
 
 def balancer_files(vip: str, interface: str, backends: Mapping[str, str], *, is_first: bool) -> dict[str, str]:

@@ -35,6 +35,7 @@ from .balancer_config import bridge_config
 from .balancer_files import BRIDGED, HAPROXY, KEEPALIVED, MANAGED, ORIGINAL
 
 SOCKET, BACKEND, VRRP = "/run/haproxy/admin.sock", "kube_api", 112
+ADMIN_SOCKET = AdminSocket(SOCKET)
 UNIT_SECONDS, BACKEND_SECONDS, CONNECT_SECONDS, POLL_SECONDS = 60.0, 15.0, 1.0, 0.1
 # A keepalived that hears no holder takes the VIP within four intervals.
 INTERVALS, MARGIN_SECONDS = 4, 1.5
@@ -83,7 +84,7 @@ def hears(vip: str, vrid: int, seconds: float) -> bool:
 class SwitchIo:
     """Calls that go beyond the host's files and commands. Tests replace them."""
 
-    send: SendCommand = AdminSocket(SOCKET)
+    send: SendCommand = ADMIN_SOCKET
     accepts: Callable[[str, int], bool] = accepts
     hears: Callable[[str, int, float], bool] = hears
     clock: polling.Clock = polling.SYSTEM_CLOCK
@@ -176,11 +177,11 @@ class BalancerSwitch:
     def _check_hearing(self) -> None:
         """Without the bridge, a machine whose firewall drops the new advertisements would become a second holder."""
         vrid, seconds = int(self._instance.value("virtual_router_id")), 10 * float(self._instance.value("advert_int"))
-        if self._instance.named("unicast_peer") and not self._holds_vip():
-            if not self._io.hears(self._record["vip"], vrid, scaled(seconds)):
-                step = NextStep("Allow unicast VRRP (IP protocol 112) between the load balancers, then ", Rerun())
-                found = "no advertisement of the VIP's holder arrives by unicast"
-                raise KubeadmError("This load balancer keeps the original VRRP too", found=found, next_step=step)
+        is_standby = bool(self._instance.named("unicast_peer")) and not self._holds_vip()
+        if is_standby and not self._io.hears(self._record["vip"], vrid, scaled(seconds)):
+            step = NextStep("Allow unicast VRRP (IP protocol 112) between the load balancers, then ", Rerun())
+            found = "no advertisement of the VIP's holder arrives by unicast"
+            raise KubeadmError("This load balancer keeps the original VRRP too", found=found, next_step=step)
 
     def reach(self, state: str) -> None:
         if state == MANAGED:

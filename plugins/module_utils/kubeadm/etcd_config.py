@@ -22,6 +22,7 @@ def etcd_documents(
     version: str,
     cert_sans: list[str],
     encryption_algorithm: str = "ECDSA-P256",
+    *,
     certificate_days: int = LEAF.default,
     ca_days: int = CA.default,
 ) -> list[Document]:

@@ -13,7 +13,6 @@ from ..common.findings import FATAL, Finding
 from ..etcd.membership_plan import MembershipPlan
 from ..kube.drain_findings import blocked
 from ..kube.workloads import takes_pods
-from ..load_balancer.foreign_vip import foreign_balancers
 from ..site import evidence
 from ..site.endpoint_host import endpoint_host, resolved_on
 from ..site.facts import NodeInfo, parse_node_info

@@ -54,7 +54,9 @@ def check_targets(mode: str, current: Mapping[str, str], own: Mapping[str, OwnCa
         )
 
 
-def _successor(subject: str, mode: str, old: KeyPair, own: OwnCa | None, now: datetime, lifetime: timedelta) -> KeyPair:
+def _successor(
+    subject: str, mode: str, old: KeyPair, own: OwnCa | None, now: datetime, *, lifetime: timedelta
+) -> KeyPair:
     if subject == SERVICE_ACCOUNT:
         return issue.new_signing_key(old.key)
     if own:
@@ -77,11 +79,15 @@ def new_rotation(
     chain: str,
     own: Mapping[str, OwnCa],
     now: datetime,
+    *,
     lifetime: timedelta = issue.CA_LIFETIME,
 ) -> tuple[Rotation, Keys]:
     """current: the pair of each subject to rotate. chain: the one that the API servers send now."""
     _require_matching(current)
-    new = {subject: _successor(subject, mode, old, own.get(subject), now, lifetime) for subject, old in current.items()}
+    new = {
+        subject: _successor(subject, mode, old, own.get(subject), now, lifetime=lifetime)
+        for subject, old in current.items()
+    }
     chains = {}
     if CLUSTER_CA in current:
         earlier = [_unexpired(chain, now)]
@@ -103,6 +109,7 @@ def extended_rotation(
     others: Mapping[str, KeyPair],
     chain: str,
     now: datetime,
+    *,
     lifetime: timedelta = issue.CA_LIFETIME,
 ) -> tuple[Rotation, Keys]:
     """A rotation in progress, with its old CAs extended. A new CA is extended only if it has expired as well.

@@ -76,10 +76,10 @@ def keys_of(options: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
         keys = keyring.stored_keys(rotation, [*stored, unchanged])
         if plan["amends"]:
             others = {subject: pair for subject, pair in current.items() if subject not in rotation.subjects}
-            rotation, keys = keyring.extended_rotation(rotation, keys, others, chain, now, lifetime)
+            rotation, keys = keyring.extended_rotation(rotation, keys, others, chain, now, lifetime=lifetime)
     else:
         own = host_results.read_own_cas(facts, current, hostvars, now)
-        rotation, keys = keyring.new_rotation(plan["mode"], current, chain, own, now, lifetime)
+        rotation, keys = keyring.new_rotation(plan["mode"], current, chain, own, now, lifetime=lifetime)
         if plan["mode"] == LEAK:
             rotation = replace(
                 rotation, admin_group=options.get("admin_group") or facts.leak_group or rotation.admin_group

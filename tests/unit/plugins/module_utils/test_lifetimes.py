@@ -80,7 +80,7 @@ def test_ten_year_certificates_are_renewed_until_the_last_year_of_their_ca(ca_da
 def test_a_rotation_uses_both_lifetimes_except_for_the_kubelet(tmp_path: Path) -> None:
     now, text = datetime.now(UTC).replace(microsecond=0), self_signed(tmp_path / "old.pem").read_text()
     old = issue.new_ca(text, now)
-    rotation, keys = keyring.new_rotation("rotate", {"ca": old}, "", {}, now, timedelta(days=7300))
+    rotation, keys = keyring.new_rotation("rotate", {"ca": old}, "", {}, now, lifetime=timedelta(days=7300))
     assert issue.load(rotation.certificates["ca"]["new"]).not_valid_after_utc == now + timedelta(days=7300)
     days = {"/etc/kubernetes/admin.conf": 3650, "/var/lib/kubelet/pki/kubelet-client-current.pem": 365}
     stage = HostStage(
