@@ -19,7 +19,8 @@
 # The run lock needs the cluster's endpoint, which this play finds. It changes no host.
 - name: Plan | Read the cluster and write its inventory
   hosts: >-
-    {{ (['kube_control_plane', 'kube_node', 'etcd'] if 'kube_control_plane' in groups else ['all'])
+    {{ [] if lookup('quorum.kubeadm.option', 'adopt_vip', playbook='adopt') or lookup('quorum.kubeadm.option', 'adopt_vip_rollback', playbook='adopt')
+       else (['kube_control_plane', 'kube_node', 'etcd'] if 'kube_control_plane' in groups else ['all'])
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
   any_errors_fatal: true
@@ -294,6 +295,15 @@
         endpoints: "{{ __cluster.api_urls if kube_api_via == 'localhost' else [] }}"
       no_log: true
 
+    # This changes no label or taint. site would otherwise write the record.
+    - name: Cluster | Record which control planes run workloads
+      quorum.kubeadm.kube_node:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        nodes: "{{ __adopt.plan.node_settings }}"
+      delegate_to: "{{ kube_api_via }}"
+      when: __adopt.plan.node_settings is truthy
+
     - name: Cluster | Delete the CA keys that kubeadm has uploaded
       quorum.kubeadm.certificate_key:
         state: absent
@@ -387,8 +397,11 @@
       quorum.kubeadm.adopt_node:
         state: absent
 
+- name: Take over the VIP
+  ansible.builtin.import_playbook: phases/adopt_vip.yml
+
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
-  when: "'kube_adopt_nodes' in groups"
+  when: "'kube_adopt_nodes' in groups or 'kube_vip_managed' in groups"
   vars:
     __imported: true

@@ -2,9 +2,11 @@
 # Configures HAProxy on a load balancer or a node with a local proxy, and keepalived on a load balancer.
 #   haproxy_ca                the cluster's CA
 #   haproxy_second_endpoint   the previous endpoint, while change_endpoint has not retired it
+#   haproxy_tasks             optional: another entry point of the role
 - name: cluster | configure_haproxy | Configure HAProxy and keepalived
   ansible.builtin.include_role:
     name: quorum.kubeadm.kube_lb
+    tasks_from: "{{ haproxy_tasks | default('main') }}"
     rolespec_validate: false
   vars:
     kube_lb_os_family: "{{ __kube_preflight_node.node.os.family }}"

@@ -189,6 +189,8 @@ def survey_host(files: Mapping[str, Any], render: Render | None = None) -> Surve
     """files: the result of node_files.read_node_files. render: runs kubeadm there, to prove the derived variables."""
     survey = Survey(files["state"], files.get("node", ""), files.get("is_control_plane", False), files["tool"])
     survey.versions = dict(files.get("versions", {}))
+    survey.foreign_vips = list(files.get("foreign_vips", ()))
+    survey.has_saved_balancer = files.get("has_saved_balancer", False)
     if any(tool.has_own_kubelet and tool.name == survey.tool for tool in TOOLS):
         survey.refuse(f"it runs {survey.tool}, which does not use kubeadm", MIGRATE)
     elif files.get("is_machine"):

@@ -12,6 +12,7 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ..common.paths import VIP_RECORD
 from ..common.unchecked import mapping, rows
 from ..common.x509 import names_of
 from ..drift.node_files import CONFIG_MAPS, Generate, read_unmanaged
@@ -32,10 +33,12 @@ from ..host.software_origin import KUBEADM, TOOLS
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
 from ..kube.node import read_node
+from ..kube.node_labels import ManagedSettings, managed_settings
 from ..kubeadm.config import API_VERSION, AUDIT_POLICY
 from ..kubeadm.mounted_files import named_files, used_sockets
 from ..kubeadm.static_pods import API, ETCD
-from ..reset.owned import KUBELET_CONF, PKI
+from ..reset.origin import read_foreign_vips
+from ..reset.owned import KEEPALIVED, KUBELET_CONF, PKI
 from ..site.host_queries import endpoint_name
 from . import kubespray, layout, record
 from .containerd_config import RESTRICTS_OOM, SANDBOX, SYSTEMD_CGROUP, effective, nested, short_name
@@ -193,6 +196,7 @@ def _node(node: Mapping[str, Any]) -> Document:
         "ready": read_node(node).ready,
         "address": ",".join(str(one["address"]) for one in addresses if one.get("type") == "InternalIP"),
         "is_tainted": any(one.get("key") == "node-role.kubernetes.io/control-plane" for one in taints),
+        "has_managed_settings": managed_settings(node) != ManagedSettings(),
     }
 
 
@@ -237,6 +241,8 @@ def _read_control_plane(host: Host, node: str, found: Mapping[str, Any], api: Ku
 def read_node_files(host: Host, connect: Callable[[], KubeApi], generate: Generate) -> Document:
     tool = next((tool for tool in TOOLS if any(map(host.exists, tool.traces))), KUBEADM)
     files: Document = {"state": record.read_state(host), "tool": tool.name}
+    files["foreign_vips"] = read_foreign_vips(host, read_units(host, [KEEPALIVED])[KEEPALIVED].main_pid)
+    files["has_saved_balancer"] = host.exists(VIP_RECORD)
     recorded = record.read_record(host).get("found")
     files["etcd"] = read_etcd(host, recorded.get("etcd", {}) if recorded else None)
     if files["etcd"].get("is_machine"):

@@ -22,6 +22,7 @@ from ..kubeadm.patches import VARIABLE as PATCHES
 from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
 from ..site.endpoint_host import endpoint_host
+from ..site.foreign_vip import serving_hosts
 from ..site.scope import BALANCERS, PLANES, WORKERS
 from . import proxies
 from .etcd_plan import EtcdConversion
@@ -68,6 +69,14 @@ class AdoptionRequest:
     @property
     def control_planes(self) -> list[str]:
         return [name for name, one in self.nodes.items() if one.is_control_plane]
+
+    @property
+    def vip_hosts(self) -> list[str]:
+        """The hosts whose own keepalived serves the endpoint."""
+        planes = [self.surveys[name].cluster for name in self.control_planes]
+        resolved = [address for cluster in planes for address in cluster.get("endpoint_addresses", ())]
+        endpoint = split_endpoint(self.seed.cluster.get("endpoint", ""))[0]
+        return serving_hosts({name: one.foreign_vips for name, one in self.surveys.items()}, [endpoint, *resolved])
 
     @property
     def seed(self) -> Survey:
@@ -306,6 +315,12 @@ def _missing(request: AdoptionRequest) -> list[str]:
     return list(dict.fromkeys(missing))
 
 
+def _check_saved_balancers(request: AdoptionRequest) -> Iterator[Finding]:
+    step = NextStep("Roll that back first: ", Playbook("adopt", adopt_vip_rollback=True))
+    for name in (name for name, survey in request.surveys.items() if survey.has_saved_balancer):
+        yield fatal(name, CHECK, f"{BALANCERS} has taken over its keepalived and HAProxy", step)
+
+
 def _plan_rollback(request: AdoptionRequest, refusals: list[Finding]) -> AdoptionPlan:
     step = "Keep the cluster with this collection. To leave it, manage the nodes with kubeadm from here on"
     for name, survey in request.nodes.items():
@@ -317,6 +332,7 @@ def _plan_rollback(request: AdoptionRequest, refusals: list[Finding]) -> Adoptio
             refusals += [fatal(name, CHECK, *one) for one in survey.refusals]
     pending = [name for name, one in request.nodes.items() if one.state in (STARTED, TAKEN, ADOPTED)]
     refusals += request.etcd.rollback_refusals() if pending else ()
+    refusals += _check_saved_balancers(request)
     if pending and not NOT_DERIVED.keys().isdisjoint(_missing(request)):
         step = NextStep("Run ", Playbook("adopt", adopt_rollback=True), " with the inventory that adopt has written")
         refusals.append(fatal("", CHECK, "the inventory does not describe the cluster", step))
@@ -364,6 +380,13 @@ def missing_variables(request: AdoptionRequest, name: str) -> dict[str, Any]:
     return {variable: value for variable, value in derived_variables(request, name).items() if variable not in given}
 
 
+def node_settings(request: AdoptionRequest) -> dict[str, dict[str, bool]]:
+    """What site records on the Node of a control plane without kubeadm's taint. Existing records stay as they are."""
+    nodes = request.seed.cluster.get("nodes", {})
+    untainted = [name for name in request.control_planes if not nodes.get(name, {}).get("is_tainted", True)]
+    return {name: {"schedulable": True} for name in untainted if not nodes[name].get("has_managed_settings")}
+
+
 def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence[str] = ()) -> OperationPlan:
     """Check mode stops after preflight. The inventory may lack the groups of the roles, so the plan has them too."""
     nodes, planes = list(request.nodes), request.control_planes
@@ -385,4 +408,5 @@ def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence
     if plan.action == ROLLBACK:
         pending_planes = [name for name in planes if name in plan.pending]
         groups |= {"kube_adopt_rollback": plan.pending, "kube_adopt_rollback_seed": pending_planes[:1]}
-    return OperationPlan(plan.refusals, lines, groups, request.etcd.inputs(), check_mode_groups=check_mode_groups)
+    values = {"node_settings": node_settings(request)}
+    return OperationPlan(plan.refusals, lines, groups, request.etcd.inputs(), values, check_mode_groups)

@@ -13,6 +13,7 @@ from ..common.version import Version, known_version, parse_version
 from ..load_balancer import local_proxy
 from ..releases.version_skew import upgrade_path
 from ..releases.versions import DEFAULT_VERSION, release_for, supported
+from ..site.foreign_vip import TAKE_OVER, takeover_step
 from .plan import ROLLBACK, AdoptionPlan, AdoptionRequest
 
 QUORUM = 3
@@ -53,10 +54,27 @@ def _is_encrypted(request: AdoptionRequest) -> bool:
     return "encryption-provider-config" in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {})
 
 
+def vip_lines(request: AdoptionRequest) -> Iterator[str]:
+    if hosts := request.vip_hosts:
+        yield f"The VIP is served by keepalived on {host_list(hosts)}, which no playbook manages or replaces."
+        yield f"Next: {takeover_step(hosts)}"
+
+
+def inventory_comment(request: AdoptionRequest) -> str:
+    hosts = ", ".join(request.vip_hosts)
+    lines = (
+        f"The VIP is served by keepalived on {hosts}, which no playbook manages or replaces.",
+        "After the adoption, add these hosts to the group kube_lb, and run adopt with -e adopt_vip=true.",
+    )
+    return "".join(f"# {line}\n" for line in lines if hosts)
+
+
 def found_lines(request: AdoptionRequest) -> Iterator[str]:
     seed = request.seed
     yield f"Found Kubernetes {seed.versions['kubernetes']} with etcd {seed.versions['etcd']}, set up with {seed.tool}"
     yield f"  endpoint     {seed.cluster['endpoint']}" + (" (a control plane's address)" * request.has_own_endpoint)
+    if request.vip_hosts:
+        yield f"  VIP          served by keepalived on {host_list(request.vip_hosts)}"
     yield f"  pod network  {', '.join(seed.cluster['pod_networks']) or 'unknown'}"
     rows: dict[str, list[str]] = {}
     for name, one in reversed(request.nodes.items()):
@@ -95,6 +113,7 @@ def _has_older_etcd(request: AdoptionRequest) -> bool:
 def _later_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
     needed = {step.partition(",")[0] for name in request.nodes for _found, step in _differences(request, name)}
     yield from ((text, Playbook("change_endpoint")) for text in _endpoint_steps(request, needed))
+    yield from _vip_steps(request)
     if len(request.control_planes) < QUORUM:
         yield "Grow to three control planes. First add them to kube_control_plane", Playbook("add_nodes", nodes="NAMES")
     for playbook, text in (
@@ -111,6 +130,14 @@ def _later_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
     else:
         text = "Encrypt Secrets. First set kube_control_plane_encryption_at_rest to true"
         yield text, Playbook("enable_encryption")
+
+
+def _vip_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
+    if hosts := request.vip_hosts:
+        yield (
+            f"Take the VIP over, or each replacement loses a load balancer. First add {host_list(hosts)} to kube_lb",
+            TAKE_OVER,
+        )
 
 
 def _upgrade_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:

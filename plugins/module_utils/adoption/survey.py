@@ -38,6 +38,9 @@ class Survey:
     etcd: dict[str, Any] = field(default_factory=dict)
     # On a kubespray node: its proxy's static `pod`, the local `port` in use, and what could prevent a takeover.
     proxy: dict[str, Any] = field(default_factory=dict)
+    # The VIPs of a hand-built keepalived service, and whether kube_lb has started to take one over.
+    foreign_vips: list[str] = field(default_factory=list)
+    has_saved_balancer: bool = False
     # Whether the API was unavailable, so that only the refusals say anything about the host.
     is_partial: bool = False
     # Changes since the adoption that rule out a rollback.

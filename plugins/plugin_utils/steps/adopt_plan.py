@@ -84,7 +84,7 @@ def report_lines(request: AdoptionRequest, plan: AdoptionPlan, text: str, source
     """text: the inventory."""
     if plan.action == NOTHING:
         done = "No node has an adoption to roll back." if request.rollback else "The cluster is already adopted."
-        return [] if plan.refusals else [done]
+        return [] if plan.refusals else [done, *report.vip_lines(request)]
     if not request.seed.cluster:
         return []
     parts: list[Iterable[str]] = [report.found_lines(request)]
@@ -109,7 +109,8 @@ class Step(OperationStep):
         sources = [str(source) for source in task_vars.get("ansible_inventory_sources") or []]
         known = {name: given_values(task_vars["hostvars"][name], ["ansible_host"]) for name in request.host_groups}
         addresses = {name: one["ansible_host"] for name, one in known.items() if one.get("ansible_host")}
-        text, path = inventory_file.render(inventory_of(request, addresses)), inventory_file.location(sources)
+        text = inventory_file.render(inventory_of(request, addresses)) + report.inventory_comment(request)
+        path = inventory_file.location(sources)
         lines = [] if options["reloaded"] else report_lines(request, plan, text, sources)
         result = {**self.present(operation_plan(request, plan, lines), task_vars), "action": plan.action}
         if plan.refusals or not plan.missing:

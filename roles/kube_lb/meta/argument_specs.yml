@@ -106,6 +106,15 @@ argument_specs:
       kube_lb_os_family: *os_family
       kube_lb_installed_packages: *installed_packages
       kube_lb_serves_vip: *serves_vip
+  adopt:
+    short_description: Switch a hand-built load balancer to the files of this role, or back
+    description: Internal to the C(adopt) playbook, which saves the original files first. It also uses the options of C(main).
+    options:
+      kube_lb_adopt_state:
+        description: Set by the playbooks. The files that the host gets. With V(bridged), it runs both VRRP instances.
+        type: str
+        required: true
+        choices: [original, bridged, managed]
   drain:
     short_description: Take an API server out of service on this load balancer
     description: HAProxy sends the server no new connections. A reload of HAProxy undoes this.

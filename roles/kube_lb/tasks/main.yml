@@ -1,16 +1,6 @@
 ---
 - name: Load balancer | Create the directories that the packages lack
-  quorum.kubeadm.host_config:
-    directories: >-
-      {{ [{'path': '/etc/systemd/system/haproxy.service.d'}]
-         + ([{'path': __kube_lb_os.kube_lb_check_script | dirname}] if kube_lb_serves_vip | bool else []) }}
-    files:
-      - path: /etc/systemd/system/haproxy.service.d/10-quorum-kubeadm.conf
-        content: |
-          # Kept by quorum.kubeadm.
-          [Service]
-          RuntimeDirectory=haproxy
-  when: __kube_lb_os.kube_lb_lacks_directories
+  ansible.builtin.import_tasks: directories.yml
 
 - name: Load balancer | Configure and start HAProxy and keepalived
   quorum.kubeadm.host_config:
