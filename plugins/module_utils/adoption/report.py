@@ -64,7 +64,7 @@ def inventory_comment(request: AdoptionRequest) -> str:
     hosts = ", ".join(request.vip_hosts)
     lines = (
         f"The VIP is served by keepalived on {hosts}, which no playbook manages or replaces.",
-        "After the adoption, add these hosts to the group kube_lb, and run adopt with -e adopt_vip=true.",
+        f"After the adoption, add these hosts to the group kube_lb. Then: {TAKE_OVER}",
     )
     return "".join(f"# {line}\n" for line in lines if hosts)
 
