@@ -1,16 +1,17 @@
 ---
 # Moves a running cluster to the endpoint in the inventory: from a control plane's own address to a VIP, to another VIP or port,
-# or to a DNS name. The old endpoint keeps working until a second run retires it.
-# Changes: The API server certificates, the load balancers, the kubeconfigs, kubeadm-config and cluster-info. The kubelets,
-# kube-proxy and the pod network restart. No node is drained.
+# to a DNS name, or to local proxies and back. The old endpoint keeps working until a second run retires it.
+# Changes: The API server certificates, the load balancers and proxies, the kubeconfigs, kubeadm-config and cluster-info. The
+# kubelets, kube-proxy and the pod network restart. No node is drained.
 #   --check                            Print all findings and the plan
 #   -e endpoint_retire=true            Stop serving the old endpoint, unless something still uses it (false)
 #   -e endpoint_force=true             Retire the old endpoint even if clients or objects still use it (false)
+#   -e endpoint_balancers=HOST,HOST    With endpoint_retire, also stop these dedicated load balancers, which have left kube_lb ([])
 #   -e endpoint_watch_seconds=SECONDS  How long to watch for clients of the old endpoint before it is retired (15)
 #   -e roll_batch=N                    Number or percentage of kubelets that restart at a time, after the first one (20%)
 #   -e endpoint_batch=N                Old name of roll_batch (20%)
-# It also accepts the options of site and verify. First set kube_vip, kube_api_port or kube_control_plane_endpoint to the new
-# value in the inventory. To resume, run the same command again. To roll back, restore the old values and run it again.
+# It also accepts the options of site and verify. First change kube_vip, kube_api_port, kube_control_plane_endpoint or
+# kube_local_proxy in the inventory. To resume, run the same command again. To roll back, restore the old values and run it again.
 # `make docs` generates this comment from change_endpoint.meta.yml.
 
 - name: Start

@@ -5,7 +5,7 @@
 #   --check                       Print the plan
 #   -e renew_within_days=DAYS     Renew certificates that expire within this many days (90)
 #   -e renew_all=true             Renew all certificates, due or not (false)
-#   -e renew_valid_days=DAYS      Lifetime of the new certificates, or 0 for one year (0)
+#   -e renew_valid_days=DAYS      Lifetime of the new certificates, or 0 for kube_certificate_valid_days (0)
 #   -e allow_downtime=true        Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
 #   -e renew_allow_downtime=true  Old name of allow_downtime (false)
 # It also accepts the options of verify.

@@ -52,12 +52,13 @@ HEAD = ("Variable", "Default", "Description")
 # The sections of the page. A variable is in the one with its longest matching pattern.
 TOPICS = {
     "Common variables": (
-        "kube_vip kube_version kube_cluster_name kube_api_port kube_node_ip kube_node_labels kube_pod_cidr "
-        "kube_service_cidr kube_cni kube_addons kube_source kube_control_plane_schedulable kube_host_firewall "
-        "etcd_backup_enabled kube_certificates_renewal_timer"
+        "kube_vip kube_local_proxy kube_version kube_cluster_name kube_api_port kube_node_ip kube_node_labels "
+        "kube_pod_cidr kube_service_cidr kube_cni kube_addons kube_source kube_control_plane_schedulable "
+        "kube_host_firewall etcd_backup_enabled kube_certificates_renewal_timer"
     ),
     "API endpoint and load balancers": (
-        "kube_lb_* kube_vip_* kube_api_* kube_kubeconfig kube_control_plane_endpoint kube_control_plane_cert_sans"
+        "kube_lb_* kube_vip_* kube_api_* kube_kubeconfig kube_control_plane_endpoint kube_control_plane_cert_sans "
+        "kube_local_proxy_port"
     ),
     "Control plane": "kube_control_plane_*",
     "Etcd": "etcd_* kube_control_plane_etcd_*",
@@ -131,6 +132,7 @@ GUIDES = {
     "topologies.md#colocated-load-balancers": "kube_api_port",
     "topologies.md#dns-name-for-the-api": "kube_control_plane_endpoint",
     "topologies.md#external-load-balancer": "kube_preflight_allow_no_lb",
+    "topologies.md#local-proxies": "kube_local_proxy kube_local_proxy_port",
     "topologies.md#node-pools": "kube_node_labels kube_node_taints",
     "topologies.md#unmanaged-etcd": "kube_control_plane_etcd_external",
     "troubleshooting.md#no-space-in-etcd": "etcd_quota_mib",
