@@ -9,6 +9,7 @@
       bind_port: "{{ kube_api_bind_port | default(omit) }}"
       local_proxy: "{{ kube_local_proxy | default(omit) }}"
       local_proxy_port: "{{ kube_local_proxy_port | default(omit) }}"
+      playbook: "{{ start_playbook | default(omit) }}"
       leaving: "{{ removal_nodes | default(omit) }}"
       etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
       version: "{{ kube_version | default(omit) }}"

@@ -284,7 +284,7 @@ def _different_values(hosts: Mapping[str, Any], cluster: Mapping[str, Any]) -> I
                 yield fatal(name, "input", found, NextStep(SetVariable(key), " once for all hosts"))
 
 
-def _not_set(name: str) -> Finding:
+def not_set(name: str) -> Finding:
     step = NextStep(SetVariable(name), " in the inventory for all hosts")
     if name == "kube_vip":
         proxies = SetVariable("kube_local_proxy", True).saying("set kube_local_proxy: true")
@@ -306,7 +306,7 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
     # Without podSubnet, kubeadm leaves the pods' addresses to a pod network that the user installs.
     optional = {"kube_pod_cidr"} if given.get("kube_cni") == "none" else set()
     optional |= {"kube_vip"} if cluster["kube_local_proxy"] else set()
-    findings += [_not_set(name) for name in REQUIRED if name in empty - optional]
+    findings += [not_set(name) for name in REQUIRED if name in empty - optional]
     findings += check_group_names(raw.get("groups") or {})
     findings += _different_values(hosts, given)
     findings += variable_names.find_unreadable(hosts)

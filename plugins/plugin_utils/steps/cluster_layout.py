@@ -13,6 +13,7 @@ Options:
     bind_port: Port on which each API server listens.
     local_proxy: Whether each node has a proxy on its loopback address.
     local_proxy_port: Port of that proxy.
+    playbook: The playbook that is starting. Some refuse an inventory with neither `vip` nor `local_proxy`.
     leaving: Comma-separated hosts that are leaving the cluster. The result omits them.
     etcd_leaving: Comma-separated machines that are leaving an external etcd.
     version: The value of `kube_version` in the play, which may be the default of a role.
@@ -64,7 +65,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import not_set
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import load_balancer_defaults
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import ClusterVersion
@@ -82,14 +85,28 @@ SPEC: dict[str, Any] = {
     "bind_port": {"type": "int", "default": 6443},
     "local_proxy": {"type": "bool", "default": False},
     "local_proxy_port": {"type": "int", "default": local_proxy.PORT},
+    "playbook": {"type": "str", "default": ""},
     "leaving": {"type": "str", "default": ""},
     "etcd_leaving": {"type": "str", "default": ""},
     "version": {"type": "str", "default": ""},
     "version_is_explicit": {"type": "bool", "default": False},
     "kubeconfig": {"type": "path", "default": ""},
 }
+# These would take a forgotten kube_vip for a cluster without one. site and its importers report it in preflight.
+NEED_ENDPOINT = (
+    "certificates", "drill", "migrate_cni", "monitoring", "move_node", "remove_node", "renew_certificates",
+    "replace_node", "rolling_restart", "status", "upgrade", "upgrade_cni", "verify",
+)  # fmt: skip
 
 Groups = Mapping[str, Sequence[str]]
+
+
+def require_endpoint(options: Mapping[str, Any]) -> None:
+    if options["playbook"] in NEED_ENDPOINT and not (options["vip"] or options["local_proxy"]):
+        missing = not_set("kube_vip")
+        raise InputError(
+            "The inventory has no API endpoint", where="kube_vip", found=missing.found, next_step=missing.next_step
+        )
 
 
 def templated_hosts(groups: Groups, hostvars: Mapping[str, Any]) -> dict[str, str]:
@@ -124,6 +141,7 @@ class Step(PlanAction, TimeoutsAction):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        require_endpoint(options)
         groups, hostvars = task_vars["groups"], task_vars["hostvars"]
         layout = make_layout(groups, hostvars.__getitem__, options).as_dict()
         version, without_version = given_version(groups, hostvars.__getitem__, options)

@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.desired_settings import from_cluster
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.cluster_layout import require_endpoint
 from tests.consistency.test_baseline import role_template
 from tests.unit import running_cluster
 from tests.unit.preflight_world import BALANCERS, CA, FOREIGN_CA, PLANES, VIP, WORKERS, World, blank, existing
@@ -289,3 +290,13 @@ def test_only_pods_in_the_nodes_network_use_the_proxy() -> None:
     endpoint, *fitted = calico.fit_manifest(published, parse_pod_network(variables))
     assert endpoint["data"] == {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "7445"}
     assert [len(obj["spec"]["template"]["spec"]["containers"][0]["envFrom"]) for obj in fitted] == [1, 0]
+
+
+@pytest.mark.parametrize("playbook", ["remove_node", "migrate_cni", "verify"])
+def test_a_playbook_without_preflight_refuses_a_forgotten_vip(playbook: str) -> None:
+    options = {"playbook": playbook, "vip": "", "local_proxy": False}
+    with pytest.raises(InputError) as refused:
+        require_endpoint(options)
+    assert "kube_local_proxy" in refused.value.next_step
+    for given in ({"vip": VIP}, {"local_proxy": True}, {"playbook": "adopt"}):
+        require_endpoint(options | given)
