@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import errno
 import os
+import re
 import socket
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
@@ -19,7 +20,8 @@ from typing import Any
 
 from ..common import polling
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell
-from ..common.secret_text import hide_shapes
+from ..common.paths import HAPROXY_SOCKET
+from ..common.secret_text import MASK, hide_shapes
 from ..common.timeouts import scaled
 from ..errors import CommandError, KubeadmError
 from ..host.atomic_write import make_folders, new_file
@@ -34,8 +36,8 @@ from . import balancer_files as files
 from .balancer_config import bridge_config
 from .balancer_files import BRIDGED, HAPROXY, KEEPALIVED, MANAGED, ORIGINAL
 
-SOCKET, BACKEND, VRRP = "/run/haproxy/admin.sock", "kube_api", 112
-ADMIN_SOCKET = AdminSocket(SOCKET)
+BACKEND, VRRP = "kube_api", 112
+ADMIN_SOCKET = AdminSocket(HAPROXY_SOCKET)
 UNIT_SECONDS, BACKEND_SECONDS, CONNECT_SECONDS, POLL_SECONDS = 60.0, 15.0, 1.0, 0.1
 # A keepalived that hears no holder takes the VIP within four intervals.
 INTERVALS, MARGIN_SECONDS = 4, 1.5
@@ -120,7 +122,9 @@ class BalancerSwitch:
             if path in VALIDATORS and owned.is_marked(content.decode(errors="replace")):
                 answer = self._host.run([*VALIDATORS[path], written])
                 if answer.code:
-                    raise CommandError(f"The new {path} is not valid", found=hide_shapes(answer.text)[-500:])
+                    # keepalived quotes a line that it rejects, which may have the original password.
+                    found = hide_shapes(re.sub(r"auth_pass.*", f"auth_pass {MASK}", answer.text))[-500:]
+                    raise CommandError(f"The new {path} is not valid", found=found)
             if self._io.label:
                 self._io.label(written, path)
 
@@ -140,7 +144,7 @@ class BalancerSwitch:
                 apply_units(self._host, UnitPlan((("restart", (owned.KEEPALIVED,)),)), UNIT_SECONDS)
 
     def _reload_haproxy(self, *, is_original: bool) -> None:
-        make_folders(os.path.dirname(self._host.real(SOCKET)))
+        make_folders(os.path.dirname(self._host.real(HAPROXY_SOCKET)))
         apply_units(self._host, UnitPlan((("reload-or-restart", (owned.HAPROXY,)),)), UNIT_SECONDS)
         problem = (
             "" if is_original else polling.wait(self._backend_problem, scaled(BACKEND_SECONDS), clock=self._io.clock)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..common.addresses import LOCAL_HOSTS
 from ..common.next_steps import OR, NextStep, Playbook, Shell, UnsetVariable
 from ..common.urls import host_port, split_endpoint, with_port
 from ..common.version import Version, known_version
@@ -27,7 +28,7 @@ from .node_files import image_tag
 from .proxies import describe_proxy
 from .services import survey_containerd, survey_kubelet
 from .static_pods import survey_other_pods, survey_static_pods
-from .stored import LOCAL, LOCAL_PROXY, DocumentError, cluster_document, survey_stored
+from .stored import LOCAL_PROXY, DocumentError, cluster_document, survey_stored
 from .survey import MANAGED, MIGRATE, NOT_A_NODE, Survey
 
 
@@ -167,7 +168,7 @@ def _survey_node(survey: Survey, files: Mapping[str, Any], render: Render | None
         found = files["found"]
     survey_kubelet(survey, found)
     survey_other_pods(survey, files["static_pods"], parse_second_manifests(files))
-    if not survey.is_control_plane and split_endpoint(found["server"].removeprefix("https://"))[0] in LOCAL:
+    if not survey.is_control_plane and split_endpoint(found["server"].removeprefix("https://"))[0] in LOCAL_HOSTS:
         survey.differs(f"the kubelet {LOCAL_PROXY}", "change_endpoint")
     version = known_version(survey.versions.get("kubernetes") or survey.versions["kubelet"])
     # The plan reports a version that is not supported.

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ..common.addresses import first, split
+from ..common.addresses import LOCAL_HOSTS, first, split
 from ..common.findings import Finding, fatal
 from ..common.input_types import as_dict, as_list
 from ..common.login_errors import login_step
@@ -27,7 +27,7 @@ from ..site.scope import BALANCERS, PLANES, WORKERS
 from . import proxies
 from .etcd_plan import EtcdConversion
 from .group_variables import group_of
-from .stored import EDIT, LOCAL
+from .stored import EDIT
 from .survey import ADOPTED, FOREIGN, MANAGED, NOT_A_NODE, STARTED, TAKEN, Survey
 
 CHECK = "adoption"
@@ -101,7 +101,7 @@ class AdoptionRequest:
         variables = self.seed.cluster_variables
         if not self.proxy_port:
             return dict(variables)
-        has_balancer = variables["kube_vip"] not in LOCAL and not self.has_own_endpoint
+        has_balancer = variables["kube_vip"] not in LOCAL_HOSTS and not self.has_own_endpoint
         return proxies.with_proxies(variables, self.proxy_port, has_balancer=has_balancer)
 
 
@@ -283,7 +283,7 @@ def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
 def _check_loopback(request: AdoptionRequest) -> Iterator[Finding]:
     """An adoption that has started is finished with the endpoint that it has."""
     is_new = all(one.state == FOREIGN for one in request.nodes.values())
-    if is_new and request.cluster_variables.get("kube_vip") in LOCAL:
+    if is_new and request.cluster_variables.get("kube_vip") in LOCAL_HOSTS:
         seed = request.seed.cluster
         found = f"the endpoint {seed['endpoint']} is a proxy on each node, which adopt cannot take over"
         step = NextStep(

@@ -8,13 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from ..common.addresses import LOOPBACKS
+from ..common.addresses import LOCAL_HOSTS, LOOPBACKS
 from ..common.urls import split_endpoint
 from ..host.kubernetes import yaml_scalar
 from ..host.manifest_flags import flag
 from ..site.running_settings import API
 from . import kubespray
-from .stored import LOCAL
 from .survey import MANAGED, Survey
 
 WILDCARDS = ("", "::", "0.0.0.0")  # noqa: S104 - compared with, not bound to
@@ -23,7 +22,7 @@ NAMES = "kube_control_plane_cert_sans"
 
 def _local_port(url: str) -> int:
     host, port = split_endpoint(url.removeprefix("https://"))
-    return int(port or 0) if host in LOCAL else 0
+    return int(port or 0) if host in LOCAL_HOSTS else 0
 
 
 def describe_proxy(files: Mapping[str, Any]) -> dict[str, Any]:
@@ -69,5 +68,5 @@ def with_proxies(variables: Mapping[str, Any], port: int, *, has_balancer: bool)
     if not has_balancer:
         endpoint = changed.pop("kube_vip")
         del changed["kube_api_port"]
-        changed |= {} if endpoint in LOCAL else {NAMES: sorted({*changed.get(NAMES, ()), endpoint})}
+        changed |= {} if endpoint in LOCAL_HOSTS else {NAMES: sorted({*changed.get(NAMES, ()), endpoint})}
     return changed

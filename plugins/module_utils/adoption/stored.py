@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from datetime import timedelta
 from typing import Any
 
-from ..common.addresses import LOOPBACKS, first
+from ..common.addresses import LOCAL_HOSTS, first
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..common.urls import split_endpoint
@@ -28,7 +28,6 @@ from .survey import MIGRATE, Survey, non_empty
 
 Document = dict[str, Any]
 EDIT = Shell("kubectl -n kube-system edit configmap kubeadm-config", CONTROLLER)
-LOCAL = (*LOOPBACKS, "localhost")
 LOCAL_PROXY = "reaches the API through a proxy on the node, which new workers would lack"
 # The fields of a ClusterConfiguration that a variable sets, or whose effect is read from the manifests.
 CARRIED = (
@@ -190,20 +189,20 @@ def _certificate_names(
     """The names beyond those that kubeadm and the role add. A certificate may have been extended by hand."""
     service = str(ipaddress.ip_network(first(variables["kube_service_cidr"]), strict=False)[1])
     kubernetes = ["kubernetes", "default", "svc", variables["kube_dns_domain"]]
-    usual = {*LOCAL, service, variables["kube_vip"], *(".".join(kubernetes[:count]) for count in range(1, 5))}
+    usual = {*LOCAL_HOSTS, service, variables["kube_vip"], *(".".join(kubernetes[:count]) for count in range(1, 5))}
     usual |= {survey.node, survey.cluster["advertise_address"]}
     served = set(map(comparable_name, plane["certificate_names"]))
     if not served >= {"localhost", "127.0.0.1"}:
         survey.differs("the API server's certificate is not valid for localhost and 127.0.0.1", "renew_certificates")
     configured = set(map(str, items(mapping(cluster.get("apiServer")).get("certSANs"))))
-    return sorted({*(served - set(map(comparable_name, usual))), *(configured - {*LOCAL, variables["kube_vip"]})})
+    return sorted({*(served - set(map(comparable_name, usual))), *(configured - {*LOCAL_HOSTS, variables["kube_vip"]})})
 
 
 def _kube_proxy(survey: Survey, cluster: Mapping[str, Any], data: Mapping[str, Any], pod_cidr: str) -> Document:
     if mapping(cluster.get("proxy")).get("disabled") or not data:
         return {"kube_proxy": False}
     server = yaml_scalar(str(data.get("kubeconfig.conf", "")), "server") or ""
-    if split_endpoint(server.removeprefix("https://"))[0] in LOCAL:
+    if split_endpoint(server.removeprefix("https://"))[0] in LOCAL_HOSTS:
         survey.differs(f"kube-proxy {LOCAL_PROXY}", "change_endpoint")
     document = document_of(data.get("config.conf"), "the ConfigMap kube-proxy")
     config = beyond(document, {**KUBE_PROXY_DEFAULTS, "clusterCIDR": pod_cidr})

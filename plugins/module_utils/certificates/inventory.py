@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 
-from ..common.paths import CA_ROTATION
+from ..common.paths import CA_ROTATION, HAPROXY_CA_FILE, HAPROXY_CONFIG
 
 KUBERNETES_DIR = "/etc/kubernetes"
 PKI = f"{KUBERNETES_DIR}/pki"
@@ -29,7 +29,6 @@ ROLES = (CONTROL_PLANE, WORKER, ETCD, LOAD_BALANCER, MONITOR)
 # A node that runs a local proxy. The host's files decide this, because the inventory may be ahead of change_endpoint,
 # and a proxy that misses a new CA cuts off its node.
 LOCAL_PROXY = "local_proxy"
-HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
 
 # The kind of content at a path. A MEMORY certificate is only served and has no file.
 CA, LEAF, KUBECONFIG, MEMORY = "ca", "leaf", "kubeconfig", "memory"
@@ -143,7 +142,7 @@ NODE_CERTIFICATES = (
     ),
 )
 # HAProxy uses this CA to verify the API servers.
-HAPROXY_CA = CertificateLocation("haproxy-ca", CA, "/etc/haproxy/kube-ca.crt", restarts=("haproxy",))
+HAPROXY_CA = CertificateLocation("haproxy-ca", CA, HAPROXY_CA_FILE, restarts=("haproxy",))
 LOAD_BALANCER_CERTIFICATES = (HAPROXY_CA,)
 
 MONITOR_DIR = "/etc/quorum-kubeadm/monitoring"

@@ -17,6 +17,8 @@ from typing import Any, Union
 Address = Union[ipaddress.IPv4Address, ipaddress.IPv6Address]
 Network = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
 LOOPBACKS = ("127.0.0.1", "::1")
+# How a kubeconfig or an endpoint names the machine itself.
+LOCAL_HOSTS = (*LOOPBACKS, "localhost")
 # Resolver errors for an unknown name or an unresponsive name server, from glibc, musl and macOS.
 UNRESOLVED = re.compile("not known|name resolution|No address associated with hostname|Name does not resolve")
 

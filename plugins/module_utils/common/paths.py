@@ -11,6 +11,9 @@ PKI, KUBESPRAY_PKI = "/etc/kubernetes/pki", "/etc/kubernetes/ssl"
 # containerd's configuration, the directory of the files that it imports, and its default `root`.
 CONTAINERD_CONFIG, CONTAINERD_IMPORTS = "/etc/containerd/config.toml", "/etc/containerd/conf.d"
 CONTAINERD_ROOT = "/var/lib/containerd"
+# The configuration that kube_lb writes, its CA for the API servers, and HAProxy's admin socket.
+HAPROXY_CONFIG, HAPROXY_CA_FILE = "/etc/haproxy/haproxy.cfg", "/etc/haproxy/kube-ca.crt"
+HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 # The manifests that the kubelet runs, and our copies of stopped or replaced ones.
 STATIC_PODS = "/etc/kubernetes/manifests"
 STATIC_PODS_KEPT = "/var/lib/quorum-kubeadm/manifests"

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..common.addresses import is_address
+from ..common.addresses import LOCAL_HOSTS, is_address
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, RemoveHost, Rerun, SetVariable, Wait
@@ -18,7 +18,7 @@ from ..common.text_tables import host_list
 from ..common.urls import split_endpoint
 from ..load_balancer.endpoint_change import RETIRING, Endpoint, EndpointChange
 from .facts import CONTROL_PLANE, LOAD_BALANCER, EndpointFacts, EndpointMachine, EndpointRequest
-from .names import COMPONENT_CONFS, LOCAL, OTHER_CA, REACHED
+from .names import COMPONENT_CONFS, OTHER_CA, REACHED
 
 CHECK = "endpoint"
 REFERENCES_SHOWN = 12
@@ -184,7 +184,7 @@ def check_clients(facts: EndpointFacts, request: EndpointRequest, change: Endpoi
             (machine.name, one["active"])
             for machine in facts.nodes
             for one in machine.clients
-            if one["address"] in LOCAL and one["port"] == previous.proxy_port
+            if one["address"] in LOCAL_HOSTS and one["port"] == previous.proxy_port
         ]
         yield from _report_clients(request, local, previous.node_server, target.node_server)
     if previous.for_clients in ("", target.for_clients):

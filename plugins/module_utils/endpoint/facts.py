@@ -9,12 +9,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..common.addresses import is_address
+from ..common.addresses import LOCAL_HOSTS, is_address
 from ..common.urls import host_port, split_endpoint, with_port
 from ..common.x509 import comparable_name
 from ..load_balancer.endpoint_change import Endpoint, EndpointChange, latest_change
 from ..operation.snapshot import Machine
-from .names import LOCAL
 
 CONTROL_PLANE, WORKER, LOAD_BALANCER = "control_plane", "worker", "load_balancer"
 
@@ -42,8 +41,8 @@ class EndpointMachine(Machine):
     def uses_own_api(self, kubeconfig: str) -> bool:
         """Whether this control plane's file points to its own API server, and so does not depend on the endpoint."""
         host, port = split_endpoint(self.kubeconfigs.get(kubeconfig, ""))
-        is_proxy = host in LOCAL and port in map(str, self.proxy_ports)
-        return CONTROL_PLANE in self.roles and host in (self.address, *LOCAL) and not is_proxy
+        is_proxy = host in LOCAL_HOSTS and port in map(str, self.proxy_ports)
+        return CONTROL_PLANE in self.roles and host in (self.address, *LOCAL_HOSTS) and not is_proxy
 
 
 @dataclass(frozen=True)
@@ -116,7 +115,7 @@ class EndpointFacts:
         """With local proxies, only certSANs stores it: as the target's names, or those that nothing else explains."""
         target, stored = request.target, self.cluster.stored_names
         kept = (target.vip, split_endpoint(target.server)[0])
-        explained = set(map(comparable_name, (*kept, *LOCAL, *self.own_names, *request.certificate_names)))
+        explained = set(map(comparable_name, (*kept, *LOCAL_HOSTS, *self.own_names, *request.certificate_names)))
         dropped = [name for name in stored if comparable_name(name) not in explained]
         kept_vip, kept_name = (name if comparable_name(name) in map(comparable_name, stored) else "" for name in kept)
         vip = kept_vip or next(filter(is_address, dropped), "")
@@ -134,7 +133,7 @@ class EndpointFacts:
         host, port = split_endpoint(server)
         # kubeadm accepts a controlPlaneEndpoint without a port, and adds it in cluster-info.
         server = server if port else self.cluster.cluster_info
-        if host in LOCAL and server != target.server:
+        if host in LOCAL_HOSTS and server != target.server:
             return replace(self._client_endpoint(request), proxy_port=int(split_endpoint(server)[1]))
         if served := self._served(target):
             return replace(served, server=server)

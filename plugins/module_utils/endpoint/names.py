@@ -5,9 +5,6 @@
 
 from __future__ import annotations
 
-from ..common.addresses import LOOPBACKS
-
-LOCAL = (*LOOPBACKS, "localhost")
 KUBELET_CONF = "kubelet.conf"
 ADMIN_CONFS = ("admin.conf", "super-admin.conf")
 COMPONENT_CONFS = ("controller-manager.conf", "scheduler.conf")

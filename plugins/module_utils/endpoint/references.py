@@ -10,10 +10,10 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
+from ..common.addresses import LOCAL_HOSTS
 from ..common.unchecked import mapping, rows
 from ..common.urls import bracketed, host_port, split_endpoint
 from ..load_balancer.endpoint_change import EndpointChange
-from .names import LOCAL
 
 HOST_VARIABLE, PORT_VARIABLE = "KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"
 Object = Mapping[str, Any]
@@ -31,7 +31,7 @@ def retired_addresses(change: EndpointChange, own_addresses: Collection[str]) ->
     own_addresses: the addresses and node names of the control planes. kubeadm puts both in every API certificate.
     """
     kept, dropped = hosts_of(change)
-    found = [host for host in dropped if host not in (*own_addresses, *LOCAL)]
+    found = [host for host in dropped if host not in (*own_addresses, *LOCAL_HOSTS)]
     previous = change.previous
     if previous.port != change.target.port:
         shared = [host for host in (previous.vip, split_endpoint(previous.server)[0]) if host in kept]

@@ -19,7 +19,7 @@ from typing import Any
 
 from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
-from ..common.paths import STATIC_PODS
+from ..common.paths import HAPROXY_SOCKET, STATIC_PODS
 from ..common.units import EVICTION_GUARD_STATUS
 from .component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
 from .daemons import read_daemons
@@ -36,7 +36,6 @@ KUBELET_FIELDS = ("evictionHard", "mergeDefaultEvictionSettings", "failSwapOn")
 KUBELET_URL, PROXY_URL = "http://127.0.0.1:10248/healthz", "http://127.0.0.1:10256/livez"
 # A daemon on a busy machine can take seconds, so only a long silence counts.
 PROBE_SECONDS = 10.0
-HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 LOG_BYTES = 1 << 16
 # The kubelet also logs the failures of the user's applications.
 _POD_ERRORS = re.compile(r'^.*\bpod=".*$', re.MULTILINE)

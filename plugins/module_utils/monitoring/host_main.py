@@ -18,6 +18,7 @@ from ..certificates.inventory import MONITOR, certificate_locations
 from ..certificates.read import read_certificates
 from ..certificates.timer_report import REPORT_METRICS
 from ..common.http_client import probe
+from ..common.paths import HAPROXY_SOCKET
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.kubernetes import read_ca_rotation
@@ -44,7 +45,6 @@ from .jobs import PROMETHEUS_PORT
 
 STATE_DIR = "/var/lib/quorum-kubeadm"
 UNITS = ["quorum-kubeadm-certificates.service"]
-HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 PORT_SECONDS = 3.0
 PROMETHEUS_UNIT = "quorum-kubeadm-prometheus.service"
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 
+from ..common.paths import HAPROXY_SOCKET
 from ..errors import UnreachableError
 from ..host.host import Host
 from ..host.systemd import Unit, read_units
@@ -46,7 +47,7 @@ def read_services(host: Host, roles: Collection[str]) -> dict[str, Unit]:
 def servers_in_service() -> int:
     """The number of API servers to which this machine's HAProxy sends connections."""
     try:
-        return backends_up(read_servers(AdminSocket("/run/haproxy/admin.sock"), "kube_api"))
+        return backends_up(read_servers(AdminSocket(HAPROXY_SOCKET), "kube_api"))
     except UnreachableError:
         return 0
 

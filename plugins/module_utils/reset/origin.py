@@ -9,6 +9,7 @@ import re
 from typing import Any
 
 from ..common import pem
+from ..common.paths import HAPROXY_CA_FILE
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
 from ..host.software_origin import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
@@ -25,7 +26,6 @@ SERVED = {
     "haproxy": (owned.UNIT_FILES[owned.HAPROXY], re.compile(r"^\s*((?:frontend|listen)\s+\S+)", re.MULTILINE)),
     "keepalived": (owned.UNIT_FILES[owned.KEEPALIVED], re.compile(r"^\s*(vrrp_instance\s+[^\s{]+)", re.MULTILINE)),
 }
-HAPROXY_CA = "/etc/haproxy/kube-ca.crt"
 LOCAL_FRONTEND = re.compile(r"^frontend kube_api_local\n\s+bind \S+:(\d+)$", re.MULTILINE)
 BACKEND = re.compile(r"^\s+server (\S+) (\S+) track ", re.MULTILINE)
 
@@ -58,7 +58,7 @@ def read_haproxy(host: Host) -> dict[str, Any] | None:
         "local_port": int(local[1]) if local else 0,
         "serves_vip": "\nfrontend kube_api\n" in text,
         "backends": dict(BACKEND.findall(text)),
-        "ca_pem": pem.only_certificates(host.read_text(HAPROXY_CA)),
+        "ca_pem": pem.only_certificates(host.read_text(HAPROXY_CA_FILE)),
     }
 
 

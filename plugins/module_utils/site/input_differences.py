@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
-from ..common.addresses import LOOPBACKS, is_address
+from ..common.addresses import LOCAL_HOSTS, LOOPBACKS, is_address
 from ..common.unchecked import mapping, rows
 from ..common.urls import bracketed, split_endpoint
 from ..common.x509 import comparable_name
@@ -137,7 +137,7 @@ def unused_endpoint_name(settings: ControlPlaneSettings) -> Iterator[str]:
 
 def is_local(server: str) -> bool:
     """Whether this URL points to the node itself."""
-    return split_endpoint(server.removeprefix("https://"))[0] in (*LOOPBACKS, "localhost")
+    return split_endpoint(server.removeprefix("https://"))[0] in LOCAL_HOSTS
 
 
 def local_proxy(settings: ControlPlaneSettings) -> Iterator[str]:
@@ -260,7 +260,7 @@ def _awaits_restart(
     settings: ControlPlaneSettings, flag: str, desired: str | None, running: str | None, stored: str | None
 ) -> bool:
     """Whether the flag differs only because the cluster has moved to local proxies, or back."""
-    is_pending = shutdown_delay.is_pending(_endpoints(settings)[0], flag, desired, running)
+    is_pending = shutdown_delay.is_pending(settings.desired.local_endpoint, flag, desired, running)
     return is_pending or shutdown_delay.is_left_over(flag, desired, running, stored)
 
 

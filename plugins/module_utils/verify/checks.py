@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..common.addresses import LOOPBACKS, UNRESOLVED
+from ..common.addresses import LOCAL_HOSTS, UNRESOLVED
 from ..common.light_repair import START, LightRepair
 from ..common.login_errors import login_step
 from ..common.lost_machine import replace_or_remove
@@ -171,7 +171,7 @@ def check_api_servers(servers: Sequence[ReadyzResponse], vip: ReadyzResponse | N
 
 def _is_only_for_nodes(vip: ReadyzResponse) -> bool:
     """A name from the nodes' /etc/hosts, or a proxy on each node. Nodes that cannot use it are not Ready."""
-    return bool(UNRESOLVED.search(vip.found)) or urlsplit(vip.url).hostname in (*LOOPBACKS, "localhost")
+    return bool(UNRESOLVED.search(vip.found)) or urlsplit(vip.url).hostname in LOCAL_HOSTS
 
 
 def _api_row(response: ReadyzResponse, found: str, step: str) -> Row:

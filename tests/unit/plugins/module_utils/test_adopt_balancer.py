@@ -185,3 +185,13 @@ def test_a_kill_is_recorded_and_leaves_keepalived_a_health_port_and_the_original
     machine.programs["systemctl"] = ok()
     machine.reach(ORIGINAL)
     assert machine.is_original()
+
+
+def test_a_rejected_line_does_not_show_the_password(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    machine = Machine(tmp_path)
+    run, rejected = machine.run, Result(1, "", f"(Line 9) Unmatched quote: 'auth_pass {PASSWORD[:8]}'")
+    monkeypatch.setattr(machine, "run", lambda argv, **more: rejected if argv[0] == "keepalived" else run(argv, **more))
+    with pytest.raises(KubeadmError) as failed:
+        machine.reach(BRIDGED)
+    assert "Unmatched quote" in failed.value.found
+    assert PASSWORD[:8] not in str(failed.value.result())

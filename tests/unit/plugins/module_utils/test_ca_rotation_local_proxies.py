@@ -13,12 +13,12 @@ from ansible_collections.quorum.kubeadm.plugins.action.certificate_info import p
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import API_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     HAPROXY_CA,
-    HAPROXY_CONFIG,
     certificate_locations,
     roles_on_host,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.read import read_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import HAPROXY_CONFIG
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.issue import is_issued_by
 from tests.unit.rotation_world import World
 

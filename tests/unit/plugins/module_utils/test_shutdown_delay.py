@@ -73,7 +73,7 @@ def test_only_a_restart_adds_the_default(endpoint, own, running, restarted, othe
 def test_a_move_to_proxies_or_back_is_no_pending_setting(endpoint, own, running, differs) -> None:
     stored = cluster(VIP, running)
     settings = SimpleNamespace(
-        desired=SimpleNamespace(cluster=cluster(endpoint, own)),
+        desired=SimpleNamespace(cluster=cluster(endpoint, own), local_endpoint=PROXY if endpoint == PROXY else ""),
         running=SimpleNamespace(cluster=stored, flags={API: extra_args(stored, API)}),
     )
     assert bool(list(input_differences.flags(API)(settings))) is differs
