@@ -54,10 +54,12 @@ find /etc/apt /etc/containerd /etc/default /etc/kubernetes /etc/modules-load.d /
     \\( -type f -exec sha256sum {} + -printf '%m %u %p\\n' \\) -o -type l -printf '%p -> %l\\n'
 apt-mark showhold
 """
-# adopt replaces kubespray's proxy.
+# adopt replaces kubespray's proxy. While it converts etcd's only member, the leaders may lose their Leases and restart.
 RUNNING = """
-proxy=$(ctr -n k8s.io containers list -q 'labels."io.kubernetes.pod.name"~=nginx-proxy' 2>/dev/null | xargs)
-ctr -n k8s.io tasks list 2>/dev/null | awk -v proxy="$proxy" '$3 == "RUNNING" && !index(proxy, $1) {print $1, $2}'
+pods=nginx-proxy
+grep -qsx 'ETCD_INITIAL_CLUSTER=[^,]*' /etc/etcd.env && pods="$pods kube-controller-manager kube-scheduler"
+ids=$(for pod in $pods; do ctr -n k8s.io containers list -q 'labels."io.kubernetes.pod.name"~='$pod; done 2>/dev/null)
+ctr -n k8s.io tasks list 2>/dev/null | awk -v ids="$(echo $ids)" '$3 == "RUNNING" && !index(ids, $1) {print $1, $2}'
 """
 
 
@@ -115,10 +117,17 @@ def record_baseline(site: Site) -> None:
     _baseline(site).write_text(json.dumps(_state(site)), encoding="utf-8")
 
 
-def record_containers(site: Site) -> None:
-    """Accept the containers that run now, and keep the files of the baseline."""
+def forget_stopped_containers(site: Site) -> None:
+    """New ones stay out of the baseline, because a rollback stops etcd's static pod."""
     before = json.loads(_baseline(site).read_text(encoding="utf-8"))
-    _baseline(site).write_text(json.dumps(before | {"containers": _lines(site, RUNNING)}), encoding="utf-8")
+    kept = sorted(set(before["containers"]) & set(_lines(site, RUNNING)))
+    _baseline(site).write_text(json.dumps(before | {"containers": kept}), encoding="utf-8")
+
+
+def verified(site: Site, playbook: str, *arguments: str) -> str:
+    """In a repeated step, the playbook may have nothing left to do, and then runs no verify."""
+    run = play(site, playbook, *arguments)
+    return problem_of(run if run.status or run.verify else play(site, "verify"))
 
 
 def check(site: Site) -> str:

@@ -5,7 +5,8 @@
 
 With --keep, each step can run alone. Steps 6 and 7 can be left out together:
 
-    python3 -m tests.faults adoption-keepalived --keep --points 1-5,8
+    python3 -m tests.faults adoption-keepalived --keep --points 1-5
+    python3 -m tests.faults adoption-keepalived --keep --points 8
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from __future__ import annotations
 import json
 import os
 import secrets
+import shutil
 import time
 from collections.abc import Callable, Collection, Iterator
 from functools import partial
@@ -58,9 +60,9 @@ def _kubeadm(site: Site, node: str, command: str, text: str) -> None:
 
 def build(site: Site) -> str:
     """The inventory lists only the machines. They run the workloads, because there is no worker."""
+    shutil.rmtree(site.inventory, ignore_errors=True)
     site.cluster.recreate()
     site.admin = PLANE
-    (site.inventory / "adopted.yml").unlink(missing_ok=True)
     hosts = yaml.safe_load((site.inventory / "hosts.yml").read_text(encoding="utf-8"))
     del hosts["all"]["children"]
     hosts["all"]["vars"] = {
@@ -95,14 +97,14 @@ def _missing(text: str, *words: str) -> str:
 
 
 def adopt(site: Site) -> str:
-    run = play(site, "adopt")
-    if problem := problem_of(run):
+    if problem := adoption.verified(site, "adopt"):
         return problem
     written = (site.inventory / "adopted.yml").read_text(encoding="utf-8")
     return _missing(written, "kube_certificate_valid_days: 3650", "served by keepalived on cp", "adopt_vip=true")
 
 
 def warns(site: Site) -> str:
+    list_balancers(site, listed=False)
     run = play(site, "reboot", "--check", "-e", f"nodes={PLANE}")
     return run.problem() or _missing(run.text, "keepalived", "adopt_vip=true")
 
@@ -126,11 +128,13 @@ def take_over(site: Site) -> str:
     list_balancers(site, listed=True)
     run = play(site, "adopt", "-e", "adopt_vip=true")
     left = [node for node in PLANES if "auth_pass" in site.on(node, "cat", KEEPALIVED)]
-    problems = [problem_of(run), f"the original instance remains on {left}" if left else "", _has_one_holder(site)]
+    problem = problem_of(run) if run.status or run.verify else "it was already taken over: continue with step 6 or 8"
+    problems = [problem, f"the original instance remains on {left}" if left else "", _has_one_holder(site)]
     return "; ".join(filter(None, [*problems, "the password is printed" * (PASSWORD[:8] in run.text)]))
 
 
 def roll_back(site: Site) -> str:
+    list_balancers(site, listed=True)
     if problem := play(site, "adopt", "-e", "adopt_vip_rollback=true").problem():
         return problem
     list_balancers(site, listed=False)

@@ -9,7 +9,8 @@ With --keep, each step can run alone:
     python3 -m tests.faults adoption-kubespray --keep --points 1-5
     FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-19
 
-Steps 1 to 6 also run with one control plane, which is faster: set ADOPTION_CONTROL_PLANES=1.
+Steps 1 to 6 also run with one control plane, which is faster and needs only the default release's bundle: set
+ADOPTION_CONTROL_PLANES=1.
 """
 
 from __future__ import annotations
@@ -41,7 +42,7 @@ from tests.faults import (
 )
 from tests.faults.adoption import VIP_PORT, play, unchanged
 from tests.faults.adoption_cluster import PLANE, WAIT_SECONDS, WORKER, shell
-from tests.faults.adoption_ha import INSTALLED, UPGRADED
+from tests.faults.adoption_ha import UPGRADED
 from tests.faults.adoption_ha_cluster import OLD_SECRET, PLANES, PORT
 from tests.faults.adoption_kubespray_cluster import (
     API_FLAGS,
@@ -61,6 +62,8 @@ from tests.faults.steps import Passed, StepAction, problem_of, refused
 
 MACHINES = (*PLANES[: int(os.environ.get("ADOPTION_CONTROL_PLANES", len(PLANES)))], WORKER)
 NEW_WORKER = "w2"
+# With one control plane, the campaign ends before the upgrade.
+INSTALLED = adoption_ha.INSTALLED if PLANES[1] in MACHINES else UPGRADED
 # One member is converted, and the next one is being restarted.
 KILL = Point("on the second etcd member", r"TASK \[.*etcd_member \| Restart the member", seconds=3, nth=2)
 PRINTED = (
@@ -135,7 +138,8 @@ def prepare(site: Site) -> str:
     _originals(site).write_text(json.dumps(_settings(site)), encoding="utf-8")
     adoption.record_baseline(site)
     is_real = inside(site.settings, PLANE, f"ls {ETC}/kubeadm-config.yaml", check=False).strip()
-    return lost_settings(site) or Passed("built by kubespray" if is_real else "an imitation")
+    origin = "built by kubespray" if is_real else "an imitation"
+    return lost_settings(site) or Passed(f"{origin}; control planes: {len(planes(site))}")
 
 
 def check(site: Site) -> str:
@@ -173,12 +177,12 @@ def _downtime(site: Site) -> tuple[str, ...]:
 
 
 def adopt(site: Site) -> str:
-    problem = problem_of(play(site, "adopt", *_downtime(site)))
+    problem = adoption.verified(site, "adopt", *_downtime(site))
     return problem or uses_proxies(site, PORT) or unchanged(site, "containers")
 
 
 def join_worker(site: Site) -> str:
-    nodes.recreate(site.settings, [NEW_WORKER])
+    nodes.up(site.settings, [NEW_WORKER])
     host = {NEW_WORKER: {"ansible_host": site.settings.node(NEW_WORKER).address}}
     adoption.edit_inventory(site, lambda every: every["children"]["kube_node"]["hosts"].update(host))
     return (
@@ -190,12 +194,12 @@ def join_worker(site: Site) -> str:
 
 def roll_back(site: Site) -> str:
     """A node that adopt has not taken over rules out a rollback. Its join has moved a pod of CoreDNS."""
-    if NEW_WORKER in site.kubectl("get", "nodes", "-ojsonpath={.items[*].metadata.name}").split():
+    if f" {NEW_WORKER}:" in (site.inventory / "adopted.yml").read_text(encoding="utf-8"):
         if problem := problem_of(play(site, "remove_node", "-e", f"nodes={NEW_WORKER}")):
             return problem
         adoption.edit_inventory(site, lambda every: every["children"]["kube_node"]["hosts"].pop(NEW_WORKER))
         nodes.remove(site.settings, [NEW_WORKER])
-        adoption.record_containers(site)
+        adoption.forget_stopped_containers(site)
     run = play(site, "adopt", "-e", "adopt_rollback=true", *_downtime(site))
     return run.problem() or unchanged(site, "containers", "files")
 
@@ -323,7 +327,7 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
-        "3 control planes with etcd as a host service, and 1 worker. Step 2 says whether kubespray built them or they "
-        "imitate its layout. The times are not a benchmark."
+        "Control planes with etcd as a host service, and 1 worker. Step 2 says how many, and whether kubespray built "
+        "them or they imitate its layout. The times are not a benchmark."
     )
     return numbered_steps.section("Adoption of kubespray's layout", setup, data)

@@ -84,11 +84,11 @@ RestartSec=10s
 [Install]
 WantedBy=multi-user.target
 """
-# Its standard input has the extensions. Every certificate names all members. MACHINES is a list with commas.
+# Its standard input has the extensions. Every certificate names all members. MACHINES is a list with spaces.
 ETCD_CERTIFICATES = f"""
 cat >/run/extensions; mkdir -p {ETCD_SSL}; cd {ETCD_SSL}
 openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /CN=etcd-ca -keyout ca-key.pem -out ca.pem
-for name in {{member,admin,node}}-{{MACHINES}}; do
+for name in $(printf '%s\\n' MACHINES | sed 's/.*/member-& admin-& node-&/'); do
     openssl req -newkey rsa:2048 -nodes -subj "/CN=etcd-$name" -keyout "$name-key.pem" |
         openssl x509 -req -CA ca.pem -CAkey ca-key.pem -days 36500 -extfile /run/extensions -out "$name.pem"
 done
@@ -156,7 +156,7 @@ def _start_etcd(site: Site) -> None:
     names += [f"IP:{ip}" for ip in (*_addresses(site, hosts), "127.0.0.1")]
     extensions = f"extendedKeyUsage=clientAuth,serverAuth\nsubjectAltName={','.join(names)}\n"
     machines = list(dict.fromkeys([*hosts, *planes(site)]))
-    shell(site, hosts[0], ETCD_CERTIFICATES.replace("MACHINES", ",".join(machines)), extensions)
+    shell(site, hosts[0], ETCD_CERTIFICATES.replace("MACHINES", " ".join(machines)), extensions)
     for node in machines[1:]:
         files = ETCD_SSL[1:] if node in hosts else f"{ETCD_SSL[1:]}/ca.pem {ETCD_SSL[1:]}/node-*"
         shell(site, node, "base64 -d | tar -xz -C /", site.on(hosts[0], "sh", "-c", f"cd /; tar -cz {files} | base64"))

@@ -12,13 +12,16 @@ With --keep, it can resume at any step:
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.units import EVICTION_GUARD_STATUS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.lease_extension import EXTENDED_SINCE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import condition, is_ready
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.eviction_guard_worker import RESPONDS
 from bench import health
 from bench.failover import FAILOVER
 from lab import faults
@@ -33,7 +36,7 @@ from tests.faults.operations import SAMPLE_LESS_OFTEN
 from tests.faults.operations_inputs import set_variables
 from tests.faults.operations_outage import BALANCERS, GUARD, NOT_READY_SECONDS
 from tests.faults.proxy_lab import PROXY, ProxyLab, eventually, require
-from tests.faults.steps import Failed, Passed
+from tests.faults.steps import Failed, Passed, problem_of
 from tests.lanes import KUBE_VERSION
 
 NAME, STEPS = "local-proxies-move", range(1, 7)
@@ -59,15 +62,20 @@ def guard_state(lab: ProxyLab) -> set[str]:
 def guard_problem(lab: ProxyLab) -> str:
     if (state := guard_state(lab)) != {"loaded", "active"}:
         return f"the eviction guard is {sorted(state)}"
+    # A service that crashes and restarts is also active. This text needs an answer to the child's own token.
+    if (text := json.loads(lab.site.on(lab.site.admin, "cat", EVICTION_GUARD_STATUS))["text"]) != RESPONDS:
+        return f"the eviction guard reports: {text}"
     ask = f"kubectl --kubeconfig {ADMIN_CONF} --as {GUARD_ACCOUNT} auth can-i {{}} 2>/dev/null || true"
     answers = {question: lab.site.on(lab.site.admin, "sh", "-c", ask.format(question)) for question in PERMISSIONS}
     return "" if answers == PERMISSIONS else f"the permissions of {GUARD_ACCOUNT} are {answers}"
 
 
 def install(lab: ProxyLab) -> str:
-    remark = lab.install(KUBE_VERSION, lambda names: lab.on_each(names, SAMPLE_LESS_OFTEN))
-    workload.Workload(lab.site, shutdown_seconds=0).start(release(KUBE_VERSION).test_image)
-    eventually(partial(guard_problem, lab), 60)
+    def check() -> None:
+        workload.Workload(lab.site, shutdown_seconds=0).start(release(KUBE_VERSION).test_image)
+        eventually(partial(guard_problem, lab), 60)
+
+    remark = lab.install(KUBE_VERSION, lambda names: lab.on_each(names, SAMPLE_LESS_OFTEN), check)
     return Passed(f"the guard may patch node Leases, but not Nodes, pods or Secrets{remark}")
 
 
@@ -83,12 +91,16 @@ def change_endpoint(lab: ProxyLab, *options: str, proxies: bool) -> str:
     eventually(lab.unready)
     before = workloads(lab)
     require(sum(workload.NAME in pod for pod in before) == REPLICAS, f"the application does not run: {list(before)}")
-    lab.verified("change_endpoint", *options)
+    run = lab.run("change_endpoint", *options)
+    # In a repeated step, the playbook may have nothing left to do, and then runs no verify.
+    problem = problem_of(run if run.verify else lab.run("verify"))
+    require(not problem, problem)
     after = workloads(lab)
     disturbed = [pod for pod, state in before.items() if after.get(pod) != state]
     require(not disturbed, f"evicted or restarted: {', '.join(disturbed)}")
     eventually(partial(lab.clients_problem, PROXY if proxies else f"{lab.site.settings.vip}:6443"), 20)
-    return Passed(f"{len(before)} pods on the workers kept their containers")
+    note = f"{len(before)} pods on the workers kept their containers"
+    return Passed(note if run.verify else "an earlier attempt had changed the endpoint")
 
 
 def to_proxies(lab: ProxyLab) -> str:

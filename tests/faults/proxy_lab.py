@@ -70,8 +70,13 @@ class ProxyLab(LoggedCampaign):
         self.site.version = version
         lab_version.record(self.site.inventory, version)
 
-    def install(self, version: str, prepare: Callable[[Sequence[str]], object]) -> str:
-        """Run `site` on fresh machines, or on those of a failed attempt. Returns a remark for the step's note."""
+    def install(
+        self, version: str, prepare: Callable[[Sequence[str]], object], check: Callable[[], object] = str
+    ) -> str:
+        """Run `site` on fresh machines, or on those of a failed attempt. Returns a remark for the step's note.
+
+        check: the rest of the step. If it fails, the next attempt also keeps the machines.
+        """
         site, unfinished = self.site, self.site.cluster.work / "unfinished"
         identity = self._identity()
         resumes = bool(identity) and unfinished.exists() and unfinished.read_text("utf-8") == identity
@@ -83,8 +88,9 @@ class ProxyLab(LoggedCampaign):
             prepare(self.machines)
             unfinished.write_text(self._identity(), encoding="utf-8")
         self.verified("site")
-        unfinished.unlink()
         self.refresh()
+        check()
+        unfinished.unlink()
         return "; `site` continued a failed attempt" if resumes else ""
 
     def _identity(self) -> str:
