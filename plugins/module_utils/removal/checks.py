@@ -122,6 +122,15 @@ def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
         yield warning("", "control-planes", found, NextStep("Add control planes until there are three: ", ADD))
 
 
+def _only_control_plane(request: RemovalRequest) -> Iterator[Finding]:
+    """The join is planned without the old machine, so it would find no cluster, and might create a second one."""
+    new, is_last = request.replacement, request.leaving(CONTROL_PLANE) and not request.staying(CONTROL_PLANE)
+    if is_last and joins_first(request) and new not in request.cluster.live_apis:
+        found = f"it is the only control plane, so {new} must join before it can be replaced"
+        step = NextStep("Run ", Playbook("add_nodes", nodes=new, kube_preflight_allow_even=True), ", ", AGAIN)
+        yield fatal(request.names[0], "control-planes", found, step)
+
+
 def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
     staying, leaving = request.staying(LB), request.leaving(LB)
     silent = [name for name in staying if name not in request.cluster.live_balancers]
@@ -320,6 +329,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _identities,
     _api_via,
     _control_planes,
+    _only_control_plane,
     _endpoint,
     _load_balancers,
     _foreign_vip,

@@ -13,8 +13,8 @@ from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, LB
 from ..site.proxy_update import plan_proxy_update
 from .machines import ALIVE, STAYING
-from .request import RemovalRequest, reachable_hosts
-from .steps import GROUP
+from .request import RemovalRequest, joins_first, reachable_hosts
+from .steps import GROUP, MIDDLE
 
 READ_GROUP = "kube_removal_proxy_nodes"
 
@@ -25,16 +25,19 @@ def proxy_inputs(request: RemovalRequest, turn: str, proxies: Sequence[str]) -> 
     A load balancer's proxy is reconfigured with its VIP, and site adds a replacement to all proxies.
     """
     leaving = request.leaving(CONTROL_PLANE)
-    if not (leaving and proxies and reachable_hosts(request)):
+    planners = [*reachable_hosts(request), *([request.replacement] if joins_first(request) else [])]
+    if not (leaving and proxies and planners):
         return {}
     others = {*request.names, request.replacement, *request.staying(LB)}
     nodes = [name for name in proxies if name not in others]
-    read = [reachable_hosts(request)[0], *(name for name in nodes if not _has_failed(request, name))]
+    read = [planners[0], *(name for name in nodes if not _has_failed(request, name))]
+    # site has planned the join by then, with these backends. The machine is dead, so it gets no connections anyway.
+    keeps_backend = request.replaces_itself and turn == MIDDLE
     return {
         # The first host has the plan of the removal. Hosts that did not respond to it are not tried again.
         "read": list(dict.fromkeys(read)),
         "nodes": nodes,
-        "turn": "" if all(machine.state in STAYING for machine in leaving) else turn,
+        "turn": "" if keeps_backend or all(machine.state in STAYING for machine in leaving) else turn,
         "serving": [one.name for one in leaving if one.state == ALIVE and one.name in request.cluster.live_apis],
     }
 
@@ -46,7 +49,7 @@ def _has_failed(request: RemovalRequest, name: str) -> bool:
 def plan_proxies(
     facts: Mapping[str, NodeInfo], nodes: Sequence[str], *, turn: str, serving: Collection[str]
 ) -> OperationPlan:
-    """turn: when the control plane is removed, or "" if it stays. serving: leaving hosts whose API server responds."""
+    """turn: when the control plane is removed, or "" if its backend stays. serving: those whose API server is up."""
     update = plan_proxy_update(nodes, facts)
     groups: dict[str, Sequence[str]] = {}
     if turn:

@@ -94,3 +94,16 @@ def test_only_the_removal_of_a_control_plane_reads_the_workers() -> None:
     assert proxy_inputs(world.ask("cp3").request, "first", []) == {}
     inputs = proxy_inputs(world.ask("cp3").request, "first", proxies)
     assert (inputs["read"], inputs["nodes"], inputs["serving"]) == (["cp1", "w1", "w10"], ["cp1", "w1", "w10"], [])
+
+
+@pytest.mark.parametrize(("replacement", "turn"), [("cp3", ""), ("cp4", "middle")])
+def test_a_dead_control_plane_that_returns_under_its_name_keeps_its_backend(replacement: str, turn: str) -> None:
+    plan = Removal(balancers=(), more={"control_plane": ("cp4",)}).wipe("cp3").ask("cp3", replacement=replacement)
+    assert plan.turn == "middle"
+    assert proxy_inputs(plan.request, plan.turn, [*PLANES, "w1"])["turn"] == turn
+
+
+def test_the_proxies_are_updated_when_only_the_replacement_stays() -> None:
+    plan = Removal(planes=("cp1", "cp2"), balancers=()).ask("cp1", replacement="cp2")
+    inputs = proxy_inputs(plan.request, plan.turn, ["cp1", "cp2", "w1"])
+    assert (inputs["read"], inputs["turn"], inputs["serving"]) == (["cp2", "w1"], "last", ["cp1"])
