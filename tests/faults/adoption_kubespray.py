@@ -327,7 +327,7 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
-        "Control planes with etcd as a host service, and 1 worker. Step 2 says how many, and whether kubespray built "
-        "them or they imitate its layout. The times are not a benchmark."
+        "Control planes with etcd as a host service, and 1 worker. There are 3, unless step 2 says otherwise. "
+        "It also says whether kubespray built them or they imitate its layout. The times are not a benchmark."
     )
     return numbered_steps.section("Adoption of kubespray's layout", setup, data)
