@@ -110,7 +110,7 @@ def warns(site: Site) -> str:
 
 
 def list_balancers(site: Site, *, listed: bool) -> None:
-    group = {"children": {"kube_control_plane": {}}} if listed else {}
+    group: dict[str, object] = {"children": {"kube_control_plane": {}}} if listed else {}
     adoption.edit_inventory(site, lambda every: every["children"].update(kube_lb=group))
 
 

@@ -176,7 +176,7 @@ def test_dedicated_load_balancers_stop_only_if_they_serve_the_retired_vip() -> N
         leaving = [EndpointMachine(name, (), **host_state("lb1", vip), **state)]
         return plan(replace(switched(PLAIN, ONLY), leaving=leaving), ONLY, retire=True)
 
-    assert (retire().findings, retire().groups["stop_keepalived"], retire().groups["stop_haproxy"]) == (
+    assert (list(retire().findings), retire().groups["stop_keepalived"], retire().groups["stop_haproxy"]) == (
         [],
         *[["lb1"]] * 2,
     )

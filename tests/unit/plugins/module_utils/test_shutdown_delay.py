@@ -54,7 +54,7 @@ def runner(pods: FakeStaticPods) -> StaticPodRunner:
         (PROXY, "9s", "", "9s", "9s"),
     ],
 )
-def test_only_a_restart_adds_the_default(endpoint, own, running, restarted, otherwise) -> None:
+def test_only_a_restart_adds_the_default(endpoint, own, running, restarted, otherwise):
     document = cluster(endpoint, own)
     assert extra_args(document, API).get(FLAG) == restarted
     assert extra_args(shutdown_delay.without_pending([document], manifest(running))[0], API).get(FLAG) == otherwise
@@ -70,7 +70,7 @@ def test_only_a_restart_adds_the_default(endpoint, own, running, restarted, othe
         (PROXY, "", "9s", True),
     ],
 )
-def test_a_move_to_proxies_or_back_is_no_pending_setting(endpoint, own, running, differs) -> None:
+def test_a_move_to_proxies_or_back_is_no_pending_setting(endpoint, own, running, differs):
     stored = cluster(VIP, running)
     settings = SimpleNamespace(
         desired=SimpleNamespace(cluster=cluster(endpoint, own), local_endpoint=PROXY if endpoint == PROXY else ""),
@@ -91,10 +91,10 @@ def test_an_api_server_with_a_delay_stops_before_its_etcd_restarts(delay: str, s
     assert plan_static_pods(manifests, manifests, [ETCD]).stop == stopped
 
 
-def test_a_hold_sends_no_second_signal_during_the_delay() -> None:
+def test_a_hold_sends_no_second_signal_during_the_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     pods = FakeStaticPods({ETCD: "etcd", API: manifest("0m12.5s")})
     pods.ends_after = 16.0
-    pods.stop_processes = lambda component, by_force: pytest.fail(f"{component} was signaled")
+    monkeypatch.setattr(pods, "stop_processes", lambda component, by_force: pytest.fail(f"{component} was signaled"))
     stop_pods(runner(pods), [ETCD, API])
     assert pods.running == {}
 

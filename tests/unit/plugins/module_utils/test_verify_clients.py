@@ -24,7 +24,7 @@ class Connections(subject.ApiClients):
         self.opened: list[tuple[str, ...]] = []
         self.api = self._open(self._endpoints, 0)
 
-    def _open(self, endpoints: object, timeout: float) -> KubeApi:
+    def _open(self, endpoints: object, timeout: float, server_name: str = "") -> KubeApi:
         assert isinstance(endpoints, (list, tuple))
         self.opened.append(tuple(endpoints))
         return KubeApi(self.transport, endpoints, timeout=0)
