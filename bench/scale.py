@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import copy
 import json
 import os
 import re
@@ -51,25 +52,31 @@ INPUTS = """
 """
 
 
-def cluster_of(folder: Path, hosts: int, unreachable: int = 0) -> Rehearsal:
-    """A simulated healthy cluster with this many hosts. `unreachable` is the number of workers that are down."""
-    plays = serving(folder)
+def add_workers(plays: Rehearsal, count: int) -> list[str]:
+    """Add workers like w1 to the rehearsal's world, and return their names. The caller adds their answers."""
     world = plays.world
-    names = [f"w{number}" for number in range(3, hosts - FIRST + 3)]
+    model, names = world.nodes["w1"], [f"w{number + 3}" for number in range(count)]
     for number, name in enumerate(names):
         world.add(name, "worker", f"10.1.{number // 250}.{number % 250 + 1}")
         identity = {"machine_id": f"{number + 1000:032x}", "product_uuid": f"00000000-0000-4000-8001-{number:012x}"}
         world.nodes[name] |= {**identity, "macs": {"eth0": f"02:00:00:01:{number // 250:02x}:{number % 250:02x}"}}
-        world.node_of(name, ca_pem=world.kubernetes("w1")["ca_pem"])
-        world.kubernetes(name)["api"] = dict(world.kubernetes("w1")["api"])
-        world.nodes[name]["units"] = world.nodes["w1"]["units"]
+        world.nodes[name] |= {key: model[key] for key in ("units", "listening", "origin") if key in model}
+        world.nodes[name]["kubernetes"] = {**copy.deepcopy(model["kubernetes"]), "node_name": name}
+    # The default pod CIDR only has room for 256 nodes.
+    plays.variables["kube_pod_cidr"] = "10.128.0.0/9"
+    return names
+
+
+def cluster_of(folder: Path, hosts: int, unreachable: int = 0) -> Rehearsal:
+    """A simulated healthy cluster with this many hosts. `unreachable` is the number of workers that are down."""
+    plays = serving(folder)
+    world = plays.world
+    names = add_workers(plays, hosts - FIRST)
     answers = plays.answers
     plays.settle(*(name for name in world.hosts if "control_plane" in world.hosts[name]["groups"]))
     plays.answers |= {name: answers[name] for name in ("etcd_info", "lb_backend")}
     for name in names[len(names) - unreachable :]:
         plays.answers["node_info"][name] = {"failed": True, "unreachable": True, "msg": "no route to host"}
-    # The default pod CIDR only has room for 256 nodes.
-    plays.variables["kube_pod_cidr"] = "10.128.0.0/9"
     plays.forks = FORKS
     plays.forked = False
     add_receipts(plays)

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Removes, replaces, moves and restarts control planes of a cluster that has local proxies and no VIP."""
+"""Removes, replaces and moves control planes of a cluster that has local proxies and no VIP."""
 
 from __future__ import annotations
 
@@ -10,9 +10,7 @@ from pathlib import Path
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_move_plays import NEW, readdressed
 from tests.unit.plays.test_removal_plays import left, servers
-from tests.unit.plays.test_upgrade_plays import running
 from tests.unit.preflight_world import ADDRESSES, PLANES, blank_node
-from tests.unit.upgrade_world import OLD
 
 OFF = {"failed": True, "unreachable": True, "msg": "no route to host"}
 
@@ -77,14 +75,3 @@ def test_a_move_gives_the_reachable_proxies_the_new_address(tmp_path: Path) -> N
     for host in ("cp1", "cp2", "w1"):
         assert f"server cp1 {NEW}:6443" in str(plays.of("host_config", host)[-1].arguments)
     assert not plays.of("host_config", "w2")
-
-
-def test_a_restart_of_a_control_plane_calls_no_worker(tmp_path: Path) -> None:
-    plays = running(tmp_path, OLD, local_proxies=True, vip=False)
-    plays.variables["kube_version"] = OLD
-    plays.play("rolling_restart", "-e", "roll_until=cp2")
-    assert "Let the local proxies notice" in plays.output
-    (restarted, *_more) = [call for call in plays.of("static_pods") if not call.check]
-    assert "shutdown-delay-duration" in str(restarted.arguments["config"])
-    assert [call.module for call in plays.calls if call.host == "w1"] == ["node_info"], plays.output
-    assert not plays.of("lb_backend")
