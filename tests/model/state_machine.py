@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from hypothesis import HealthCheck, Phase, note, seed, settings
@@ -17,6 +17,7 @@ from tests.model.rules import CONTROL_PLANES, DURATIONS, OPERATIONS, VICTIMS
 from tests.model.scenario import Scenario
 
 STEPS_PER_SEQUENCE = 8
+VIP_ONLY = Create()
 
 
 @dataclass
@@ -30,9 +31,9 @@ class Coverage:
 
 
 class ClusterMachine(RuleBasedStateMachine):
-    def __init__(self, coverage: Coverage) -> None:
+    def __init__(self, coverage: Coverage, layout: Create) -> None:
         super().__init__()
-        self.coverage, self.scenario = coverage, Scenario()
+        self.coverage, self.layout, self.scenario = coverage, layout, Scenario()
 
     def _checked(self, change: Callable[[], object]) -> None:
         try:
@@ -46,7 +47,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @initialize(encrypted=st.sampled_from((True, False)), leader=st.sampled_from(CONTROL_PLANES[::-1]))
     def create(self, encrypted: bool, leader: str) -> None:
-        self.scenario = Scenario(Create(encrypted, leader))
+        self.scenario = Scenario(replace(self.layout, encrypted=encrypted, leader=leader))
 
     @rule(name=st.sampled_from(list(OPERATIONS)))
     def operate(self, name: str) -> None:
@@ -78,7 +79,7 @@ class ClusterMachine(RuleBasedStateMachine):
         self.coverage.sequences.add(repr(self.scenario.actions))
 
 
-def search(number: int, sequences: int, coverage: Coverage) -> None:
+def search(number: int, sequences: int, coverage: Coverage, layout: Create = VIP_ONLY) -> None:
     """Run this many random sequences from a seed. Raises ViolationError, with a shrunk sequence in its notes."""
     options = settings(
         max_examples=sequences,
@@ -89,5 +90,5 @@ def search(number: int, sequences: int, coverage: Coverage) -> None:
         report_multiple_bugs=False,
         suppress_health_check=list(HealthCheck),
     )
-    new_machine: Any = seed(number)(lambda: ClusterMachine(coverage))
+    new_machine: Any = seed(number)(lambda: ClusterMachine(coverage, layout))
     run_state_machine_as_test(new_machine, settings=options)

@@ -44,9 +44,9 @@ WITHOUT_RECORD: dict[str, tuple[Action, ...]] = {
 }
 
 
-def try_pair(state: str, operation: str) -> None:
-    """Raises ViolationError if the operation breaks an invariant in this state."""
-    scenario = Scenario(*(UNFINISHED | WITHOUT_RECORD)[state])
+def try_pair(state: str, operation: str, *create: Create) -> None:
+    """Raises ViolationError if the operation breaks an invariant in this state. `create` selects another cluster."""
+    scenario = Scenario(*create, *(UNFINISHED | WITHOUT_RECORD)[state])
     scenario.attempt(OPERATIONS[operation])
     # restore_cluster discards the operation, and reports the workers that depended on it.
     if scenario.outcome.message.startswith(CLOSING) and operation != "restore-cluster":

@@ -10,9 +10,11 @@ import pytest
 from tests.model.actions import Action, Create, Destroy, Enlist, Play, PowerOff, PowerOn, Set, Unlist
 from tests.model.invariants import stranded_nodes
 from tests.model.inventory import PROXIES, VIP_VARIABLE
-from tests.model.rules import OPERATIONS
+from tests.model.rules import BASIC_OPERATIONS, OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED
+from tests.model.state_machine import Coverage, search
+from tests.model.states import try_pair
 
 PROXIES_ONLY, WITH_VIP = Create(local_proxies=True, vip=False), Create(local_proxies=True)
 REMOVAL = Play("remove_node", nodes="cp3", remove_confirm_no_tolerance=True)
@@ -79,3 +81,19 @@ def test_dead_load_balancers_stop_neither_the_nodes_nor_an_upgrade() -> None:
     scenario = Scenario(WITH_VIP, PowerOff("lb1"), PowerOff("lb2"), *OPERATIONS["upgrade"])
     assert "w1: install the kubelet" in scenario.outcome.steps, scenario.outcome.message
     assert "w1" in scenario.world.working_kubelets
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("operation", BASIC_OPERATIONS)
+@pytest.mark.parametrize("state", ["join", "ca-rotation"])
+def test_pair_has_a_way_out(state: str, operation: str) -> None:
+    """In these unfinished states, the proxies' backends or their CA are changing."""
+    try_pair(state, operation, PROXIES_ONLY)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("create", [PROXIES_ONLY, WITH_VIP], ids=["proxies", "vip"])
+def test_random_sequences_keep_the_invariants(create: Create) -> None:
+    coverage, sequences = Coverage(), 8
+    search(1, sequences, coverage, create)
+    assert len(coverage.states) > sequences
