@@ -176,10 +176,8 @@ def test_dedicated_load_balancers_stop_only_if_they_serve_the_retired_vip() -> N
         leaving = [EndpointMachine(name, (), **host_state("lb1", vip), **state)]
         return plan(replace(switched(PLAIN, ONLY), leaving=leaving), ONLY, retire=True)
 
-    assert (list(retire().findings), retire().groups["stop_keepalived"], retire().groups["stop_haproxy"]) == (
-        [],
-        *[["lb1"]] * 2,
-    )
+    assert retire().findings == []
+    assert retire().groups["stop_keepalived"] == retire().groups["stop_haproxy"] == ["lb1"]
     assert "which is not being retired" in refusal(retire(vip=NEW_VIP))
     assert "it is a node" in refusal(retire("w1"))
     assert f"connected to {OLD}: 10.0.0.7" in refusal(retire(**client(VIP, 6443, "10.0.0.7")))
