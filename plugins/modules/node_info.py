@@ -34,6 +34,13 @@ options:
     type: list
     elements: str
     default: []
+  replaced:
+    description:
+      - A machine that will be reset and join again. If set, a host that is still in service also asks O(api_urls) for
+        their versions, as a new machine does.
+    type: str
+    default: ""
+    version_added: 0.4.0
   kernel_modules:
     description: Additional kernel modules whose availability is returned in C(kernel.features).
     type: list
@@ -227,6 +234,7 @@ SPEC: dict[str, Any] = {
     "packages": {"type": "list", "elements": "str", "default": []},
     "disk_paths": {"type": "list", "elements": "str", "default": []},
     "api_urls": {"type": "list", "elements": "str", "default": []},
+    "replaced": {"type": "str", "default": ""},
     "kernel_modules": {"type": "list", "elements": "str", "default": []},
     "watch_ports": {"type": "list", "elements": "int", "default": []},
     "arp_probe": {

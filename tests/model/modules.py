@@ -69,14 +69,16 @@ def _units(machine: Machine) -> Result:
     return {name: {"active": "active"} for name in (*names, *(("haproxy", "keepalived") if machine.balancer else ()))}
 
 
-def node_info(machine: Machine, api_urls: Sequence[str] = (), desired: Result | None = None) -> Result:
+def node_info(
+    machine: Machine, api_urls: Sequence[str] = (), desired: Result | None = None, replaced: str = ""
+) -> Result:
     if not machine.is_on:
         return UNREACHABLE
     world, node = machine.world, blank_node(machine.name, machine.address)
     kubernetes, running, upgrade = _read_files(frozenset(machine.files.items()))
     versions = {"kubelet_version": machine.version, "kubeadm_version": machine.version, "containerd_version": "2.4.2"}
     probes: Result = {url: {"status": readyz(world, url)} for url in api_urls}
-    for url in () if KUBELET_CONF in machine.files else api_urls:
+    for url in () if KUBELET_CONF in machine.files and not replaced else api_urls:
         server = world.api_at(endpoint_of(url)[0])
         if pod := server.pod(API) if server else None:
             probes[url]["version"] = pod.version

@@ -178,13 +178,13 @@ class Run:
         ):
             raise config_map_refusal(self.playbook, CA_ROTATION, store.objects[ROTATION_CONFIG_MAP])
 
-    def read_hosts(self, names: Iterable[str], *, probes: bool = False) -> dict[str, Result]:
+    def read_hosts(self, names: Iterable[str], *, probes: bool = False, replaced: str = "") -> dict[str, Result]:
         """Start a play on these hosts with node_info. Returns the facts of those that respond."""
         self.play_hosts, results = list(names), {}
         for name in self.play_hosts:
             desired = desired_settings(name, self.variables) if name in self.groups["kube_control_plane"] else None
             results[name] = modules.node_info(
-                self.world.machines[name], self.layout.api_urls if probes else (), desired
+                self.world.machines[name], self.layout.api_urls if probes else (), desired, replaced
             )
         self.register(registers.PREFLIGHT_FACTS, results)
         return {name: result["node"] for name, result in results.items() if "node" in result}

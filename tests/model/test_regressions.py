@@ -65,6 +65,10 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *stopped("recover", "cp1: start kube-controller-manager"),
         Play("reconcile"),
     ),
+    "rebuild-after-the-first-upgraded-control-plane": (
+        *stopped("upgrade", "cp1: uncordon"),
+        *_in_turn("replace-control-plane"),
+    ),
     "only-the-workers-await-the-upgrade": (Create(leader="cp1"), *_in_turn("canary")),
     "site-with-wiped-balancer-and-control-plane": (Wipe("lb1"), Wipe("cp3"), Play("site")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

@@ -37,10 +37,10 @@ def check_options(params: dict[str, Any]) -> None:
             raise InputError("`arp_probe` has no IP address", found=str(exc)[:120], next_step="Correct it") from exc
 
 
-def query_api(url: str) -> dict[str, Any]:
+def query_api(url: str, *, rejoins: bool = False) -> dict[str, Any]:
     """A host that may be about to join also asks for the version, because the run may not read that control plane."""
     response = host_probe.probe_api(url)
-    if response["status"] and not any(map(os.path.exists, IN_SERVICE)):
+    if response["status"] and (rejoins or not any(map(os.path.exists, IN_SERVICE))):
         response["version"] = host_probe.probe_version(url)
     return response
 
@@ -48,7 +48,8 @@ def query_api(url: str) -> dict[str, Any]:
 def query_servers(background: host_probe.BackgroundProbes, params: dict[str, Any]) -> None:
     for url in params["api_urls"]:
         no_response = {"status": None, "error": "no response in time", "latency_ms": None}
-        background.start(f"api {url}", partial(query_api, url), no_response, 4 * host_probe.API_TIMEOUT)
+        ask = partial(query_api, url, rejoins=bool(params.get("replaced")))
+        background.start(f"api {url}", ask, no_response, 4 * host_probe.API_TIMEOUT)
     if params["etcd"] and all(map(os.path.exists, host_probe.ETCD_FILES)):
         from .local_etcd import probe_etcd  # noqa: PLC0415 - most hosts have no etcd, and would compile its client
 

@@ -12,6 +12,7 @@
       disk_paths: [kube_preflight_min_free_mib, __kube_preflight_disk_paths]
       kernel_modules: kube_preflight_addon_modules
       api_urls: kube_preflight_api_urls
+      replaced: kube_preflight_replaced
       watch_ports: [__kube_preflight_ports, kube_api_port, kube_api_bind_port, kube_preflight_lb_health_port, __kube_preflight_proxy_ports]
       arp_probe: {address: kube_preflight_arp_address}
       vrrp_listen_seconds: kube_preflight_vrrp_listen_seconds

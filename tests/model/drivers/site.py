@@ -44,7 +44,7 @@ def _preflight_world(run: Run, hosts: Sequence[str], rules: Mapping[str, Any]) -
     preflight.cluster |= {name: run.variables[name] for name in (VERSION, VIP_VARIABLE, CNI, PROXIES)}
     preflight.cluster["kube_local_proxy_port"] = local_proxy.PORT
     preflight.rules |= rules
-    preflight.nodes = run.read_hosts(hosts, probes=True)
+    preflight.nodes = run.read_hosts(hosts, probes=True, replaced=rules.get("replaced", ""))
     preflight.hosts = {
         name: {
             "groups": [group],

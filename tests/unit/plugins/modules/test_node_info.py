@@ -153,11 +153,15 @@ def test_a_settled_host_does_not_look_for_strangers(
     assert (node["arp"], node["vrrp"]) == (None, [])
 
 
-@pytest.mark.parametrize(("is_node", "version"), [(False, "v1.36.3"), (True, None)])
+@pytest.mark.parametrize(
+    ("is_node", "replaced", "version"), [(False, "", "v1.36.3"), (True, "", None), (True, "cp2", "v1.36.3")]
+)
 def test_only_a_host_that_may_join_asks_for_the_version(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_node: bool, version: str | None
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_node: bool, replaced: str, version: str | None
 ) -> None:
     monkeypatch.setattr(host_queries, "IN_SERVICE", (str(tmp_path if is_node else tmp_path / "missing"),))
     monkeypatch.setattr(network_probes, "probe_api", lambda _url: {"status": 200})
     monkeypatch.setattr(network_probes, "probe_version", lambda _url: "v1.36.3")
-    assert host_queries.query_api("https://127.0.0.1:1").get("version") == version
+    background, url = network_probes.BackgroundProbes(), "https://127.0.0.1:1"
+    host_queries.query_servers(background, {"api_urls": [url], "etcd": False, "replaced": replaced})
+    assert background.results()[f"api {url}"].get("version") == version
