@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any
+from unittest.mock import patch
 
 from hypothesis import HealthCheck, Phase, note, seed, settings
 from hypothesis import strategies as st
+from hypothesis.internal.conjecture.providers import HypothesisProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
 from tests.model.actions import Action, Age, Create, Destroy, PowerOff, PowerOn, Wipe
@@ -91,4 +93,7 @@ def search(number: int, sequences: int, coverage: Coverage, layout: Create = VIP
         suppress_health_check=list(HealthCheck),
     )
     new_machine: Any = seed(number)(lambda: ClusterMachine(coverage, layout))
-    run_state_machine_as_test(new_machine, settings=options)
+    # Hypothesis also draws the literals of all imported modules, so any edit would change the sequences of a seed.
+    # It has no setting for this.
+    with patch.object(HypothesisProvider, "_maybe_draw_constant", return_value=None):
+        run_state_machine_as_test(new_machine, settings=options)
