@@ -86,6 +86,9 @@ EDGE = {
     "upgrade/host",
     "verify/web_request",
     "endpoint/host",
+    "adoption/balancer_files",
+    "adoption/balancer_switch",
+    "host/unprivileged",
 }
 CORE = sorted(
     path

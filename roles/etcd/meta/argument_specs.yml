@@ -88,6 +88,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_certificate_valid_days:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: int
+      kube_ca_valid_days:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: int
       kube_ignore_preflight_errors:
         description: Shared variable. See the C(kube_inputs) role.
         type: list

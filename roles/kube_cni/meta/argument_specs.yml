@@ -95,6 +95,12 @@ argument_specs:
         description: Shared variable. See the C(kube_inputs) role.
         type: str
         choices: [flannel, cilium, calico, manifest, none]
+      kube_local_proxy:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: bool
+      kube_local_proxy_port:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: int
       kube_api_port:
         description: Shared variable. See the C(kube_inputs) role.
         type: int

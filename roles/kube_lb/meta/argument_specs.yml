@@ -93,6 +93,9 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_local_proxy:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: bool
       kube_api_port:
         description: Shared variable. See the C(kube_inputs) role.
         type: int
@@ -107,7 +110,7 @@ argument_specs:
       kube_lb_installed_packages: *installed_packages
       kube_lb_serves_vip: *serves_vip
   adopt:
-    short_description: Switch a hand-built load balancer to the files of this role, or back
+    short_description: (Internal) Switch a hand-built load balancer to the files of this role, or back
     description: Internal to the C(adopt) playbook, which saves the original files first. It also uses the options of C(main).
     options:
       kube_lb_adopt_state:
@@ -115,6 +118,7 @@ argument_specs:
         type: str
         required: true
         choices: [original, bridged, managed]
+      kube_lb_os_family: *os_family
   drain:
     short_description: Take an API server out of service on this load balancer
     description: HAProxy sends the server no new connections. A reload of HAProxy undoes this.
