@@ -73,7 +73,8 @@ def problem_of(run: Run, *, unchanged: bool = False) -> str:
         return run.problem()
     if not run.verify.get("ok"):
         return f"verify: {run.verify.get('counts')}"
-    return f"changed: {run.changed()} in {run.changed_tasks()}" if unchanged and run.changed() else ""
+    tasks = f" in {run.changed_tasks()}" if run.changed_tasks() else ""
+    return f"changed: {run.changed()}{tasks}" if unchanged and run.changed() else ""
 
 
 def refused(run: Run, *words: str) -> str:

@@ -24,6 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations imp
     ADOPTION,
     CA_ROTATION,
     OPERATIONS,
+    VIP_TAKEOVER,
     Operation,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import Unfinished, require_permitted
@@ -60,9 +61,11 @@ def upgrade_ways(cluster: UpgradeCase, host: str) -> list[list[NextAction]]:
     return ways(finding.next_step)
 
 
-@pytest.mark.parametrize(
-    "operation", [entry for entry in OPERATIONS if entry not in (CA_ROTATION, ADOPTION)], ids=lambda entry: entry.name
-)
+# These refuse remove_node too. Their own plans say how to continue without the machine.
+OWN_WAY = (CA_ROTATION, ADOPTION, VIP_TAKEOVER)
+
+
+@pytest.mark.parametrize("operation", [one for one in OPERATIONS if one not in OWN_WAY], ids=lambda one: one.name)
 def test_replace_node_is_permitted_or_names_playbooks_that_are(operation: Operation) -> None:
     unfinished = [Unfinished(operation, {"cp2": ""})]
     if operation.allows("replace_node"):

@@ -45,6 +45,7 @@ HEALTHY: dict[str, Any] = {
         "leaked_addresses": 0,
         "old_log_bytes": 0,
         "logs": {},
+        "eviction_guard": None,
         "etcd_metrics": {"uptime": 7200.0, "leader_changes": 7, "fsyncs": {"0.128": 9950, "+Inf": 10000}},
     },
 }
