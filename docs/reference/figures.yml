@@ -52,8 +52,8 @@ API gaps:
     It is then attempted up to three times. Each row shows the worst valid run. A busy host invalidates long gaps more often than short
     ones, so a row with many invalid runs is weak evidence.
 
-    Two faults can time out two requests in a row, and both have reached 2.1 s when the servers had no priority. etcd needs one to two
-    seconds to replace its leader, and a frozen control plane accepts connections until its health checks fail.
+    Two faults can time out two requests in a row, which makes a gap of 2.1 s. etcd needs one to two seconds to replace its leader, and
+    loses the writes that arrive before it notices. A frozen control plane accepts connections until its health checks fail.
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
     - text: "The control plane with the etcd leader loses power"
@@ -77,3 +77,23 @@ API gaps:
     - {text: "Shrink from 5 control planes to 3", from: [bench, operations], row: "remove_node"}
     - {text: "The `worker_drained` drill", from: [bench, operations], row: "the worker_drained"}
     - {text: "The `worker_lost` drill", from: [bench, operations], row: "the worker_lost"}
+    - text: "Through a worker's local proxy: a follower loses power"
+      from: [faults, local-proxies]
+      pattern: 'a follower loses power: gap ([\d.]+) s'
+      target: "2 s"
+    - text: "The same when a follower freezes"
+      from: [faults, local-proxies]
+      pattern: 'a follower freezes: gap ([\d.]+) s'
+      target: "2 s"
+    - text: "The same when the leader loses power"
+      from: [faults, local-proxies]
+      pattern: 'the leader loses power: gap ([\d.]+) s'
+      target: "2 s"
+    - text: "The same when the leader freezes"
+      from: [faults, local-proxies]
+      pattern: 'the leader freezes: gap ([\d.]+) s'
+      target: "2 s"
+    - text: "The same during a patch upgrade"
+      from: [faults, local-proxies]
+      pattern: 'upgrade: gap ([\d.]+) s'
+      target: "1 s"

@@ -27,7 +27,7 @@ from lab.podman import inside
 from lab.shell import parallel
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.faults import adoption, adoption_cluster, numbered_steps, report_rows
+from tests.faults import adoption, adoption_cluster, logged_campaign, numbered_steps, report_rows
 from tests.faults.adoption import play
 from tests.faults.adoption_cluster import EXTRAS, PLANE, PREFLIGHT, WAIT_SECONDS, shell
 from tests.faults.adoption_ha_cluster import PLANES
@@ -36,6 +36,7 @@ from tests.faults.numbered_steps import NumberedStep, Steps
 from tests.faults.steps import Failed, Passed, problem_of, refused
 from tests.hand_built_balancer import HAPROXY, KEEPALIVED, PASSWORD, PORT, balancer_files
 
+STEPS = range(1, 9)
 GAP_SECONDS, RATE = 2.0, 5.0
 NINE_YEARS = 9 * 365 * 86400
 
@@ -206,4 +207,4 @@ def section(data: report_rows.Run) -> list[str]:
         f"keepalived with VRRP 2, multicast, a password and preemption. A client sends {RATE:g} requests a second to "
         "the VIP, and a gap is the longest time without an answer."
     )
-    return numbered_steps.section("Adoption of a cluster with its own keepalived", setup, data)
+    return logged_campaign.section("Adoption of a cluster with its own keepalived", setup, STEPS, data)
