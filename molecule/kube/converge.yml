@@ -23,4 +23,4 @@
           cluster_name: "{{ kube_cluster_name }}"
           api_port: "{{ kube_api_port }}"
           bundle_dir: "{{ kube_bundle_dir }}"
-          has_vip: "{{ kube_vip is defined }}"
+          vip: "{{ kube_vip }}"

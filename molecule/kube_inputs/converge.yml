@@ -10,6 +10,31 @@
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_inputs
 
+- name: Accept local proxies without a VIP
+  hosts: localhost
+  connection: local
+  gather_facts: false
+  vars:
+    kube_local_proxy: true
+  roles: [quorum.kubeadm.kube_inputs]
+
+- name: Refuse a missing endpoint
+  hosts: localhost
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Inputs | Expect a refusal
+      block:
+        - name: Inputs | Validate an empty inventory
+          ansible.builtin.import_role:
+            name: quorum.kubeadm.kube_inputs
+      rescue:
+        - name: Inputs | Save the message for the tests
+          ansible.builtin.copy:
+            content: "{{ ansible_failed_result.msg }}"
+            dest: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/missing.txt"
+            mode: "0600"
+
 - name: Refuse
   hosts: localhost
   connection: local
@@ -20,7 +45,7 @@
   tasks:
     - name: Inputs | Expect a refusal
       block:
-        - name: Inputs | Validate invalid values, without a VIP
+        - name: Inputs | Validate invalid values
           ansible.builtin.import_role:
             name: quorum.kubeadm.kube_inputs
       rescue:

@@ -21,5 +21,5 @@ def test_an_invalid_value_is_not_refused() -> None:
     assert VALUES["api_port"] == "many"
 
 
-def test_the_vip_has_no_default() -> None:
-    assert VALUES["has_vip"] is False
+def test_no_vip_is_assumed() -> None:
+    assert VALUES["vip"] == ""
