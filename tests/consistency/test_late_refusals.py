@@ -24,6 +24,7 @@ LATE = {
     "Drill | Stop if requests are already failing": MEASURED,
     "Drill | Stop if the machine did not respond": OUTCOME,
     "Hosts | Check for leftovers": OUTCOME,
+    "Inputs | Require a way to reach the API servers": "no playbook runs it",
     "Nodes | Fail if a service runs with old settings": OUTCOME,
     "site | require_seed | Stop if the first control plane has failed": OUTCOME,
     "Report | Fail if the result is not as expected": OUTCOME,
