@@ -48,7 +48,8 @@ def test_every_node_of_a_new_cluster_has_its_proxy_before_it_needs_the_api(make:
     units = [unit for call in plays.of("host_config") for unit in call.arguments.get("units") or ()]
     assert {unit["state"] for unit in units if "eviction-guard" in unit["name"]} == {"stopped"}
     assert "keepalived.service" not in {unit["name"] for unit in units}
-    assert "{'name': 'KUBERNETES_SERVICE_HOST', 'value': '127.0.0.1'}" in str([call.arguments for call in plays.calls])
+    flannel = " ".join(plays.of("kube_apply")[0].arguments["manifest"].split())
+    assert 'KUBERNETES_SERVICE_HOST value: "127.0.0.1" - name: KUBERNETES_SERVICE_PORT value: "7445"' in flannel
 
 
 def test_a_new_control_plane_reaches_all_proxies_and_a_worker_that_is_down_is_reported(make: Make) -> None:
