@@ -172,7 +172,7 @@
       quorum.kubeadm.drill_probe:
         state: started
         kubeconfig: "{{ __prober_kubeconfig }}"
-        server: "{{ __drill_plan.server or __cluster.vip_url }}"
+        server: "{{ __drill_plan.server | default(__cluster.vip_url, true) }}"
         servers: "{{ __cluster.control_plane_urls }}"
         pods: "{{ __drill_plan.drained }}"
         ingress: "{{ __drill_plan.ingress | combine({'image': __image}) }}"
