@@ -39,7 +39,7 @@ from tests.faults.proxy_lab import PROXY, ProxyLab, changed_hosts, eventually, p
 from tests.faults.steps import Passed
 from tests.lanes import KUBE_VERSION
 
-NAME, STEPS = "local-proxies", range(1, 18)
+NAME, STEPS = "local-proxies", range(1, 19)
 MACHINES = ("cp1", "cp2", "cp3", "w1", "w2")
 ABSENT, HOST = "w2", f"{workload.NAME}.{addons.DOMAIN}"
 # HAProxy stays, because a bundle installs no packages.

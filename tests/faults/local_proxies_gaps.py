@@ -6,10 +6,12 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
+
+import yaml
 
 from bench import gaps, health
 from bench.cluster import BenchCluster
@@ -23,6 +25,7 @@ from tests.lanes import KUBE_VERSION
 
 CLIENT = "w1"
 RATE_SECONDS = 10
+SHORT_ELECTION_MS = 500
 COUNT_CHECKS = (
     f"kubectl --kubeconfig {ADMIN_CONF} --server https://127.0.0.1:6443 --tls-server-name kubernetes get --raw /metrics"
     """ | awk '/^apiserver_request_total.*subresource="\\/readyz"/ { sum += $NF } END { print sum + 0 }'"""
@@ -76,29 +79,28 @@ def controller_problems(lab: ProxyLab, dead: str) -> list[str]:
     return problems + ([] if ready[CLIENT] else [f"status has not read the API: {ready}"])
 
 
+def fault_scenario(fault: Callable[..., gaps.Action], name: str, victim: Victim) -> gaps.Scenario:
+    return gaps.Scenario(name.replace(" ", "-"), Goal(name, MACHINE_LOST_SECONDS, "s"), partial(fault, victim))
+
+
 def scenarios(lab: ProxyLab, current: str) -> list[gaps.Scenario]:
     """The control plane of the current context loses power first. The freezes give the boots time to settle."""
-
-    def scenario(fault: Callable[..., gaps.Action], name: str, victim: Victim) -> gaps.Scenario:
-        goal = Goal(name, MACHINE_LOST_SECONDS, "s")
-        return gaps.Scenario(name.replace(" ", "-"), goal, partial(fault, victim))
 
     def follower(cluster: BenchCluster) -> str:
         return current if health.etcd_leader(cluster) != current else health.etcd_follower(cluster)
 
     losses = [
-        scenario(loses_power, "a follower loses power", follower),
-        scenario(loses_power, "the leader loses power", health.etcd_leader),
+        fault_scenario(loses_power, "a follower loses power", follower),
+        fault_scenario(loses_power, "the leader loses power", health.etcd_leader),
     ]
     return [
         *(reversed(losses) if health.etcd_leader(lab.site.cluster) == current else losses),
-        scenario(freezes, "a follower freezes", health.etcd_follower),
-        scenario(freezes, "the leader freezes", health.etcd_leader),
+        fault_scenario(freezes, "a follower freezes", health.etcd_follower),
+        fault_scenario(freezes, "the leader freezes", health.etcd_leader),
     ]
 
 
 def faults(lab: ProxyLab) -> str:
-    """Measures all faults, even after a gap that is too long."""
     cluster = lab.site.cluster
     cluster.proxy_node = CLIENT
     health.heal(cluster)
@@ -106,14 +108,42 @@ def faults(lab: ProxyLab) -> str:
     lab.refresh()
     server = urlsplit(next(iter(context_servers(cluster.kubeconfig).values()))).hostname
     (current,) = (name for name, address in lab.addresses().items() if address == server)
-    notes, problems = [check_rate(lab)], list[str]()
-    for number, scenario in enumerate(scenarios(lab, current)):
+    rate = check_rate(lab)
+    return measure_all(lab, scenarios(lab, current), [rate], partial(controller_problems, lab, current))
+
+
+def faults_with_short_elections(lab: ProxyLab) -> str:
+    """With etcd's default timeout, a write that is retried after one second can still be sent to the dead leader."""
+    cluster, flag = lab.site.cluster, f"--election-timeout={SHORT_ELECTION_MS}"
+    settings = {"all": {"vars": {"etcd_election_ms": SHORT_ELECTION_MS}}}
+    (lab.site.inventory / "elections.yml").write_text(yaml.safe_dump(settings), encoding="utf-8")
+    lab.verified("rolling_restart", f"nodes={','.join(lab.planes)}")
+    running = lab.on_each(lab.planes, "ps -ww -o args= -C etcd")
+    require(all(flag in words.split() for words in running.values()), f"not every member runs with {flag}")
+    cluster.proxy_node = CLIENT
+    health.wait_healthy(cluster)
+    of_leader = [
+        fault_scenario(loses_power, "the leader loses power", health.etcd_leader),
+        fault_scenario(freezes, "the leader freezes", health.etcd_leader),
+    ]
+    return measure_all(lab, of_leader)
+
+
+def measure_all(
+    lab: ProxyLab,
+    chosen: Sequence[gaps.Scenario],
+    earlier_notes: Sequence[str] = (),
+    during_first: Callable[[], list[str]] = list,
+) -> str:
+    """Measures all faults, even after a gap that is too long. during_first: more checks, before the first is healed."""
+    notes, problems = list(earlier_notes), list[str]()
+    for number, scenario in enumerate(chosen):
         for attempt in range(1, gaps.ATTEMPTS + 1):
             try:
                 figure = measure(lab, scenario, attempt)
-                problems += controller_problems(lab, current) if (number, attempt) == (0, 1) else []
+                problems += during_first() if (number, attempt) == (0, 1) else []
             finally:
-                health.heal(cluster)
+                health.heal(lab.site.cluster)
             notes.append(describe(scenario, figure))
             # A write is lost whether or not the host stalled.
             problems += problems_of(scenario, figure) if figure["valid"] else figure["problems"]

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from bench.operations import missed_only_gaps
 from bench.priority import prioritizing
 from lab.podman import containers
-from tests.faults import move
+from tests.faults import local_proxies_gaps, move
 from tests.faults.cases import newest_backup
 from tests.faults.numbered_steps import Steps
 from tests.faults.proxy_lab import PROXY, ProxyLab, eventually, require
@@ -143,6 +143,7 @@ def steps(lab: ProxyLab) -> Steps:
         ("`reboot` of a control plane", reboot),
         ("`backup_etcd` and `restore_etcd`", restore),
         ("`rotate_ca` replaces the cluster CA, and drops the old one", rotate_ca),
+        ("the leader fails with `etcd_election_ms: 500`", local_proxies_gaps.faults_with_short_elections),
         ("`move_node` of a control plane", move_control_plane),
         ("a monitor scrapes every target", monitor),
         ("`remove_node` of a worker leaves no proxy", remove_worker),
