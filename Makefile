@@ -1,4 +1,5 @@
-# `make help` lists the targets. Everything runs from this checkout. Build results are cached in ~/.cache/quorum-kubeadm.
+# `make help` lists the targets. Build results are cached in ~/.cache/quorum-kubeadm.
+# The built archive has this file for `make install`. The other targets need a checkout.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
@@ -20,15 +21,20 @@ NODE ?= cp1
 PLAYBOOK_ARGS = $(if $(TIMEOUT_FACTOR),-e kube_timeout_factor=$(TIMEOUT_FACTOR))
 KUBE_VERSION ?= # Empty lets the lab choose the version.
 LINK := .build/collections/ansible_collections/quorum/kubeadm
+LINK_COLLECTION = mkdir -p $(dir $(LINK)) && ln -sfn ../../../.. $(LINK)
 
 .PHONY: help
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-20s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: venv
-venv: ## Create the Python environment from the pinned requirements and link the collection
-	@.ci/venv
-	@mkdir -p $(dir $(LINK)) && ln -sfn ../../../.. $(LINK)
+.PHONY: install venv
+install: ## Install Ansible and what the playbooks need into .venv, without test tools
+	@bash requirements/venv.sh run
+	@$(LINK_COLLECTION)
+	@echo "Installed. In each new shell, run this here: . .venv/bin/activate"
+venv: ## The same with the test tools
+	@bash requirements/venv.sh test
+	@$(LINK_COLLECTION)
 
 .PHONY: lab
 lab: venv ## Download, build or reuse the software, start the node containers, run site, verify (options: ADDONS=web, KUBE_VERSION)
@@ -83,7 +89,7 @@ test-newest: venv-newest ## Unit and consistency tests and rehearsals on the new
 test-newest-plugins: venv-newest ## Only the plugin tests and a sample of the rehearsals on the newest ansible-core
 	@python3 -m tests.run --only newest:plugins
 venv-newest: venv
-	@.ci/venv newest
+	@bash requirements/venv.sh newest
 
 .PHONY: lint unit consistency rehearsals system integration molecule e2e
 lint: venv ## ruff, mypy, yamllint, ansible-lint, ansible-test sanity, antsibull-docs

@@ -22,15 +22,18 @@ build_ignore:
   - "*/__pycache__"
   - "*.retry"
   - "*.tar.gz"
-  - Makefile
-  - ansible.cfg
   - extensions
   - maintenance
   - mkdocs.yml
   - molecule
   - pyproject.toml
-  - requirements
   - site.yml
+  # `make install` works in the unpacked archive, with the Makefile, ansible.cfg, and run.txt and venv.sh from here.
+  - requirements/newest.txt
+  - requirements/pythons.txt
+  - requirements/test.txt
+  # init writes the user's inventory here.
+  - cluster
   # Only inventories/example-* ships: any other inventory in a checkout may hold secrets. Patterns cannot be negated, so
   # each line excludes the names that first differ from "example-" at one position.
   - inventories/[!e]*

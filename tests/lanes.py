@@ -19,7 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 LOCAL = ("rehearsals", "lint", "unit", "consistency", "docs")
 # `make test-cluster`: needs root on Debian.
 CLUSTER = ("system", "integration", "molecule", "e2e")
-# `make test-newest`: needs the environment that `.ci/venv newest` creates.
+# `make test-newest`: needs the environment that `make venv-newest` creates.
 NEWEST = "newest"
 # `make test-pythons`: needs micromamba. Enterprise Linux 9 has the first version, and Ubuntu 26.04 the second.
 PYTHONS, HOST_PYTHONS = "pythons", ("3.9", "3.14")
@@ -134,7 +134,7 @@ def setup() -> list[Part]:
         lab("artifacts-relinked", "artifacts", "--kube-version", RELINKED, needs="artifacts", minutes=45),
         lab("chart", needs="artifacts", minutes=30),
         lab("image", needs="deps", minutes=15),
-        Part(SETUP, NEWEST, (".ci/venv", NEWEST)),
+        Part(SETUP, NEWEST, ("requirements/venv.sh", NEWEST)),
         Part(SETUP, PYTHONS, (sys.executable, "-m", "tests.pythons.interpreters")),
     ]
 

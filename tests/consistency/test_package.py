@@ -1,4 +1,4 @@
-"""The built collection contains the runtime files, the manual and the example inventories, and nothing else."""
+"""The built collection contains the runtime files, the installer, the manual and the examples, and nothing else."""
 
 from __future__ import annotations
 
@@ -12,14 +12,18 @@ from pathlib import Path
 import pytest
 
 from tests.consistency import pages
+from tests.consistency.installer import Project
 from tests.consistency.repo import MODULES, ROLES, ROOT, ROUTED, load, playbook_files
 
 RUNTIME = {"meta", "plugins", "roles", "playbooks"}
 METADATA = {"FILES.json", "MANIFEST.json", "LICENSE"}
+# What `make install` needs in the unpacked archive.
+INSTALLER = {"Makefile", "ansible.cfg", "requirements/run.txt", "requirements/venv.sh"}
 # These directories hold pages of the manual, or pages that it links to.
 MANUAL = {"docs", "bench", "lab", "tests"}
 # Files that a user's checkout may contain and that must never be published.
 PRIVATE = (
+    "cluster/hosts.yml",
     "inventories/example-stacked/.kube/config",
     "inventories/example-stacked/.drills/report.json",
     "inventories/example-stacked/.vault_pass",
@@ -75,6 +79,8 @@ def names(unpacked: Path) -> list[str]:
 
 @pytest.mark.slow
 def test_package_holds_no_development_files(names: list[str]) -> None:
+    assert set(names) >= INSTALLER
+    names = [name for name in names if name not in INSTALLER]
     code = [
         name for name in names if not name.endswith(".md") and not name.startswith(("docs/examples/", "docs/images/"))
     ]
@@ -105,6 +111,17 @@ def test_a_git_install_matches_the_archive_and_loads(checkout: Path, names: list
     inventory = installed / "inventories" / "example-stacked"
     listed = run("ansible-playbook", "quorum.kubeadm.verify", "-i", inventory, "--list-hosts", cwd=tmp_path, **env)
     assert "gpu1" in listed
+
+
+@pytest.mark.slow
+def test_the_unpacked_archive_installs_itself_and_loads(unpacked: Path, tmp_path: Path) -> None:
+    project = Project(tmp_path, unpacked)
+    assert project.make("install").returncode == 0
+    # The double of pip installs no Ansible, so this one comes from the tests' environment.
+    command = ("ansible-playbook", "quorum.kubeadm.verify", "-i", "inventories/example-stacked", "--list-hosts")
+    env = ("env", "-i", f"HOME={project.home}", f"PATH={os.environ['PATH']}", "LC_ALL=C.UTF-8")
+    assert "gpu1" in run(*env, *command, cwd=project.root)
+    assert "need a Git checkout" in project.make("test").stderr
 
 
 @pytest.mark.slow

@@ -1,0 +1,124 @@
+#!/usr/bin/env bash
+# Creates a virtual environment from the pinned requirements and links it into the checkout. Environments are cached by
+# the hash of their requirements, so a fresh clone reuses an existing one.
+#
+#   venv.sh run                   run.txt, linked as .venv (make install)
+#   venv.sh test                  test.txt, linked as .venv (make venv)
+#   venv.sh newest                newest.txt, linked as .build/newest
+#   venv.sh newest --available    only checks that a suitable Python exists or can be installed
+#
+# It also runs on macOS, which has bash 3.2 and neither sha256sum nor flock.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+kind=${1:?name the environment: run, test or newest}
+cache="${XDG_CACHE_HOME:-${HOME:-$(getent passwd "$(id -u)" | cut -d: -f6)}/.cache}/quorum-kubeadm"
+
+fail() {
+    echo "venv: $*" >&2
+    exit 1
+}
+
+# Prints the first of the given interpreters that is at least Python 3.$1 and can create virtual environments.
+find_python() {
+    local minor=$1 candidate
+    shift
+    for candidate in "$@"; do
+        if "$candidate" -c "import ensurepip, sys, venv; sys.exit(sys.version_info < (3, $minor))" 2>/dev/null; then
+            echo "$candidate"
+            return
+        fi
+    done
+    return 1
+}
+
+# Prints how to get a suitable Python on this system.
+python_advice() {
+    local ID="" ID_LIKE="" VERSION_ID=""
+    # shellcheck source=/dev/null # it belongs to the user's system
+    [ ! -r "${OS_RELEASE:-/etc/os-release}" ] || . "${OS_RELEASE:-/etc/os-release}"
+    case "$(uname -s) $ID $VERSION_ID $ID_LIKE" in
+    Darwin*) echo "Run: brew install python@3.13" ;;
+    *"ubuntu 22.04"*) echo "Run: sudo apt update && sudo apt install python3.11-venv" ;;
+    *"ubuntu 20.04"* | *"debian 11"*) echo "This release of $ID has none, so use a newer one." ;;
+    *debian* | *ubuntu*) echo "Run: sudo apt update && sudo apt install python3-venv" ;;
+    *rhel* | *fedora*) echo "Run: sudo dnf install python3.12" ;;
+    *) echo "Install it with your package manager." ;;
+    esac
+}
+
+if [ "$kind" = run ]; then
+    # Without ansible.cfg, the first playbook would not be found.
+    if [ -z "${ANSIBLE_CONFIG:-}" ] && [ -n "$(find . -prune -perm -002)" ]; then
+        fail "Ansible ignores ansible.cfg in $PWD, because every user can write to that directory.
+Run: chmod o-w .
+On a Windows drive in WSL, such as /mnt/c, move the directory into your Linux home instead."
+    fi
+    if [ -e .venv ] && [ ! -L .venv ]; then
+        fail "$PWD/.venv was not created by make install. Move it away, or install into it: .venv/bin/pip install -r requirements/run.txt"
+    fi
+    if [ -e .venv/bin/pytest ]; then
+        echo "venv: keeping the test tools in .venv. To install without them, run: rm .venv && make install"
+        kind="test"
+    fi
+elif [ ! -e "requirements/$kind.txt" ]; then
+    fail "the tests and the lab need a Git checkout. In the archive, only make install works."
+fi
+
+# Prefer the distribution's Python. It is built with profile-guided optimization and loads a playbook in 3.0 s, not 3.5 s.
+# Next come the versions that the pinned ansible-core supports officially.
+candidates=(/usr/bin/python3 python3.13 python3.12 python3.11 python3 python3.14)
+mkdir -p "$cache" .build
+
+if [ "$kind" = newest ]; then
+    link=.build/newest
+    requirements=(requirements/newest.txt)
+    conda="$cache/python-3.13"
+    candidates+=("$conda/bin/python")
+    [ -z "${NEWEST_PYTHON:-}" ] || candidates=("$NEWEST_PYTHON")
+    if [ "${2:-}" = --available ]; then
+        find_python 13 "${candidates[@]}" >/dev/null || command -v micromamba >/dev/null
+        exit
+    fi
+    if ! find_python 13 "${candidates[@]}" >/dev/null && [ -z "${NEWEST_PYTHON:-}" ] && command -v micromamba >/dev/null; then
+        echo "venv: installing Python 3.13 from conda-forge into $conda"
+        micromamba create --yes --quiet --prefix "$conda" --channel conda-forge python=3.13
+    fi
+    python=$(find_python 13 "${candidates[@]}") ||
+        fail "the newest ansible-core needs Python 3.13 or newer. Set NEWEST_PYTHON=/path/to/python3.13, or install micromamba."
+else
+    link=.venv
+    requirements=(requirements/run.txt)
+    [ "$kind" = run ] || requirements+=(requirements/test.txt)
+    [ -z "${PYTHON:-}" ] || candidates=("$PYTHON")
+    # Only the tests install system packages, because they run on fresh CI machines.
+    if [ "$1" = test ] && ! find_python 11 "${candidates[@]}" >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+        echo "venv: installing python3 and python3-venv"
+        apt-get update -qq
+        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends python3 python3-venv </dev/null >/dev/null
+    fi
+    python=$(find_python 11 "${candidates[@]}") ||
+        fail "found no Python 3.11 or newer with the venv module${PYTHON:+ at $PYTHON}.
+$(python_advice)
+If you have one elsewhere, add PYTHON=/path/to/python3 to the make command."
+fi
+
+key=$(cat "${requirements[@]}" | "$python" -c '
+import hashlib, sys
+print(hashlib.sha256(sys.stdin.buffer.read() + f"{sys.version} {sys.base_prefix}\n".encode()).hexdigest()[:16])')
+home="$cache/venv-$key"
+
+# The lock belongs to the open file, so it lasts until this script exits.
+exec 9>"$home.lock"
+"$python" -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX)'
+if [ ! -e "$home/.complete" ]; then
+    echo "venv: installing the pinned requirements into $home (about a minute)"
+    rm -rf "$home"
+    "$python" -m venv "$home"
+    "$home/bin/pip" install --quiet --disable-pip-version-check --no-input -r "requirements/$kind.txt" ||
+        fail "pip could not install requirements/$kind.txt. Behind a proxy, set HTTPS_PROXY or PIP_INDEX_URL. Then run make again."
+    touch "$home/.complete"
+fi
+if [ "$(readlink "$link" || true)" != "$home" ]; then
+    rm -rf "$link"
+    ln -s "$home" "$link"
+fi
