@@ -25,6 +25,12 @@ those of real hardware. Unless noted, the cluster has 2 load balancers, 3 contro
 `make docs` generates this page. The results of the [benchmarks](../bench/RESULTS.md) and of the
 [campaigns](../tests/faults/RESULTS.md) have the date and the versions of each run, and more figures.
 """
+README_INTRO = """\
+Each figure comes from one or two runs on 3 control planes, 2 workers and, with a VIP, 2 load balancers. All are
+containers that share two {} cores, so real machines will differ. An API outage is a client's longest wait
+for a successful response. It is measured with CPU priority for etcd, the API servers and the proxies, and varies with
+etcd's election. The [measurements](docs/measurements.md) have the commands and the targets.
+"""
 # The problems of a row that only miss a target for time or availability. Any other problem is a broken assertion.
 MISSED_TARGET = re.compile(r"no|the API's longest gap is [\d.]+ s|[\d.]+% of the probes failed")
 README_PART = re.compile(r"(?<=<!-- figures -->\n).*?(?=<!-- end -->)", re.DOTALL)
@@ -110,9 +116,16 @@ def render() -> str:
     return page([INTRO, *lines])
 
 
+def headline_value(figure: Figure) -> str:
+    """The result in words that need no other page, with seconds rounded."""
+    text = value({**figure, "show": figure.get("headline_show", figure.get("show", "{} s"))}, section_of(figure))
+    return re.sub(r"\d+\.\d{2,}(?= s\b)", lambda seconds: short([seconds[0]], is_ratio=False), text)
+
+
 def headlines(readme: str) -> str:
     """The README with current figures between its two markers."""
     chosen = [figure for topic in topics().values() for figure in topic["figures"] if "headline" in figure]
-    rows = [(one["headline"], value(one, section_of(one)), target(one, section_of(one))) for one in chosen]
-    text = "\n".join(["", *table(("Measurement", "Result", "Target"), rows), ""])
+    rows = [(one["headline"], headline_value(one)) for one in chosen]
+    processors = " and ".join(sorted({name for one in chosen for name in section_of(one).processors}))
+    text = "\n".join(["", README_INTRO.format(processors), *table(("Measurement", "Result"), rows), ""])
     return README_PART.sub(lambda _match: text, readme)

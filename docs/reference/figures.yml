@@ -6,14 +6,16 @@
 #   pattern   a regular expression to apply to the section's text, if there is no `take`
 #   show      the format of the result
 #   target    the goal, if the row has no `goal` column
-#   headline  the row's text in the README, if it appears there
+#   headline  the row's text in the README, if it appears there. It must name its conditions
+#   headline_show  the format of the result in the README, if `show` needs the introduction of its topic
 Durations:
   intro: |-
     Times exclude downloads, and repeated runs show the median. The [baseline scripts](../bench/README.md#baselines) run the same
     commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios depend on the CPU.
   figures:
     - text: "Install and verify a cluster"
-      headline: "Install and verify a cluster"
+      headline: "Install and verify a cluster, without downloads"
+      headline_show: "{1} s, or {0} times as long as a shell script that runs the same commands without checks"
       from: [bench, site]
       take: ["ratio", "site.yml s"]
       show: "{1} s, {0} times the script"
@@ -28,7 +30,8 @@ Durations:
       take: ["CPU s per worker"]
       target: "20 s"
     - text: "Upgrade by one minor version"
-      headline: "Upgrade by one minor version"
+      headline: "Upgrade by one minor version, without downloads"
+      headline_show: "{1} s, or {0} times as long as a shell script that runs `kubeadm upgrade`"
       from: [bench, upgrades]
       take: ["ratio", "upgrade.yml s"]
       show: "{1} s, {0} times the script"
@@ -38,7 +41,7 @@ Durations:
       pattern: 'the playbook took (\d+) s'
       target: "90 s"
     - text: "A worker loses power, until its pod is ready on another node"
-      headline: "A lost worker's pod runs elsewhere"
+      headline: "A worker loses power, until its pod is ready on another node"
       from: [bench, failover]
       take: ["measured"]
       row: "a worker loses power, until its pod is ready elsewhere, median"
@@ -57,7 +60,7 @@ API gaps:
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
     - text: "The control plane with the etcd leader loses power"
-      headline: "API gap when the etcd leader dies"
+      headline: "API outage at the VIP when the etcd leader loses power"
       from: [bench, faults]
       row: "the etcd leader's"
     - {text: "A control plane returns after a power loss", from: [bench, faults], row: "a control plane returns"}
@@ -66,7 +69,7 @@ API gaps:
     - {text: "The load balancer with the VIP loses power", from: [bench, faults], row: "the load balancer with the VIP"}
     - {text: "The active HAProxy is killed", from: [bench, faults], row: "the active HAProxy"}
     - text: "Upgrade by one minor version"
-      headline: "API gap during an upgrade"
+      headline: "API outage at the VIP during a minor upgrade"
       from: [bench, operations]
       row: "upgrade"
     - text: "The same with Cilium and dual-stack, on 1 load balancer and 1 worker"
@@ -86,6 +89,7 @@ API gaps:
       pattern: 'a follower freezes: gap ([\d.]+) s'
       target: "2 s"
     - text: "The same when the leader loses power"
+      headline: "API outage at a worker's local proxy (no VIP) when the etcd leader loses power"
       from: [faults, local-proxies]
       pattern: 'the leader loses power: gap ([\d.]+) s'
       target: "2 s"
