@@ -161,6 +161,17 @@ def play(
         return Run(process.returncode, output.read_text(encoding="utf-8", errors="replace"), {}, verify), cause
 
 
+def command(argv: Sequence[str], title: str, log: Path, seconds: float) -> Run:
+    """Run any command, and append its output to the log as `play` does."""
+    log.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory() as folder, log.open("a", encoding="utf-8", buffering=1) as stream:
+        output = Path(folder, "output")
+        stream.write(f"==== {time.strftime('%H:%M:%S')} {title}\n")
+        with _started(argv, output, {}) as (process, tail):
+            _follow(process, tail, stream, None, list, seconds)
+        return Run(process.returncode, output.read_text(encoding="utf-8", errors="replace"), {}, {})
+
+
 def _follow(
     process: subprocess.Popen[bytes],
     tail: Tail,
