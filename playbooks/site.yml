@@ -58,5 +58,5 @@
     __imported: true
     monitoring_hosts: "{{ groups['kube_site_monitored'] | default([]) }}"
 
-- name: Report pending restarts
+- name: Report pending restarts and how to reach the cluster
   ansible.builtin.import_playbook: phases/site_report.yml

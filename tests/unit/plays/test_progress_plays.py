@@ -59,8 +59,9 @@ def test_a_no_op_site_fits_in_40_lines_with_its_plan_and_report(plays: Rehearsal
     assert plays.play("site") == 0, plays.output
     lines = plays.output.splitlines()
     assert len(lines) <= NO_OP_LINES, plays.output
-    for expected in ("Preflight of 7 hosts", "0 of 7 hosts join", "node leases", "verify: passed"):
+    for expected in ("Preflight of 7 hosts", "0 of 7 hosts join", "node leases", "verify: passed", "get nodes"):
         assert expected in plays.output
+    assert "Still to do" not in plays.output
     assert any(line.endswith("Finished: 7 hosts; no changes") for line in lines), plays.output
 
 

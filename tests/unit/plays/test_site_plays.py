@@ -209,6 +209,7 @@ def test_fault_11_add_nodes_finds_another_control_plane_than_the_first(make: Mak
     assert "The cluster exists. Its API answers on cp2" in plays.output, plays.output[-3000:]
     assert actions(plays) == ["join w3"]
     assert {call.host for call in plays.calls if call.module != "node_info"} <= {"w3", "cp2", "localhost"}
+    assert "Reach the cluster" not in plays.output
 
 
 def assert_only_this_host_asks_the_api(plays: Rehearsal, via: str) -> None:
@@ -399,6 +400,8 @@ def test_three_machines_that_are_everything_take_workloads(make: Make, nodes: tu
     told = {name: (one["workloads"], one["joined"]) for name, one in kept.arguments["nodes"].items()}
     assert told == dict.fromkeys(PLANES, (True, not nodes))
     assert kept.arguments["wait_seconds"] == (0 if nodes else 120), "a slow kubelet registers after its join"
+    assert plays.output.count("Reach the cluster") == 1
+    assert ("Still to do" in plays.output) == (not nodes)
 
 
 MANIFEST = """\
@@ -454,6 +457,7 @@ def test_the_plan_of_the_addons_is_printed_once(
     wants_metrics(plays, verified=True)
     plays.answers["addon_apply"] = {"*": {"changed_addons": ["metrics-server"]}}
     assert plays.play("site", *words) == 0, plays.output[-3000:]
+    assert ("Reach the cluster" in plays.output) == (not words)
     calls = plays.of("addon_apply")
     assert [(one.check, one.arguments["quiet"], one.arguments["new_cluster"]) for one in calls] == expected
 
