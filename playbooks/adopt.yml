@@ -195,7 +195,7 @@
     - name: Backup | Install etcd's tools
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"
-        kube_version: "{{ kube_version }}"
+        kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
         roles: "{{ kube_bundle_roles }}"
         only: [etcdctl, etcdutl]
       when: etcd_backup_snapshot | bool

@@ -74,7 +74,7 @@
         args:
           cluster: "{{ __cluster.layout }}"
           plan: "{{ __kube_preflight_plan }}"
-          version: "{{ kube_version }}"
+          version: "{{ kube_version | quorum.kubeadm.as_version }}"
           api: "{{ __diff_cluster | default(omit) }}"
           labels: "{{ __diff_labels | default(omit) }}"
           pod_network: "{{ __kube_cni_running if __kube_cni_running.failed | default(false) else __kube_cni_applied | default({}) }}"

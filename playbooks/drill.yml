@@ -341,7 +341,7 @@
           alerts: "{{ __drill_alerts.results | selectattr('json', 'defined') | list }}"
           earlier: "{{ __drill_prober.earlier }}"
           cluster: "{{ kube_cluster_name }}"
-          version: "{{ kube_version }}"
+          version: "{{ kube_version | quorum.kubeadm.as_version }}"
           directory: "{{ lookup('quorum.kubeadm.option', 'drill_directory', default=lookup('quorum.kubeadm.record_directory', '.drills', kube_cluster_name)) }}"
       register: __drill_report
 

@@ -55,7 +55,7 @@
               endpoints: "{{ __cluster.api_urls }}"
               kubeconfig: "{{ kube_kubeconfig }}"
               version: "{{ __cluster.version }}"
-              default_version: "{{ kube_version }}"
+              default_version: "{{ kube_version | quorum.kubeadm.as_version }}"
           register: __status_plan
           run_once: true
 

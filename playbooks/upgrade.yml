@@ -126,7 +126,7 @@
         addons: true
       register: __upgrade_addons
       delegate_to: "{{ kube_api_via }}"
-      until: __upgrade_addons.cluster | quorum.kubeadm.pending_addons(__plan.plan.addons, kube_version) is falsy
+      until: __upgrade_addons.cluster | quorum.kubeadm.pending_addons(__plan.plan.addons, kube_version | quorum.kubeadm.as_version) is falsy
       retries: "{{ 60 * kube_timeout_factor | default(1) | int }}"
       delay: 2
 

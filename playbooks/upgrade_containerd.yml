@@ -63,7 +63,7 @@
     - name: Software | Check that the bundle has the planned containerd
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"
-        kube_version: "{{ kube_version }}"
+        kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
         roles: "{{ kube_bundle_roles }}"
         only: [containerd]
         containerd: "{{ __plan.plan.containerd_target }}"

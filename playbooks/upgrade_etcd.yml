@@ -46,7 +46,7 @@
         name: upgrade_etcd_plan
         args:
           etcd: "{{ __upgrade_etcd.etcd }}"
-          version: "{{ kube_version }}"
+          version: "{{ kube_version | quorum.kubeadm.as_version }}"
       register: __upgrade_etcd_plan
       run_once: true
 
@@ -103,7 +103,7 @@
     - name: Etcd | Install the new binaries
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"
-        kube_version: "{{ kube_version }}"
+        kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
         roles: [etcd]
 
     - name: Etcd | Restart the member when it is safe

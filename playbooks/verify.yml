@@ -85,7 +85,7 @@
         name: verify_plan
         args:
           cluster: "{{ __cluster.layout }}"
-          version: "{{ kube_version }}"
+          version: "{{ kube_version | quorum.kubeadm.as_version }}"
           running_version: "{{ verify_running_version | default(omit) }}"
           image_repository: "{{ kube_image_repository }}"
           cni: "{{ kube_cni }}"

@@ -137,9 +137,27 @@ def store(
         files[result["archived"]] = old
     if current(dest) != content:
         files[dest] = content
-    for path in files if effects else ():
-        write_private(path, files[path])
-    return {"changed": bool(files), **result}
+    written = _write(files, effects=effects)
+    warnings = [*result.get("warnings", ()), *written.pop("warnings", ())]
+    return {**result, **written, **({"warnings": warnings} if warnings else {})}
+
+
+def _write(files: Mapping[str, bytes], *, effects: bool) -> dict[str, Any]:
+    """On a file system without modes, such as a Windows drive in WSL, rewriting the same content changes nothing."""
+    result: dict[str, Any] = {"changed": bool(files) and not effects}
+    for path, content in files.items() if effects else ():
+        is_same = Path(path).is_file() and Path(path).read_bytes() == content
+        write_private(path, content)
+        is_private = current(path) is not None
+        result["changed"] |= is_private or not is_same
+        if not is_private:
+            step = NextStep(
+                SetVariable("kube_kubeconfig"), " to a path in your Linux home directory, and delete this file"
+            )
+            result["warnings"] = [
+                f"Others can read {path}, because its file system ignores the mode 0600. Next: {step}"
+            ]
+    return result
 
 
 def _servers(options: Mapping[str, Any]) -> tuple[ClientServers, list[str]]:

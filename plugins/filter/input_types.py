@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Filters: read lists, mappings and certificates from the inventory, however they are written.
+"""Filters: read lists, mappings, versions and certificates from the inventory, however they are written.
 
 In INI files and after -e every value is text. Ansible checks a role's arguments, but does not convert them. For other
 types it has the filters `bool`, `int` and `float`.
@@ -36,6 +36,11 @@ def as_dict(value: Any) -> dict[Any, Any]:
     return found
 
 
+def as_taints(value: Any) -> list[Any]:
+    found: list[Any] = _converted(input_types.as_taints, value)
+    return found
+
+
 def as_pem(value: str) -> str:
     try:
         return user_text.pem(value)
@@ -53,4 +58,11 @@ def as_host_files(value: Any) -> list[dict[str, Any]]:
 
 class FilterModule:
     def filters(self) -> dict[str, Any]:
-        return {"as_dict": as_dict, "as_host_files": as_host_files, "as_list": as_list, "as_pem": as_pem}
+        return {
+            "as_dict": as_dict,
+            "as_host_files": as_host_files,
+            "as_list": as_list,
+            "as_pem": as_pem,
+            "as_taints": as_taints,
+            "as_version": input_types.as_version,
+        }

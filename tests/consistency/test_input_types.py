@@ -25,7 +25,7 @@ CONVERT = {
     "bool": {"bool"},
     "int": {"int"},
     "float": {"float", "int"},
-    "list": {"quorum.kubeadm.as_list", "quorum.kubeadm.as_host_files"},
+    "list": {"quorum.kubeadm.as_list", "quorum.kubeadm.as_host_files", "quorum.kubeadm.as_taints"},
     "dict": {"quorum.kubeadm.as_dict"},
 }
 # These filters convert their input.
@@ -117,6 +117,20 @@ def test_variables_have_their_type_where_they_are_used(path: Path) -> None:
     for text in expressions(path):
         found = unconverted(text)
         assert not found, f"{where(path)} uses {', '.join(found)} as it was written; convert it: {text}"
+
+
+# Extra variables cannot be overridden, so each use must convert these. release_component returns another version.
+SPELLINGS = re.compile(
+    r"(?<![\w.'\"])(?:kube_version\b(?!\s*\| (?:quorum\.kubeadm\.(?:as_version|release_component)|default\(omit\)))"
+    r"|kube_node_taints\b(?! \| quorum\.kubeadm\.as_taints))"
+)
+
+
+@rule([*FILES, *sorted(ROOT.glob("roles/*/defaults/main.yml"))])
+def test_versions_and_taints_are_converted_where_they_are_used(path: Path) -> None:
+    strings = [path.read_text()] if path.suffix == ".j2" else [text for _key, text in texts(load(path))]
+    for expression in re.findall(r"\{[{%].*?[%}]\}", "\n".join(strings), re.DOTALL):
+        assert not SPELLINGS.search(expression), f"{where(path)} needs as_version or as_taints: {expression}"
 
 
 @pytest.mark.parametrize(

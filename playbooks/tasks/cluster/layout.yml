@@ -20,17 +20,9 @@
   register: __cluster
   run_once: true
 
+# The step describes them: other spellings, rendered addresses, the version and the defaults of load balancers.
 - name: cluster | layout | Set the variables of single hosts
-  ansible.builtin.add_host:
-    name: "{{ __member.name }}"
-    kube_version: "{{ __member.kube_version | default(omit) }}"
-    # With `ansible_host: 192.0.2.2{{ inventory_hostname | last }}`, a task that node2 delegates to node1 would run on node2.
-    ansible_host: "{{ __member.ansible_host | default(omit) }}"
-    # Load balancers get other defaults than the roles have. The layout keeps any value from the inventory.
-    kube_lb_metrics: "{{ __member.kube_lb_metrics | default(omit) }}"
-    kube_preflight_arp_address: "{{ __member.kube_preflight_arp_address | default(omit) }}"
-    kube_preflight_lb_health_port: "{{ __member.kube_preflight_lb_health_port | default(omit) }}"
-    kube_preflight_vrrp_listen_seconds: "{{ __member.kube_preflight_vrrp_listen_seconds | default(omit) }}"
+  ansible.builtin.add_host: "{{ __member }}"
   loop: "{{ __cluster.host_variables }}"
   loop_control:
     loop_var: __member

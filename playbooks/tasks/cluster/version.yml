@@ -34,7 +34,7 @@
 - name: cluster | version | Set kube_version for this run
   ansible.builtin.add_host:
     name: "{{ __member }}"
-    kube_version: "{{ __cluster_version.version or kube_version }}"
+    kube_version: "{{ __cluster_version.version or kube_version | quorum.kubeadm.as_version }}"
   loop: "{{ __cluster.hosts_without_version }}"
   loop_control:
     loop_var: __member

@@ -11,7 +11,7 @@
 - name: pod_network | software | Install the plugins
   quorum.kubeadm.bundle_files:
     source: "{{ kube_bundle_dir }}"
-    kube_version: "{{ kube_version }}"
+    kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ __cluster.software_roles[inventory_hostname] }}"
     # These are all the binaries in /opt/cni/bin.
     only:

@@ -26,7 +26,7 @@
   vars:
     service_stops: "{{ ['api_server', 'kubelet'] if renew_drained else ['api_server'] }}"
     # A renewal upgrades nothing, so it expects the running version even if kube_version differs.
-    service_version: "{{ __renewal.kubelet_versions[inventory_hostname] | default(kube_version) }}"
+    service_version: "{{ __renewal.kubelet_versions[inventory_hostname] | default(kube_version | quorum.kubeadm.as_version) }}"
 
 - name: renewal | control_plane | Copy the kubeconfig to the controller
   quorum.kubeadm.kubeconfig:

@@ -22,7 +22,7 @@
     name: node_operation_plan
     args:
       operation: "{{ roll_operation }}"
-      version: "{{ kube_version }}"
+      version: "{{ kube_version | quorum.kubeadm.as_version }}"
       containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
       # hostvars excludes the role's default, which the plan derives from kube_version.
       etcd_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
@@ -82,7 +82,7 @@
       event: started
       path: >-
         {{ lookup('quorum.kubeadm.option', 'upgrade_record_directory', default=lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
-           now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version }}
+           now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version | quorum.kubeadm.as_version }}
       cluster: "{{ kube_cluster_name }}"
       plan: "{{ __plan.plan }}"
       findings: "{{ __plan.findings }}"

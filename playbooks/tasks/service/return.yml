@@ -27,7 +27,7 @@
         rebooting: "{{ service_rebooted | default(false) }}"
         roles: "{{ __service.roles }}"
         node: "{{ inventory_hostname }}"
-        version: "{{ service_version | default(kube_version) }}"
+        version: "{{ service_version | default(kube_version | quorum.kubeadm.as_version) }}"
         stable_seconds: "{{ service_stable_seconds | default(omit) }}"
         timeout: "{{ service_timeout | default(omit) }}"
       register: __service_wait
@@ -39,7 +39,7 @@
         tasks_from: settle
         rolespec_validate: false
       vars:
-        kubelet_settle_version: "{{ service_version | default(kube_version) }}"
+        kubelet_settle_version: "{{ service_version | default(kube_version | quorum.kubeadm.as_version) }}"
       when: __service.awaits == 'kubelet'
 
     - name: service | return | Wait until the etcd member is healthy
@@ -72,7 +72,7 @@
           - "{{ __service_wait | default({}) }}"
           - "{{ __kubelet_settled | default({}) }}"
           - "{{ __service_etcd | default({}) }}"
-        service_expects: "{{ service_version | default(kube_version) }}"
+        service_expects: "{{ service_version | default(kube_version | quorum.kubeadm.as_version) }}"
         service_daemon_set_seconds: "{{ lookup('quorum.kubeadm.option', 'daemon_set_seconds') }}"
 
 - name: service | return | Run the operation's tasks before the uncordon

@@ -2,7 +2,7 @@
 - name: upgrade | containerd | Install the binaries
   quorum.kubeadm.bundle_files:
     source: "{{ kube_bundle_dir }}"
-    kube_version: "{{ kube_version }}"
+    kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ __cluster.software_roles[inventory_hostname] }}"
     only: [containerd, containerd-shim-runc-v2, ctr, runc]
   register: __upgrade_runtime

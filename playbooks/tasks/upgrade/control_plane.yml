@@ -44,7 +44,7 @@
 - name: upgrade | control_plane | Install etcdctl and etcdutl
   quorum.kubeadm.bundle_files:
     source: "{{ kube_bundle_dir }}"
-    kube_version: "{{ kube_version }}"
+    kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: [control_plane]
     only: [etcdctl, etcdutl]
 

@@ -101,7 +101,9 @@ class BackupConfig:
 
     @property
     def old_after(self) -> float:
-        return self.old_after_hours * 3600.0
+        """Seconds. For long intervals the default allows two, because a timer skips its turn after a manual backup."""
+        is_default_too_short = self.old_after_hours == BackupConfig.old_after_hours <= self.interval_hours
+        return (2 * self.interval_hours + 1 if is_default_too_short else self.old_after_hours) * 3600.0
 
     @property
     def kind(self) -> str:
@@ -252,7 +254,7 @@ def parse_config(text: str | None, where: str = CONFIG_PATH) -> BackupConfig:
         "verify": config.verify in VERIFY and (config.verify != "none" or not config.snapshot),
         "keep": config.keep > 0,
         "interval_hours": config.interval_hours > 0,
-        "old_after_hours": config.old_after_hours > config.interval_hours,
+        "old_after_hours": config.old_after > config.interval,
         "host": bool(NAME.fullmatch(config.host)),
         "address": config.address == "" or bool(HOST.fullmatch(config.address)),
         "recipient": config.recipient == "" or "BEGIN CERTIFICATE" in config.recipient,

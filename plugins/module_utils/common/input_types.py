@@ -1,14 +1,18 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parse lists and mappings from INI inventories and `-e`, where every value is a string."""
+"""Parse values as users write them: in INI inventories and after `-e`, where all are strings, or as for kubectl."""
 
 from __future__ import annotations
 
 import ast
 import json
-from collections.abc import Mapping
+import re
+from collections.abc import Iterable, Mapping
 from typing import Any
+
+EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
+TAINT = re.compile(r"(?P<key>[^=:]+)(?:=(?P<value>[^:]*))?:(?P<effect>\w+)")
 
 
 def _literal(text: str) -> Any:
@@ -51,14 +55,46 @@ def as_names(value: Any) -> list[str]:
 
 
 def as_dict(value: Any) -> dict[Any, Any]:
-    """Accept a mapping, or a string such as '{"a": "b"}' or "a=b,c=d". An empty value gives an empty mapping."""
+    """Accept a mapping, a list such as ["a=b"], or a string such as '{"a": "b"}' or "a=b,c=d", which may be empty."""
     if value is None or isinstance(value, Mapping):
         return dict(value or {})
+    if isinstance(value, (list, tuple)) and all(isinstance(entry, str) for entry in value):
+        return _pairs(value)
     text = str(value).strip() if isinstance(value, str) else "-"
     found = _literal(text) if text.startswith("{") else None
-    if isinstance(found, dict):
-        return found
-    pairs = [part.partition("=") for part in _parts(text)]
+    return found if isinstance(found, dict) else _pairs(as_list(text))
+
+
+def _pairs(entries: Iterable[Any]) -> dict[str, str]:
+    pairs = [str(entry).partition("=") for entry in entries]
     if not all(name.strip() and equals for name, equals, _value in pairs):
         raise ValueError('neither a mapping nor a string like {"name": "value"}')
     return {name.strip(): entry.strip() for name, _equals, entry in pairs}
+
+
+def as_version(value: Any) -> Any:
+    """Drop the v that kubectl prints. Any other value is left to its validation."""
+    return value[1:] if isinstance(value, str) and re.match(r"v\d", value) else value
+
+
+def as_choice(value: Any, choices: Iterable[Any]) -> Any:
+    """The choice that differs from the value only in case, hyphens and underscores, or else the value."""
+
+    def letters(text: Any) -> str:
+        return re.sub(r"[-_]", "", str(text)).lower()
+
+    matching = (choice for choice in choices if isinstance(choice, str) and letters(choice) == letters(value))
+    return next(matching, value) if isinstance(value, str) else value
+
+
+def _taint(entry: Any) -> Any:
+    parts = TAINT.fullmatch(entry.strip()) if isinstance(entry, str) else None
+    taint = {name: text for name, text in parts.groupdict().items() if text} if parts else entry
+    if isinstance(taint, Mapping) and "effect" in taint:
+        return {**taint, "effect": as_choice(taint["effect"], EFFECTS)}
+    return taint
+
+
+def as_taints(value: Any) -> list[Any]:
+    """Accept mappings, and kubectl's key=value:Effect and key:Effect. Any other entry is left to its validation."""
+    return [_taint(entry) for entry in ([value] if isinstance(value, Mapping) else as_list(value))]

@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from . import addresses
-from .input_types import as_dict, as_list
+from .input_types import EFFECTS, as_dict, as_list, as_taints, as_version
 from .version import Version, parse_version
 
 Reader = Callable[[Any], Any]
@@ -44,7 +44,8 @@ REPOSITORY = re.compile(
 URL = re.compile(r"https?://(?:\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+)(?::\d{1,5})?(?:/[A-Za-z0-9_.~:+=,{}%/-]*)?", re.ASCII)
 SHA256 = re.compile(r"[0-9a-f]{64}", re.ASCII)
 CHECK_NAME = re.compile(r"[A-Za-z][A-Za-z0-9._-]{0,120}", re.ASCII)
-EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
+# The spellings on which Ansible's `bool` filter and its argument validation agree.
+BOOLEANS = dict.fromkeys(("true", "yes", "on", "1"), True) | dict.fromkeys(("false", "no", "off", "0"), False)
 SHOWN = 60
 
 
@@ -125,17 +126,15 @@ def seconds(value: Any) -> float:
 
 def truth(value: Any) -> bool:
     """Accept a boolean, or a string as produced by `-e name=true`."""
-    if isinstance(value, str) and value.lower() in ("true", "yes", "false", "no"):
-        return value.lower() in ("true", "yes")
-    if not isinstance(value, bool):
+    if not isinstance(value, (str, int)) or str(value).lower() not in BOOLEANS:
         raise NotAllowedError("true or false")
-    return value
+    return BOOLEANS[str(value).lower()]
 
 
 def release(value: Any) -> Version:
-    if not isinstance(value, str) or not RELEASE.fullmatch(value):
-        raise NotAllowedError('three numbers without "v", like 1.36.3')
-    return parse_version(value)
+    if not isinstance(value, str) or not RELEASE.fullmatch(as_version(value)):
+        raise NotAllowedError("three numbers: MAJOR.MINOR.PATCH")
+    return parse_version(as_version(value))
 
 
 def _canonical(value: Any, found: str) -> str:
@@ -252,8 +251,10 @@ def checksums(value: Any) -> dict[str, str]:
 
 def labels(value: Any) -> dict[str, str]:
     """Labels of a Node in Kubernetes' syntax."""
-    if not isinstance(value, Mapping):
-        raise NotAllowedError("a mapping of label keys to values")
+    try:
+        value = as_dict(value)
+    except ValueError as exc:
+        raise NotAllowedError("labels like {pool: gpu} or [pool=gpu]") from exc
     for key, entry in value.items():
         if not isinstance(key, str) or not LABEL_KEY.fullmatch(key):
             raise NotAllowedError(f"valid Kubernetes label keys, not {show(key)}")
@@ -264,7 +265,7 @@ def labels(value: Any) -> dict[str, str]:
 
 def _taint(value: Any) -> dict[str, str]:
     if not isinstance(value, Mapping) or not {"key", "effect"} <= set(value) <= {"key", "value", "effect"}:
-        raise NotAllowedError("taints with a key, an effect and an optional value")
+        raise NotAllowedError("taints like dedicated=gpu:NoSchedule, or with a key, an effect and an optional value")
     if value["effect"] not in EFFECTS:
         raise NotAllowedError(f"one of the taint effects {', '.join(EFFECTS)}, not {show(value['effect'])}")
     entry = value.get("value")
@@ -274,9 +275,7 @@ def _taint(value: Any) -> dict[str, str]:
 
 def taints(value: Any) -> list[dict[str, str]]:
     """Taints of a Node."""
-    if not isinstance(value, (list, tuple)):
-        raise NotAllowedError("a list of taints")
-    return [_taint(entry) for entry in value]
+    return [_taint(entry) for entry in as_taints(value)]
 
 
 def names(value: Any) -> list[str]:

@@ -50,7 +50,7 @@ def parse_version(text: str, where: str = "") -> Version:
     found = VERSION_PATTERN.fullmatch(text)
     if not found:
         raise InputError(
-            "The value is not a version", where=where, found=repr(text[:60]), next_step="Write it like 1.36.3"
+            "The value is not a version", where=where, found=repr(text[:60]), next_step="Write it as MAJOR.MINOR.PATCH"
         )
     return _version(found)
 

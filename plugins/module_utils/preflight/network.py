@@ -336,8 +336,10 @@ def api_address(context: PreflightContext) -> Iterator[Finding]:
             others = [(name, number) for name, number in sorted(allowed) if is_address(name) and name not in LOOPBACKS]
             configured = " or ".join(host_port(name, number) for name, number in others)
             found = f"its kubelet uses the API server at {host_port(address, port)}, but the inventory has {configured}"
+            # The default port changes when the load balancers move onto the control planes, or off them.
+            keep = SetVariable("kube_api_port", port) if address == str(inputs.vip) else None
             step = NextStep(
-                "Revert kube_vip, kube_api_port and kube_node_ip",
+                keep or "Revert kube_vip, kube_api_port and kube_node_ip",
                 OR,
                 ". Or move the cluster to the new endpoint: ",
                 Playbook("change_endpoint"),

@@ -35,6 +35,7 @@ from .calico import check_calico
 from .capacity import check_coredns_fits
 from .context import PreflightContext
 from .forecast import after_removal
+from .ignored_files import check_ignored_files
 from .kubelet import check_cloud_provider
 from .kubespray import check_variables as check_kubespray_variables
 from .pod_network import check_cpu_levels, check_pod_network
@@ -124,6 +125,7 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     creates = plan.state == NEW and not inputs.rules.restores and not plan.ca_pem
     ignored = (host.get("kubespray") or {} for host in (raw_inputs.get("hosts") or {}).values())
     others += check_kubespray_variables(ignored, raw_inputs.get("cluster") or {}, creates=creates)
+    others += check_ignored_files(raw_inputs.get("ignored_files") or {}, creates=plan.state == NEW)
     others += _check_backups(raw_inputs, raw_nodes, inputs)
     if foreign.is_only_cluster:
         return PreflightResult(inputs, plan, tuple(sorted({*findings, *others}, key=_order)), {})

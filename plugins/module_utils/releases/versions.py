@@ -8,9 +8,10 @@ Kubernetes' own images have kube_version as their tag. All other versions are de
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, fields
 
-from ..common.version import Version, parse_version
+from ..common.version import Version, known_version, parse_version
 from ..errors import InputError
 
 
@@ -147,9 +148,28 @@ def newest_version() -> str:
     return str(max(version for version in known if not version.is_preview))
 
 
+def suggested_version(given: object) -> str:
+    """What to write instead of an invalid kube_version.
+
+    A minor version is not completed automatically, because an update of the collection would then change its meaning.
+    """
+    numbers = re.match(r"\s*[vV]?(\d+\.\d+)(\.\d{1,3}\b)?", str(given), re.ASCII)
+    if not numbers or numbers[1] not in RELEASES:
+        return f"three numbers, like {DEFAULT_VERSION}"
+    return numbers[1] + numbers[2] if numbers[2] else RELEASES[numbers[1]].newest_patch
+
+
+def parse_kube_version(text: str) -> Version:
+    version = known_version(str(text))
+    if version is None:
+        found, step = repr(str(text)[:60]), f"Use {suggested_version(text)}"
+        raise InputError("The value is not a version", where="kube_version", found=found, next_step=step)
+    return version
+
+
 def release_for(kube_version: str | Version) -> ComponentVersions:
     """The component versions for a Kubernetes version."""
-    version = kube_version if isinstance(kube_version, Version) else parse_version(kube_version, "kube_version")
+    version = kube_version if isinstance(kube_version, Version) else parse_kube_version(kube_version)
     if version.series not in RELEASES:
         raise InputError(
             f"Kubernetes {version} is not supported by this release of the collection",
@@ -163,7 +183,7 @@ def release_for(kube_version: str | Version) -> ComponentVersions:
 def release_series(kube_version: str) -> str:
     """The minor version, for example 1.36 for 1.36.3. Refuses versions that are not in the table."""
     release_for(kube_version)
-    return parse_version(kube_version, "kube_version").series
+    return parse_kube_version(kube_version).series
 
 
 def component(kube_version: str, name: str) -> str:

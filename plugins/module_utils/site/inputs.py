@@ -22,6 +22,7 @@ from ..common.version import Version
 from ..firewall.settings import FirewallSettings
 from ..firewall.settings import parse_settings as parse_firewall_settings
 from ..load_balancer import local_proxy
+from ..releases.versions import suggested_version
 from . import variable_names
 from .group_names import check_group_names
 from .layout import given_address
@@ -157,9 +158,16 @@ class SiteInputs:
         return [host.name for host in self.members(group)]
 
 
+def _kube_version(value: Any) -> Version:
+    try:
+        return read.release(value)
+    except read.NotAllowedError as exc:
+        raise read.NotAllowedError(suggested_version(value)) from exc
+
+
 # The reader of each variable, and the value that later checks use if it is missing or invalid.
 CLUSTER: dict[str, tuple[read.Reader, Any]] = {
-    "kube_version": (read.release, None),
+    "kube_version": (_kube_version, None),
     "kube_vip": (read.address_or_name, None),
     "kube_vip_interface": (read.optional(read.text(read.INTERFACE, "an interface's name, at most 15 characters")), ""),
     "kube_api_port": (read.port, 6443),

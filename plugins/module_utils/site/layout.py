@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.addresses import first
-from ..common.input_types import as_names
+from ..common.input_types import as_names, as_version
 from ..common.urls import https_url, with_port
 from ..etcd.cluster_status import client_url, peer_url
 from ..load_balancer import local_proxy
@@ -238,11 +238,13 @@ def given_version(
     hosts = list(dict.fromkeys([*every_machine(groups), *(groups.get(MONITORS) or [])]))
     # Reading the variables of thousands of workers takes seconds, so the first check reads only one worker.
     other_workers = set(_members(groups, WORKERS, groups.get(PLANES) or [])[1:])
+    play_version = as_version(str(given.get("version") or ""))
     if all("kube_version" in variables(name) for name in hosts if name not in other_workers):
-        return str(given.get("version") or ""), []
+        return play_version, []
     without = [str(name) for name in hosts if "kube_version" not in variables(name)]
-    play_version = str(given.get("version") or "")
     if play_version and (play_version != DEFAULT_VERSION or given.get("version_is_explicit")):
         return play_version, without
     lacking = set(without)
-    return next((str(variables(name)["kube_version"]) for name in hosts if name not in lacking), ""), without
+    return next(
+        (as_version(str(variables(name)["kube_version"])) for name in hosts if name not in lacking), ""
+    ), without

@@ -5,13 +5,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
+
+from ..common.urls import split_endpoint
+from .scope import BALANCERS, PLANES
 
 RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # Subsecond health checks need keepalived 2.3.2. Debian has it since 13. Other systems check once a second.
 FIRST_DEBIAN_WITH_SUBSECOND_CHECKS = 13
 HAPROXY_HEALTH_PORT = 8405
+DEFAULT_API_PORT, COLOCATED_API_PORT = 6443, 8443
 
 
 def derived_facts(node: Mapping[str, Any]) -> dict[str, Any]:
@@ -24,6 +28,18 @@ def derived_facts(node: Mapping[str, Any]) -> dict[str, Any]:
         "release_arch": RELEASE_ARCHITECTURES.get(arch, arch),
         "installed_packages": [name for name, version in (node.get("packages") or {}).items() if version],
     }
+
+
+def colocated_api_port(groups: Mapping[str, Sequence[str]], options: Mapping[str, Any]) -> int | None:
+    """The port for an inventory without kube_api_port, if the default would collide with an API server's.
+
+    No cluster runs with that collision, so none changes its port. options: those of the step cluster_layout.
+    """
+    is_colocated = bool(set(groups.get(BALANCERS) or ()) & set(groups.get(PLANES) or ()))
+    if not (options["vip"] and is_colocated and options["api_port"] == options["bind_port"] == DEFAULT_API_PORT):
+        return None
+    port = str(split_endpoint(options["endpoint"])[1])
+    return int(port) if port.isdigit() and int(port) not in (0, DEFAULT_API_PORT) else COLOCATED_API_PORT
 
 
 def load_balancer_defaults(vip: str, variables: Mapping[str, Any], *, monitored: bool) -> dict[str, Any]:

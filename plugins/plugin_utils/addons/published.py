@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_taints, as_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import SYSTEM_NAMESPACES
@@ -57,13 +57,13 @@ def addon_variables(task_vars: Mapping[str, Any], template: Callable[[Any], Any]
         except AnsibleError as exc:
             step = "Define the variables that it refers to, and pass the vault password if it has encrypted values"
             raise InputError(f"{name} cannot be evaluated", found=exc.message[:200], next_step=step) from None
-    return found
+    return found | ({"kube_version": as_version(found["kube_version"])} if "kube_version" in found else {})
 
 
 def _is_schedulable(values: Mapping[str, Any], *, is_control_plane: bool, is_worker: bool) -> bool:
     given = values.get("kube_control_plane_schedulable") if is_control_plane else None
     schedulable = None if given is None else boolean(given, strict=False)
-    return takes_ordinary_pods(is_worker, schedulable, as_list(values.get("kube_node_taints")))
+    return takes_ordinary_pods(is_worker, schedulable, as_taints(values.get("kube_node_taints")))
 
 
 def dedicated_control_planes(hostvars: Mapping[str, Any], groups: Mapping[str, Collection[str]]) -> list[str]:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import stat
 from pathlib import Path
 
 
@@ -15,6 +16,18 @@ def write_obstacle(directory: str) -> str:
     nearest = next(one for one in (real, *real.parents) if os.path.exists(one))
     writable = nearest.is_dir() and os.access(nearest, os.W_OK | os.X_OK)
     return "" if writable else f"{nearest} is not a writable directory"
+
+
+def ignored_configuration(directory: Path) -> str:
+    """A warning if Ansible ignores the ansible.cfg in this working directory, as on a Windows drive in WSL, or ""."""
+    path = directory / "ansible.cfg"
+    if "ANSIBLE_CONFIG" in os.environ or not path.is_file() or not directory.stat().st_mode & stat.S_IWOTH:
+        return ""
+    return (
+        f"SSH pipelining is off, because Ansible ignores {path} in a world-writable directory. Module arguments, "
+        "including keys, go to temporary files on the hosts. Next: Move the project to your Linux home directory, "
+        "or point ANSIBLE_CONFIG to that file"
+    )
 
 
 def record_directory(inventory_dir: str, name: str, ansible_home: str, cluster: str) -> str:

@@ -20,7 +20,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, PLANES, WORKERS
@@ -88,6 +88,7 @@ def _as_text(value: Any) -> Any:
 
 def comparable(name: str, value: Any) -> str:
     """Equal for the spellings of one value, such as 6443 and "6443"."""
+    value = as_version(value) if name == "kube_version" else value
     with contextlib.suppress(KeyError, TypeError, ValueError):
         value = CONVERTERS[role_arguments.all_options()[name]["type"]](value)
     return json.dumps(_as_text(value), sort_keys=True)

@@ -11,7 +11,7 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_taints
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import workloads
 
 
@@ -32,7 +32,7 @@ def node_settings(
         values = hostvars[name]
         out[name] = {
             "labels": as_dict(values.get("kube_node_labels")),
-            "taints": as_list(values.get("kube_node_taints")),
+            "taints": as_taints(values.get("kube_node_taints")),
         }
         if name in planes:
             decided = _workloads(values, name in workers)

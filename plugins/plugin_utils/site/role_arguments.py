@@ -21,6 +21,7 @@ from ansible.module_utils.common.yaml import yaml_load
 
 from ansible_collections.quorum.kubeadm.plugins.filter.containerd_runtimes import containerd_runtimes
 from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_dict
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import input_types
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import parse_choice, parse_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.proxies import parse_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
@@ -42,6 +43,12 @@ SHAPES: dict[str, Callable[[Any], object]] = {
     "kubelet_graceful_shutdown": lambda value: parse_choice("graceful_shutdown", value),
     "kubelet_reserve_resources": lambda value: parse_choice("reserve_resources", value),
     "kube_source_proxy": lambda value: parse_url(str(value)) if str(value).strip() else "",
+}
+# The roles convert these with filters of the same names. spellings.py converts the other variables.
+CONVERTED_AT_USE: dict[str, Callable[[Any], Any]] = {
+    "kube_node_labels": input_types.as_dict,
+    "kube_node_taints": input_types.as_taints,
+    "kube_version": input_types.as_version,
 }
 # The similarity above which one name is probably a misspelling of another.
 SIMILAR = 0.85
@@ -134,6 +141,13 @@ def _shape_error(name: str, value: Any) -> str:
     return ""
 
 
+def _as_used(name: str, value: Any) -> Any:
+    try:
+        return CONVERTED_AT_USE[name](value) if name in CONVERTED_AT_USE else value
+    except ValueError:
+        return value
+
+
 def read(variables: Mapping[str, Any], prefixes: tuple[str, ...] = ("",)) -> tuple[dict[str, Any], dict[str, str]]:
     """Return the values of the role variables, and an error for each invalid one. Errors never quote a secret."""
     values: dict[str, Any] = {}
@@ -142,7 +156,7 @@ def read(variables: Mapping[str, Any], prefixes: tuple[str, ...] = ("",)) -> tup
         if not name.startswith(prefixes) or name not in variables or name in PLAY_VARS:
             continue
         try:
-            values[name] = plain(variables[name])
+            values[name] = _as_used(name, plain(variables[name]))
         except AnsibleError as exc:
             errors[name] = template_problem(name, str(exc))
             continue

@@ -22,6 +22,9 @@ Option = Mapping[str, Any]
 COMMENT = re.compile(r"[ \t][#;](?:\s|[^/]*$)")
 EXTERNAL_ETCD_KEYS = ("endpoints", "httpEndpoints", "caFile", "certFile", "keyFile")
 KINDS = {list: "a list", dict: "a mapping", bool: "a boolean"}
+# A package manager would take anything else for an option, a version, a file or a removal.
+PACKAGE = re.compile(r"[A-Za-z0-9](?:[\w.+-]*[\w+])?", re.ASCII)
+OWN_SOFTWARE = ("containerd", "containerd.io", "cri-o", "docker-ce", "docker.io", "kubeadm", "kubectl", "kubelet")
 TEMPLATE_HINT = "Mark Alertmanager's own templates as text, like title: !unsafe '{{ .CommonLabels.alertname }}'"
 
 
@@ -73,6 +76,15 @@ def _retention(value: Any) -> str:
     return f"{str(value)[:40]!r} is not a Prometheus duration. Use a number with y, w, d, h, m or s, like 30d or 1y26w"
 
 
+def _packages(value: Any) -> str:
+    for name in map(str, as_list(value)):
+        if not PACKAGE.fullmatch(name):
+            return f"{name[:60]!r} is not a package name. Write a list of names without versions, like [nfs-common]"
+        if name in OWN_SOFTWARE:
+            return f"{name} conflicts with the software that the collection installs. Remove it from the list"
+    return ""
+
+
 def _guard_limit(value: Any) -> str:
     """0 could be taken for "no limit", but would leave a guard that protects nothing."""
     if float(value) >= 60:
@@ -115,6 +127,7 @@ CHECKS: dict[str, Callable[[Any], str]] = {
     "kube_control_plane_etcd_external": _unknown_keys(EXTERNAL_ETCD_KEYS),
     "kube_control_plane_eviction_guard_seconds": _guard_limit,
     "kube_control_plane_host_files": _files(check_modes),
+    "kube_host_extra_packages": _packages,
     "kube_host_files": _files(parse_user_files),
     "kube_monitor_receivers": _parsed_by(check_receivers),
     "kube_monitor_retention": _retention,

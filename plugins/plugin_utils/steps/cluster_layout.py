@@ -54,7 +54,8 @@ Results:
     templated_hosts: Control planes, load balancers and etcd machines whose `ansible_host` is a template, with its
         value. For a delegated task, Ansible renders this template with the `inventory_hostname` of the original host,
         and so connects to the wrong machine. Set the rendered value on the host first.
-    host_variables: For `add_host`, the name of a host and the variables to set on it.
+    host_variables: For `add_host`, the name of a host and the variables to set on it. When a playbook starts, they
+        include the usual spelling of the inventory's values, and the API port of colocated load balancers.
     version: The `kube_version` that the user has set, for the play or for some hosts. Otherwise the version that all
         API servers report. Empty if neither is known.
     hosts_without_version: Hosts of the cluster that have no `kube_version` in the inventory or in extra variables.
@@ -69,14 +70,24 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import not_set
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import load_balancer_defaults
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import (
+    colocated_api_port,
+    load_balancer_defaults,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import ClusterVersion
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, MONITORS, PLANES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import (
+    BALANCERS,
+    ETCD,
+    MONITORS,
+    PLANES,
+    every_machine,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.served_version import served_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.spellings import converters, respelled
 
 SPEC: dict[str, Any] = {
     "vip": {"type": "str", "required": True},
@@ -119,12 +130,33 @@ def templated_hosts(groups: Groups, hostvars: Mapping[str, Any]) -> dict[str, st
     }
 
 
+def clarified_inputs(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
+    """By host, the values that the inventory implies or spells in another way. Set once, when a playbook starts."""
+    if not options["playbook"]:
+        return {}
+    groups, hostvars = task_vars["groups"], task_vars["hostvars"]
+    others = [name for group in (PLANES, BALANCERS, ETCD, MONITORS) for name in groups.get(group) or []]
+    found = respelled(hostvars, dict.fromkeys([*task_vars.get("ansible_play_hosts_all", ()), *others]))
+    # adopt reads the port from the cluster.
+    port = None if options["playbook"] == "adopt" else colocated_api_port(groups, options)
+    if port and not any("kube_api_port" in untemplated(hostvars, name) for name in others):
+        for name in (*every_machine(groups), *others):
+            found.setdefault(str(name), {})["kube_api_port"] = port
+    return found
+
+
 def host_variables(
-    groups: Groups, hostvars: Mapping[str, Any], vip: str, addresses: Mapping[str, str], versions: Mapping[str, str]
+    groups: Groups,
+    hostvars: Mapping[str, Any],
+    vip: str,
+    addresses: Mapping[str, str],
+    versions: Mapping[str, str],
+    clarified: Mapping[str, Mapping[str, Any]],
 ) -> list[dict[str, Any]]:
     """Variables to set on single hosts for the rest of the run.
 
-    addresses: the result of templated_hosts. versions: the kube_version of each host that lacks one.
+    addresses: the result of templated_hosts. versions: the kube_version of each host that lacks one. clarified: the
+    result of clarified_inputs.
     """
     found: dict[str, dict[str, Any]] = {name: {"ansible_host": address} for name, address in addresses.items()}
     for name in groups.get(BALANCERS) or []:
@@ -132,6 +164,8 @@ def host_variables(
         found.setdefault(str(name), {}).update(plain(defaults))
     for name, version in versions.items():
         found.setdefault(name, {})["kube_version"] = version
+    for name, variables in clarified.items():
+        found.setdefault(name, {}).update(variables)
     return [{"name": name, **variables} for name, variables in found.items()]
 
 
@@ -143,6 +177,10 @@ class Step(PlanAction, TimeoutsAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         require_endpoint(options)
         groups, hostvars = task_vars["groups"], task_vars["hostvars"]
+        options = {**options, "endpoint": converters()["kube_control_plane_endpoint"](options["endpoint"])}
+        clarified = clarified_inputs(options, task_vars)
+        ports = (own["kube_api_port"] for own in clarified.values() if "kube_api_port" in own)
+        options["api_port"] = next(ports, options["api_port"])
         layout = make_layout(groups, hostvars.__getitem__, options).as_dict()
         version, without_version = given_version(groups, hostvars.__getitem__, options)
         if without_version and not version and options["kubeconfig"]:
@@ -153,7 +191,7 @@ class Step(PlanAction, TimeoutsAction):
             **layout,
             "layout": layout,
             "templated_hosts": addresses,
-            "host_variables": host_variables(groups, hostvars, options["vip"], addresses, versions),
+            "host_variables": host_variables(groups, hostvars, options["vip"], addresses, versions, clarified),
             "version": version,
             "hosts_without_version": without_version,
         }

@@ -23,9 +23,8 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY, parse_kube_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
     ContainerdUpgrade,
     KubernetesUpgrade,
@@ -75,7 +74,7 @@ class Step(OperationStep):
     def _operation(
         self, options: Mapping[str, Any], hosts: Iterable[str], task_vars: Mapping[str, Any]
     ) -> NodeOperation:
-        version = str(parse_version(options["version"], "kube_version"))
+        version = str(parse_kube_version(options["version"]))
         if options["operation"] == RollingRestart.NAME:
             return RollingRestart(version, self.selection(task_vars))
         if options["operation"] == ContainerdUpgrade.NAME:

@@ -8,8 +8,8 @@ This file and its imports must load on ansible-core 2.14, so that the version ch
 Fails if ansible-core is older than 2.19. Validates the options in `playbooks/NAME.meta.yml`, and those of imported
 playbooks, for every host in the play. All invalid values are reported in one error. No variable is set or converted. A
 missing required option is left to the playbook, whose error can show what to type for this cluster. Warns about
-deprecated option names, and about `group_vars` or `host_vars` next to a wrapper playbook, which Ansible does not apply
-to imported plays. Refuses unquoted values whose meaning Ansible has changed. Use it with `run_once`.
+deprecated option names, and about settings next to a wrapper playbook, which Ansible does not apply to imported plays.
+Refuses unquoted values whose meaning Ansible has changed. Use it with `run_once`.
 
 Options:
     playbook: Name of a public playbook, such as `upgrade`.
@@ -18,13 +18,14 @@ Options:
 Results:
     playbook: The option of that name. The `option` lookup reads it from `__options`.
     passed: The options that are set in the `vars` of an import_playbook.
+    ignored_files: For a playbook that can create a cluster, those settings by file. Its preflight reports them.
     error: The parts of the error message, under the keys `what`, `where`, `found` and `next`.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +34,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import ignored_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES, deprecate
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import selection, specs
@@ -44,6 +46,10 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_opt
     by_name,
     check_values,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.ignored_variables import (
+    dropped_settings,
+    ignored_variable_folders,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.misread_values import check_misread_values
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import OptionVariables
@@ -53,6 +59,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments
 
 # Their output begins with the collection's version. The other reports have it in their own title.
 REPORTS = ("certificates", "diff", "verify")
+CREATE_CLUSTERS = ("add_nodes", "restore_cluster", "site")
 SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}, "tags_only": {"type": "bool", "default": False}}
 
 MINIMUM_ANSIBLE = (2, 19)
@@ -72,15 +79,6 @@ def check_ansible_version(version: Mapping[str, Any]) -> None:
                 f": python3 -m venv ~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'",
             ),
         )
-
-
-def ignored_variable_folders(playbooks: Sequence[str], playbook_dir: str, inventories: Sequence[str]) -> Iterator[Path]:
-    """Find group_vars and host_vars next to a wrapper playbook. Ansible does not apply them to imported plays."""
-    sources = [Path(source).resolve() for source in inventories if Path(source).exists()]
-    loaded = {Path(playbook_dir).resolve(), *(source if source.is_dir() else source.parent for source in sources)}
-    wrappers = {Path(playbook).parent.resolve() for playbook in playbooks if Path(playbook).is_file()}
-    for directory in sorted(wrappers - loaded):
-        yield from (directory / name for name in ("group_vars", "host_vars") if (directory / name).is_dir())
 
 
 def refuse_variable_folders(playbooks: Path) -> None:
@@ -125,6 +123,16 @@ class Step(StepAction):
         for text in check_misread_values(playbook, scalars, variables):
             self.messages.warning(text)
 
+    def _ignored_files(self, playbook: str, variables: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[str, Any]:
+        playbooks, inventories = context.CLIARGS.get("args") or (), variables.get("ansible_inventory_sources", ())
+        folders = ignored_variable_folders(playbooks, variables["playbook_dir"], inventories)
+        files = dropped_settings(folders, variables, extra, self._loader)
+        if files and playbook in CREATE_CLUSTERS:
+            return {"ignored_files": files}
+        for path, names in files.items():
+            self.messages.warning(f"{ignored_files.describe(path, names)}. Next: {ignored_files.MOVE}")
+        return {}
+
     def _check(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         check_ansible_version(variables["ansible_version"])
         _validated, arguments = self.validate_argument_spec(SPEC)
@@ -142,13 +150,6 @@ class Step(StepAction):
             )
         check_inventory_files(variables.get("ansible_inventory_sources", ()), variables.get("groups", ()), self._loader)
         refuse_variable_folders(specs.PLAYBOOKS)
-        for folder in ignored_variable_folders(
-            context.CLIARGS.get("args") or (), variables["playbook_dir"], variables.get("ansible_inventory_sources", ())
-        ):
-            Display().warning(
-                f"Ansible does not apply {folder} to the imported quorum.kubeadm playbooks. "
-                "If it contains cluster settings, move them next to the inventory."
-            )
         self._check_unquoted_values(playbook, variables)
         extra = read_extra_variables(self._loader)
         options = GivenOptions(playbook, OptionVariables(variables, extra), self._templar.template)
@@ -167,4 +168,8 @@ class Step(StepAction):
             self.messages.warning(text)
         if limit := variables.get("ansible_limit"):
             selection.check_limit(playbook, str(limit), hosts, variables["groups"], by_name(playbook, given))
-        return {"playbook": playbook, "passed": options.passed()}
+        return {
+            "playbook": playbook,
+            "passed": options.passed(),
+            **self._ignored_files(playbook, variables, extra.values),
+        }

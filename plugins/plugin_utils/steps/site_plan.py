@@ -68,6 +68,7 @@ import os
 import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timezone
+from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -96,10 +97,15 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import M
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_plan, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LAYOUT, PREFLIGHT_FACTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    LAYOUT,
+    PLAYBOOK_OPTIONS,
+    PREFLIGHT_FACTS,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import plan_inputs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import VARIABLES, addon_variables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import ignored_configuration
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.published import read_for_plan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
     desired_settings,
@@ -362,6 +368,7 @@ class Step(StepAction):
                 "cluster_configuration": stored.get("cluster"),
                 "groups": plain(variables["groups"]),
                 "limit": variables.get("ansible_limit") or "",
+                "ignored_files": plain(variables.get(PLAYBOOK_OPTIONS, {}).get("ignored_files")),
                 "monitors": monitor_addresses(variables),
                 **resolve_endpoint(cluster, nodes),
                 **known,
@@ -381,7 +388,7 @@ class Step(StepAction):
         elif not options["report_only"] and (preflight.fatal or not options["quiet"]):
             show_plan(self.messages, plan, len(preflight.plan.hosts))
         if not pipelining:
-            self.messages.warning(NO_PIPELINING)
+            self.messages.warning(ignored_configuration(Path.cwd()) or NO_PIPELINING)
         verdict = plan.verdict()
         if plan.is_refused and not options["report_only"]:
             return result | {"changed": False, **verdict}

@@ -55,7 +55,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import ROLL_GROUP, RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
@@ -64,7 +63,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
     ETCD,
     WORKER,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY, parse_kube_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
     ContainerdUpgrade,
     KubernetesUpgrade,
@@ -137,7 +136,7 @@ def inspection_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> I
 
 
 def operation_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> NodeOperation:
-    version = str(parse_version(options["version"], "kube_version"))
+    version = str(parse_kube_version(options["version"]))
     if options["runtime_only"]:
         restricted = restricting_oom_score([*options["control_planes"], *options["workers"]], hostvars)
         return ContainerdUpgrade(version, options["containerd"], options["restart"], restricted)

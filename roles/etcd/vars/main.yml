@@ -44,7 +44,8 @@ __etcd_stale_units: "{{ __etcd_config.stale_units if ansible_check_mode and __et
 __etcd_documents: >-
   {{ {'name': inventory_hostname, 'address': kube_node_address,
       'ignore_preflight_errors': kube_ignore_preflight_errors | quorum.kubeadm.as_list}
-     | quorum.kubeadm.etcd_documents(kube_version, etcd_cert_sans | quorum.kubeadm.as_list, etcd_encryption_algorithm,
+     | quorum.kubeadm.etcd_documents(kube_version | quorum.kubeadm.as_version,
+                                     etcd_cert_sans | quorum.kubeadm.as_list, etcd_encryption_algorithm,
                                      certificate_days=kube_certificate_valid_days, ca_days=kube_ca_valid_days) }}
 # The CA from etcd_ca_host. It is empty if this host already has it.
 __etcd_ca_pair: >-

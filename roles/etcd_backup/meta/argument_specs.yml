@@ -45,10 +45,10 @@ argument_specs:
         type: str
         default: /etc/kubernetes/pki/etcd/healthcheck-client.key
       etcd_backup_interval_hours:
-        description: Hours between backups.
+        description: Hours between backups. V(24) is daily at 00:00 UTC, and V(168) every Sunday.
         type: int
         default: 6
-        choices: [1, 2, 3, 4, 6, 8, 12]
+        choices: [1, 2, 3, 4, 6, 8, 12, 24, 168]
       etcd_backup_delay_minutes:
         description: Maximum delay of a host's timer, in minutes. Each host has a fixed random delay, and the etcd leader goes last.
         type: int
@@ -94,7 +94,9 @@ argument_specs:
         type: int
         default: 30
       etcd_backup_old_after_hours:
-        description: C(verify) fails if the newest backup is older than this many hours.
+        description:
+          - C(verify) fails if the newest backup is older than this many hours. The default counts as 49 for daily backups, and as
+            337 for weekly ones.
         type: int
         default: 13
       etcd_backup_minimum_free_mib:

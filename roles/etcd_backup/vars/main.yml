@@ -39,7 +39,7 @@ __etcd_backup_config:
   cluster: "{{ kube_cluster_name }}"
   host: "{{ inventory_hostname }}"
   snapshot: "{{ etcd_backup_snapshot | bool }}"
-  kube_version: "{{ kube_version }}"
+  kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
   endpoints: "{{ etcd_backup_endpoints | quorum.kubeadm.as_list }}"
   ca: "{{ etcd_backup_ca }}"
   cert: "{{ etcd_backup_cert }}"
@@ -59,3 +59,6 @@ __etcd_backup_config:
   ssh_port: "{{ etcd_backup_ssh_port | int }}"
   destinations: "{{ etcd_backup_destinations | quorum.kubeadm.as_list }}"
   metrics_dir: "{{ etcd_backup_metrics_dir }}"
+# The days and hours of the timer. systemd refuses a step of 24 hours.
+__etcd_backup_calendar: >-
+  {{ {24: '*-*-* 00', 168: 'Sun *-*-* 00'}.get(etcd_backup_interval_hours | int, '*-*-* 00/' ~ etcd_backup_interval_hours | int) }}

@@ -38,7 +38,7 @@ kube_source_ca: ""
 kube_source_logins: {}
 kube_source_proxy: ""
 kube_source_no_proxy: []
-kube_bundle_dir: /srv/bundles/{{ kube_version }}
+kube_bundle_dir: /srv/bundles/{{ kube_version | quorum.kubeadm.as_version }}
 kube_kubeconfig: "{{ lookup('quorum.kubeadm.kubeconfig_path', kube_vip | default(''), kube_api_endpoint) }}"
 kube_api_endpoint: "{{ kube_control_plane_endpoint | default('') }}"
 kube_api_reached_from: localhost

@@ -120,7 +120,7 @@ argument_specs:
       kube_bundle_dest:
         description: Path of the bundle to create.
         type: str
-        default: kubernetes-{{ kube_version }}-{{ kube_bundle_arch }}.tar
+        default: kubernetes-{{ kube_version | quorum.kubeadm.as_version }}-{{ kube_bundle_arch }}.tar
       kube_bundle_list:
         description: Only list the bundle's contents, with sizes and checksums.
         type: bool

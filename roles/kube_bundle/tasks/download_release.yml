@@ -3,7 +3,7 @@
   quorum.kubeadm.release_files:
     receipt: {name: kube_bundle_release_files, known: "{{ kube_receipts }}"}
     dest: "{{ kube_bundle_dir }}"
-    kube_version: "{{ kube_version }}"
+    kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     arch: "{{ kube_bundle_arch }}"
     files: "{{ __kube_bundle_downloads }}"
     ca_pem: "{{ kube_source_ca }}"
@@ -19,7 +19,7 @@
     key: "{{ kube_source_key }}"
     key_urls: "{{ __kube_bundle_repository.key_urls }}"
     fingerprint: "{{ kube_source_key_fingerprint }}"
-    version: "{{ kube_version }}"
+    version: "{{ kube_version | quorum.kubeadm.as_version }}"
     ca_pem: "{{ kube_source_ca }}"
     logins: "{{ kube_source_logins | quorum.kubeadm.release_logins }}"
     proxy: "{{ __kube_bundle_proxy }}"

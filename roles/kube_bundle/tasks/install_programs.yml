@@ -2,7 +2,7 @@
 - name: install_programs | Install from the bundle or the downloaded release
   quorum.kubeadm.bundle_files:
     source: "{{ kube_bundle_dir }}"
-    kube_version: "{{ kube_version }}"
+    kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ kube_bundle_roles }}"
     only: "{{ kube_bundle_programs }}"
   when: kube_source == 'bundle' or not kube_source_packages | bool
@@ -15,7 +15,7 @@
     key_urls: "{{ __kube_bundle_repository.key_urls }}"
     fingerprint: "{{ kube_source_key_fingerprint }}"
     packages: "{{ kube_bundle_programs }}"
-    version: "{{ kube_version }}"
+    version: "{{ kube_version | quorum.kubeadm.as_version }}"
     ca_pem: "{{ kube_source_ca }}"
     logins: "{{ kube_source_logins | quorum.kubeadm.release_logins }}"
     proxy: "{{ __kube_bundle_proxy }}"

@@ -3,7 +3,7 @@
   quorum.kubeadm.step:
     name: bundle_make
     args:
-      kube_version: "{{ kube_version }}"
+      kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
       arch: "{{ kube_bundle_arch }}"
       dest: "{{ kube_bundle_dest }}"
       list: "{{ kube_bundle_list }}"

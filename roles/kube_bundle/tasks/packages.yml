@@ -7,7 +7,7 @@
     key: "{{ kube_source_key }}"
     key_urls: "{{ __kube_bundle_repository.key_urls }}"
     fingerprint: "{{ kube_source_key_fingerprint }}"
-    version: "{{ kube_version }}"
+    version: "{{ kube_version | quorum.kubeadm.as_version }}"
     ca_pem: "{{ kube_source_ca }}"
     logins: "{{ kube_source_logins | quorum.kubeadm.release_logins }}"
     proxy: "{{ __kube_bundle_proxy }}"

@@ -1,10 +1,11 @@
 ---
 __kube_bundle_os: "{{ lookup('ansible.builtin.file', role_path ~ '/vars/' ~ kube_bundle_os_family ~ '.yml') | from_yaml }}"
 __kube_bundle_repository: >-
-  {{ kube_version
+  {{ kube_version | quorum.kubeadm.as_version
      | quorum.kubeadm.release_repository(__kube_bundle_os.kube_bundle_repository_kind, kube_source_repository) }}
 __kube_bundle_downloads: >-
-  {{ kube_version | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list,
+  {{ kube_version | quorum.kubeadm.as_version
+     | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list,
                                                      packaged=kube_source_packages | bool, base=kube_source_files,
                                                      checksums=kube_source_checksums | quorum.kubeadm.as_dict,
                                                      family=kube_bundle_os_family, containerd=kube_bundle_containerd_version) }}

@@ -3,7 +3,7 @@
 __kube_cni_variables:
   kube_cni: "{{ kube_cni }}"
   kube_proxy: "{{ kube_proxy | bool }}"
-  kube_version: "{{ kube_version }}"
+  kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
   kube_vip: "{{ kube_vip }}"
   kube_api_port: "{{ kube_api_port }}"
   kube_local_proxy: "{{ kube_local_proxy | bool }}"

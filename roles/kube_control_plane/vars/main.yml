@@ -23,7 +23,7 @@ __kube_control_plane_client_names: >-
   {{ [kube_vip, __kube_local_endpoint and ('//' ~ kube_control_plane_endpoint | quorum.kubeadm.host_port(kube_api_port)) | urlsplit('hostname')]
      | select | list }}
 __kube_control_plane_component_inputs:
-  kube_version: "{{ kube_version | string }}"
+  kube_version: "{{ kube_version | quorum.kubeadm.as_version | string }}"
   files: "{{ kube_control_plane_files | quorum.kubeadm.as_dict }}"
   volumes: "{{ kube_control_plane_volumes | quorum.kubeadm.as_dict }}"
   host_files: "{{ kube_control_plane_host_files | quorum.kubeadm.as_list }}"
@@ -48,7 +48,7 @@ __kube_control_plane_etcd_tuning:
   compaction_mode: "{{ etcd_compaction_mode | default(none) }}"
   compaction_retention: "{{ etcd_compaction_retention | default(none) }}"
 __kube_control_plane_cluster:
-  version: "{{ kube_version }}"
+  version: "{{ kube_version | quorum.kubeadm.as_version }}"
   vip: "{{ kube_vip }}"
   api_port: "{{ kube_api_port | int }}"
   endpoint: "{{ __kube_control_plane_endpoint }}"
@@ -84,7 +84,7 @@ __kube_control_plane_node:
   bind_port: "{{ kube_api_bind_port | int }}"
   labels: "{{ kube_node_labels | quorum.kubeadm.as_dict }}"
   taints: >-
-    {{ kube_node_taints | quorum.kubeadm.as_list
+    {{ kube_node_taints | quorum.kubeadm.as_taints
        + ([] if kube_control_plane_schedulable | bool else [__kube_control_plane_default_taint]) }}
   ignore_preflight_errors: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
   patches: "{{ kube_control_plane_patches | quorum.kubeadm.as_dict }}"
@@ -146,7 +146,7 @@ __kube_control_plane_upgrade_documents:
     timeouts:
       kubernetesAPICall: 4m0s
     apply:
-      kubernetesVersion: v{{ kube_version }}
+      kubernetesVersion: v{{ kube_version | quorum.kubeadm.as_version }}
       # The plan has already warned about a pre-release. kubeadm would refuse it only now, with its static pods running.
       allowExperimentalUpgrades: true
       etcdUpgrade: false

@@ -2,6 +2,7 @@
 kube_host_os_family: Debian
 kube_host_installed_packages: []
 kube_host_kernel_packages: []
+kube_host_extra_packages: []
 kube_host_swap: "off"
 kube_host_set_hostname: true
 kube_host_sysctls: {}

@@ -19,6 +19,14 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_host_extra_packages:
+        description:
+          - Additional packages, installed before a machine joins. For iSCSI and NFS volumes, use V([open-iscsi, nfs-common]), or
+            V([iscsi-initiator-utils, nfs-utils]) on RHEL.
+          - They come from the host's own repositories with every C(kube_source), and are never upgraded or removed.
+        type: list
+        elements: str
+        default: []
       kube_host_swap:
         description: V(off) turns swap off, now and after a reboot. V(keep) does not change it.
         type: str

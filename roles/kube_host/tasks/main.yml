@@ -1,7 +1,7 @@
 ---
 - name: Host | Install the packages that Kubernetes needs
   quorum.kubeadm.host_packages:
-    names: "{{ __kube_host_os.kube_host_packages + kube_host_kernel_packages | quorum.kubeadm.as_list }}"
+    names: "{{ __kube_host_packages + kube_host_kernel_packages | quorum.kubeadm.as_list }}"
     installed: "{{ kube_host_installed_packages }}"
     manager: "{{ __kube_host_os.kube_host_package_module }}"
   # The filter fails on an invalid file before the role's first change. Without preflight, nothing else would.
@@ -10,7 +10,7 @@
 - name: Host | Set kernel modules, sysctls, swap and hostname
   quorum.kubeadm.host_config:
     receipt: {name: kube_host, known: "{{ kube_receipts }}"}
-    packages: "{{ __kube_host_os.kube_host_packages }}"
+    packages: "{{ __kube_host_packages }}"
     hostname: "{{ inventory_hostname if kube_host_set_hostname | bool else omit }}"
     swap: "{{ kube_host_swap }}"
     kernel_modules: "{{ __kube_host_modules }}"

@@ -1,5 +1,6 @@
 ---
 __kube_host_os: "{{ lookup('ansible.builtin.file', role_path ~ '/vars/' ~ kube_host_os_family ~ '.yml') | from_yaml }}"
+__kube_host_packages: "{{ (__kube_host_os.kube_host_packages + kube_host_extra_packages | quorum.kubeadm.as_list) | unique }}"
 __kube_host_base_modules: [overlay, br_netfilter, nf_conntrack]
 __kube_host_modules: "{{ (__kube_host_base_modules + kube_host_addon_modules | quorum.kubeadm.as_list) | unique }}"
 __kube_host_sysctls:

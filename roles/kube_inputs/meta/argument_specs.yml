@@ -8,7 +8,7 @@ argument_specs:
     options:
       kube_version:
         description:
-          - Kubernetes version without C(v). C(site) never upgrades a running cluster to it.
+          - Kubernetes version, with or without C(v). C(site) never upgrades a running cluster to it.
           - The playbooks use the default only for a new cluster. An existing cluster keeps its version, C(restore_cluster) uses
             the backup's, and C(upgrade) and C(upgrade_etcd) require this variable.
         type: str
@@ -29,7 +29,10 @@ argument_specs:
         type: str
         default: ""
       kube_api_port:
-        description: API port on the VIP. It must differ from O(kube_api_bind_port) if the load balancers run on the control planes.
+        description:
+          - API port on the VIP.
+          - If the load balancers run on the control planes, it must differ from O(kube_api_bind_port), and the playbooks default
+            to the port of C(kube_control_plane_endpoint), or else 8443.
         type: int
         default: 6443
       kube_api_bind_port:
@@ -60,11 +63,15 @@ argument_specs:
         type: str
         default: "{{ kube_node_ip | quorum.kubeadm.as_list | first }}"
       kube_node_labels:
-        description: Node labels, such as the zone. C(site) keeps them in sync, so a label that you remove here is removed from the Node.
+        description:
+          - Node labels, such as the zone. C(site) keeps them in sync, so a label that you remove here is removed from the Node.
+          - The playbooks also accept a list such as V([pool=gpu]).
         type: dict
         default: {}
       kube_node_taints:
-        description: Node taints. C(site) keeps them in sync, like labels.
+        description:
+          - Node taints. C(site) keeps them in sync, like labels.
+          - The playbooks also accept kubectl's spelling, such as V([dedicated=gpu:NoSchedule]).
         type: list
         elements: dict
         default: []
@@ -242,7 +249,7 @@ argument_specs:
       kube_bundle_dir:
         description: Directory on each host that holds the release bundle, which is C(manifest.json) and the files that it lists.
         type: str
-        default: /srv/bundles/{{ kube_version }}
+        default: /srv/bundles/{{ kube_version | quorum.kubeadm.as_version }}
       kube_kubeconfig:
         description:
           - Where the administrator's kubeconfig is stored on the controller, with mode 0600. A file of another cluster is never overwritten.

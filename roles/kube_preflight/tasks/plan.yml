@@ -5,7 +5,7 @@
     args:
       members: "{{ kube_preflight_groups }}"
       cluster:
-        kube_version: "{{ kube_version }}"
+        kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
         kube_vip: "{{ kube_vip | default('') }}"
         kube_vip_interface: "{{ kube_vip_interface }}"
         kube_api_port: "{{ kube_api_port }}"

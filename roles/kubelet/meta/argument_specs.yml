@@ -101,4 +101,4 @@ argument_specs:
       kubelet_settle_version:
         description: The version that the kubelet must report.
         type: str
-        default: "{{ kube_version }}"
+        default: "{{ kube_version | quorum.kubeadm.as_version }}"

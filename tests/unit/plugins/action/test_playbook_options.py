@@ -111,20 +111,3 @@ def test_variables_next_to_our_playbooks_are_refused(tmp_path: Path, name: str) 
     (tmp_path / name / "all.yml").touch()
     with pytest.raises(InputError, match=f"{name}.*Move them next to the inventory"):
         action.refuse_variable_folders(tmp_path)
-
-
-def test_only_variable_folders_that_ansible_ignores_are_reported(tmp_path: Path) -> None:
-    for name in ("group_vars", "inventory"):
-        (tmp_path / name).mkdir()
-    for name in ("wrapper.yml", "hosts", "inventory/hosts"):
-        (tmp_path / name).touch()
-
-    def ignored(playbook: str, inventory: Path, playbook_dir: Path = tmp_path / "collection") -> list[Path]:
-        return list(action.ignored_variable_folders([playbook], str(playbook_dir), [str(inventory)]))
-
-    wrapper = str(tmp_path / "wrapper.yml")
-    assert ignored(wrapper, tmp_path / "inventory") == [tmp_path / "group_vars"]
-    assert ignored(wrapper, tmp_path / "inventory" / "hosts") == [tmp_path / "group_vars"]
-    assert ignored(wrapper, tmp_path / "hosts") == []
-    assert ignored(wrapper, tmp_path / "inventory", tmp_path) == []
-    assert ignored("quorum.kubeadm.site", tmp_path / "inventory") == []

@@ -73,7 +73,7 @@ def test_secrets_are_not_printed() -> None:
         ({"directory": "relative"}, "path"),
         ({"metrics_dir": "/a/../b"}, "path"),
         ({"endpoints": []}, "endpoints"),
-        ({"interval_hours": 14}, "old_after_hours"),
+        ({"interval_hours": 24, "old_after_hours": 24}, "old_after_hours"),
         ({"recipient": "age1xyz"}, "recipient"),
         ({"snapshot": False, "pki": []}, "snapshot or pki"),
         ({"destinations": [DIRECTORY, DIRECTORY]}, "two with the same name"),
@@ -118,3 +118,10 @@ def test_role_writes_exactly_these_keys() -> None:
     assert known - set(given) == {"etcd", "etcdctl", "etcdutl", "ctr", "rclone", "wait_seconds", "state_dir"}
     inner = options("etcd_backup")["etcd_backup_destinations"]["options"]
     assert set(inner) == {item.name for item in subject.fields(subject.DestinationConfig)}
+
+
+@pytest.mark.parametrize(
+    ("interval", "given", "hours"), [(6, 13, 13), (12, 13, 13), (24, 13, 49), (168, 13, 337), (24, 26, 26)]
+)
+def test_the_default_age_limit_follows_a_long_interval(interval: int, given: int, hours: int) -> None:
+    assert parsed(interval_hours=interval, old_after_hours=given).old_after == hours * 3600

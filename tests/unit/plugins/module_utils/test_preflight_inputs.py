@@ -141,8 +141,8 @@ def test_fault_36_node_addresses(value: Any) -> None:
         {"a": None},
         {"a": "b\n"},
         {1: "a"},
-        ["a=b"],
-        "a=b",
+        ["a"],
+        "a=b c",
     ],
 )
 def test_fault_36_labels(labels: Any) -> None:
@@ -160,14 +160,15 @@ def test_labels_that_are_fine() -> None:
 @pytest.mark.parametrize(
     "taint",
     [
-        {"key": "dedicated", "effect": "noschedule"},
+        {"key": "dedicated", "effect": "Never"},
         {"key": "dedicated"},
         {"effect": "NoSchedule"},
         {"key": "a b", "effect": "NoSchedule"},
         {"key": "a", "value": "b c", "effect": "NoSchedule"},
         {"key": "a", "value": 1, "effect": "NoSchedule"},
         {"key": "a", "effect": "NoSchedule", "extra": "x"},
-        "dedicated=gpu:NoSchedule",
+        "dedicated=gpu",
+        "dedicated=gpu:NoSchedule-",
     ],
 )
 def test_fault_36_taints(taint: Any) -> None:
