@@ -4,7 +4,7 @@
 """A new user's shell: an empty home directory, a clean environment, and DNS names for the lab's machines.
 
 ssh reads the home directory from /etc/passwd, not from $HOME. Each command therefore runs in a private mount namespace,
-with its own /etc/passwd, /etc/hosts and /home. The files of this machine do not change.
+with its own /etc/passwd, /etc/hosts and /home, and without kubectl. The files of this machine do not change.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ ENTER = f"""
 set -e
 for name in passwd group hosts; do mount --bind "$0/$name" "/etc/$name"; done
 mount --rbind "$0/home" /home
+for path in /usr/local/bin/kubectl /usr/bin/kubectl; do [ ! -e $path ] || mount --bind /dev/null $path; done
 cd {HOME}
 exec setpriv --reuid {ID} --regid {ID} --clear-groups env -i "$@"
 """
@@ -94,6 +95,9 @@ class Controller:
         target = self._outside(TOOLS / "bin" / binary.name)
         shutil.copyfile(binary, target)
         target.chmod(0o755)
+
+    def withdraw(self, name: str) -> None:
+        self._outside(TOOLS / "bin" / name).unlink(missing_ok=True)
 
     def resolve(self, name: str, address: str) -> None:
         """Give an address a DNS name."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import tempfile
 from collections.abc import Collection, Sequence
 from functools import cached_property
 from pathlib import Path
@@ -19,15 +20,18 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is
 from lab import addons, nodes, publishing
 from lab.inventory import GROUP_VARS
 from lab.podman import inside
-from lab.shell import parallel
-from tests.e2e.support import Run, Site
+from lab.settings import CHECKOUT
+from lab.shell import parallel, run
+from tests.e2e.support import PLAYBOOK, Run, Site
 from tests.faults import logged_run
 from tests.faults.first_use_controller import HOME, Controller
 from tests.faults.logged_campaign import LoggedCampaign
 from tests.faults.proxy_lab import eventually, require
+from tests.quick_start import ARCHIVE
 
 USER, INVENTORY, OVERRIDES = "ubuntu", "cluster", "containers.json"
 KUBECONFIG = f"{INVENTORY}/.kube/config"
+SOURCES = "checkout.tar"
 MINUTES = 30
 # The collection must install HAProxy itself. Without the bundles, it can only use its default sources.
 PREPARE = f"""
@@ -54,14 +58,15 @@ def container_settings() -> dict[str, Any]:
     return {name: value for name, value in settings.items() if name not in NOT_NEEDED}
 
 
-def warnings_problem(run: Run) -> str:
-    found = ANSIBLE_WARNING.findall(run.text)
+def warnings_problem(ended: Run) -> str:
+    found = ANSIBLE_WARNING.findall(ended.text)
     return f"Ansible has printed {' '.join(found)[:300]}" if found else ""
 
 
-def failure(command: str, run: Run) -> str:
+def failure(command: str, ended: Run) -> str:
     """Why a command has failed, or ""."""
-    return f"`{command}` ended with status {run.status}: {' '.join(run.text.split())[-400:]}" if run.status else ""
+    end = " ".join(ended.text.split())[-400:]
+    return f"`{command}` ended with status {ended.status}: {end}" if ended.status else ""
 
 
 class FirstUseLab(LoggedCampaign):
@@ -85,10 +90,34 @@ class FirstUseLab(LoggedCampaign):
     def start_again(self, names: Sequence[str]) -> None:
         """Replace the whole lab with these fresh machines, and empty the home directory."""
         self.controller.create()
-        self.controller.provide(self.site.settings.cache / "bundles" / self.site.version / "bin" / "kubectl")
         nodes.down(self.site.settings)
         vars(self).pop("upstream", None)
         self.replace_machines(names)
+
+    def provide_kubectl(self) -> None:
+        self.controller.provide(self.site.settings.cache / "bundles" / self.site.version / "bin" / "kubectl")
+
+    def deliver_archive(self) -> None:
+        """Build the collection's archive from the working tree, and put it into the home directory."""
+        with tempfile.TemporaryDirectory() as folder:
+            run([PLAYBOOK.with_name("ansible-galaxy"), "collection", "build", "--output-path", folder], cwd=CHECKOUT)
+            (archive,) = Path(folder).glob(ARCHIVE)
+            self.controller.write(f"{HOME}/{archive.name}", archive.read_bytes())
+
+    def deliver_checkout(self) -> None:
+        """Copy the working tree into the home directory, and change to it."""
+        names = run(["git", "ls-files", "--cached", "--others", "--exclude-standard", "-z"], cwd=CHECKOUT).stdout
+        pack = ["tar", "-cf", self.controller.path(f"{HOME}/{SOURCES}"), "--ignore-failed-read", "--null", "-T", "-"]
+        run(pack, cwd=CHECKOUT, stdin=names.encode())
+        self.shell(f"mkdir -p ~/checkout && cd ~/checkout && tar -xf ~/{SOURCES}")
+
+    def update_collection(self) -> None:
+        """A resumed step must run the current code. It replaces the files in the user's current directory."""
+        if self.controller.path(f"{HOME}/{SOURCES}").exists():
+            self.deliver_checkout()
+        else:
+            self.deliver_archive()
+            self.shell(f"test -f MANIFEST.json && tar -xzf ~/{ARCHIVE}")
 
     def replace_machines(self, names: Sequence[str]) -> None:
         """Fresh machines have new host keys, which the user has not accepted."""
@@ -127,10 +156,10 @@ class FirstUseLab(LoggedCampaign):
     def shell(self, command: str, check: bool = True) -> Run:
         """Run a command as the user. With `check`, it must succeed without a warning from Ansible."""
         self.progress(f"$ {command[:160]}")
-        run = logged_run.command(self.controller.argv(command), command, self.log, 60 * MINUTES)
-        problem = failure(command, run) or warnings_problem(run)
+        ended = logged_run.command(self.controller.argv(command), command, self.log, 60 * MINUTES)
+        problem = failure(command, ended) or warnings_problem(ended)
         require(not (check and problem), problem)
-        return run
+        return ended
 
     def kubectl(self, *words: str) -> str:
         return self.shell(shlex.join(["kubectl", "--kubeconfig", KUBECONFIG, *words])).text

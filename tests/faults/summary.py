@@ -67,6 +67,7 @@ SUBJECTS = {
     "endpoint": "A new VIP, port and DNS name for a running cluster",
     "local-proxies": "No VIP, in two routed subnets: ingress, API gaps, an upgrade, replacements and other operations",
     "local-proxies-move": "From a VIP to local proxies and back, with outages of both load balancers",
+    "first-use": "The README's commands and the manual's numbered steps, run from their text",
     "own_ca": "A new cluster under a company's intermediate CAs",
     "rotate_ca": "All CAs and the service account key rotated, rolled back, extended, and replaced after a leak",
     "adoption": "Adoption of a cluster that was built by hand",

@@ -1,0 +1,95 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The campaign `first-use` reads what the pages and the playbooks really print."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+
+from tests import page_commands
+from tests.e2e.support import Run
+from tests.faults import first_use, first_use_controller, first_use_lab, numbered_steps
+
+PAGE = """\
+# Title
+
+## Steps
+
+1. Write it:
+
+   ```sh
+   # A comment.
+   cat >>file <<'EOF'
+   # kept
+
+   key: value    # kept too
+   EOF
+   one --two \\
+     three    # why
+   read -r name <<<word
+   ```
+
+### Details
+
+```yaml
+not: a command
+```
+
+```sh
+a |
+  b
+```
+
+## Other
+
+```sh
+other
+```
+"""
+
+
+def test_a_section_has_whole_commands(tmp_path: Path) -> None:
+    (tmp_path / "page.md").write_text(PAGE)
+    assert page_commands.commands(page_commands.section(tmp_path / "page.md", "Steps")) == [
+        "cat >>file <<'EOF'\n# kept\n\nkey: value    # kept too\nEOF",
+        "one --two \\\n  three",
+        "read -r name <<<word",
+        "a |\n  b",
+    ]
+    with pytest.raises(LookupError, match="no heading 'A comment"):
+        page_commands.section(tmp_path / "page.md", "A comment.")
+
+
+def test_only_whole_example_values_are_replaced_and_only_once() -> None:
+    values = {"192.0.2.2": "192.0.2.21", "192.0.2.21": "a"}
+    assert page_commands.substitute("192.0.2.2,192.0.2.21,192.0.2.210", values) == "192.0.2.21,a,192.0.2.210"
+
+
+def test_the_user_inherits_only_what_pip_needs() -> None:
+    needed = {"PIP_CERT": "ca", "https_proxy": "proxy"}
+    others = dict.fromkeys(("PYTHONPATH", "ANSIBLE_CONFIG", "KUBECONFIG", "SSH_AUTH_SOCK", "HOME", "PATH"), "mine")
+    found = first_use_controller.environment(needed | others)
+    assert needed.items() <= found.items()
+    assert "mine" not in found.values()
+
+
+def test_the_overrides_keep_host_key_checking_and_the_default_source() -> None:
+    names = first_use_lab.container_settings()
+    assert "kube_preflight_allow_cgroup_v1" in names
+    assert not [name for name in names if name.startswith(("ansible_", "kube_source", "kube_bundle"))]
+
+
+@pytest.mark.parametrize(
+    ("line", "is_problem"),
+    [("[WARNING]: No match", True), ("[DEPRECATION WARNING]: Old", True), ("Warning: cp1 has no clock", False)],
+)
+def test_only_warnings_of_ansible_fail_a_step(line: str, *, is_problem: bool) -> None:
+    assert bool(first_use_lab.warnings_problem(Run(0, f"Plan\n{line}\n", {}, {}))) == is_problem
+
+
+def test_the_report_knows_every_step() -> None:
+    assert numbered_steps.numbers(first_use.groups(Mock())) == list(first_use.STEPS)
