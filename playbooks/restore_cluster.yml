@@ -149,7 +149,8 @@
 
     - name: Restore | Copy the snapshot
       ansible.builtin.copy:
-        src: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+        # The module would look for a relative path next to this playbook.
+        src: "{{ lookup('quorum.kubeadm.option', 'snapshot') | expanduser | realpath }}"
         dest: &snapshot /var/lib/quorum-kubeadm/restore/snapshot.db
         mode: "0600"
       diff: false
@@ -161,7 +162,7 @@
       block:
         - name: Restore | Copy the PKI archive
           ansible.builtin.copy:
-            src: "{{ lookup('quorum.kubeadm.option', 'pki_archive') }}"
+            src: "{{ lookup('quorum.kubeadm.option', 'pki_archive') | expanduser | realpath }}"
             dest: &archive /var/lib/quorum-kubeadm/restore/pki
             mode: "0600"
           diff: false

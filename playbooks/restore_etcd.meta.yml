@@ -17,12 +17,12 @@ argument_specs:
     option_sets: [restore]
     options:
       snapshot:
-        description: Path of the snapshot on a control plane or an etcd host.
+        description: Path of the snapshot on the controller, a control plane or an etcd host.
         type: str
         required: true
         metavar: PATH
       snapshot_host:
-        description: The host that has the snapshot, if other hosts have a different file at that path.
+        description: The host whose file to use if the files at that path differ, or V(localhost) for the controller.
         type: str
         metavar: HOST
       lost_nodes:

@@ -3,8 +3,8 @@
 # confirmation, it only reports what it found, how old the snapshot is, and what would be lost.
 # Changes: Nothing without the confirmation. With it, etcd and all control planes at once.
 #   --check                         Same as a run without the confirmation
-#   -e snapshot=PATH                Path of the snapshot on a control plane or an etcd host (required)
-#   -e snapshot_host=HOST           The host that has the snapshot, if other hosts have a different file at that path
+#   -e snapshot=PATH                Path of the snapshot on the controller, a control plane or an etcd host (required)
+#   -e snapshot_host=HOST           The host whose file to use if the files at that path differ, or localhost for the controller
 #   -e lost_nodes=HOST,HOST         Unreachable hosts that will never return with their data
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
@@ -37,10 +37,13 @@
         log: beginning
         # Finds members and API servers that still respond on hosts where this run cannot stop them.
         others: "{{ __cluster.etcd_urls + __cluster.etcd_peer_urls + __cluster.control_plane_urls.values() | list }}"
-        snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+        # A relative path can only be on the controller.
+        snapshot: "{{ __snapshot | normpath if __snapshot is abs else '' }}"
+      vars:
+        __snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
       register: __recover_data
       ignore_unreachable: true
-      failed_when: false # the snapshot is on one host and missing on the others
+      failed_when: false # most hosts, or all of them, do not have the snapshot
       ignore_errors: true # noqa: ignore-errors - the plan must also see unreachable hosts
 
     - name: Plan | Read the state of the etcd member
@@ -107,11 +110,19 @@
     etcd_restore_snapshot: "{{ __restore.plan.files[inventory_hostname] }}"
     etcd_restore_sha256: "{{ __restore.plan.sha256 }}"
   tasks:
-    - name: Snapshot | Restore the snapshot
-      ansible.builtin.import_role:
-        name: quorum.kubeadm.etcd
-        tasks_from: restore_prepare
-        rolespec_validate: false
+    - name: Snapshot | Restore the snapshot, and leave no copy if that fails
+      block:
+        - name: Snapshot | Restore the snapshot
+          ansible.builtin.import_role:
+            name: quorum.kubeadm.etcd
+            tasks_from: restore_prepare
+            rolespec_validate: false
+      always:
+        - name: Snapshot | Delete the copy of the snapshot
+          ansible.builtin.file:
+            path: "{{ __restore.plan.copy_path | dirname }}"
+            state: absent
+          when: inventory_hostname in __restore.plan.copies
 
 - name: Keys | Add the retired encryption keys that the snapshot needs
   hosts: "{{ groups['kube_restore_keys'] | default([]) }}"
@@ -137,7 +148,7 @@
         state: recorded
         playbook: restore_etcd
         playbook_options:
-          snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
+          snapshot: "{{ __restore.plan.path }}" # absolute, so that the run can be resumed from any directory
           snapshot_host: "{{ lookup('quorum.kubeadm.option', 'snapshot_host') }}"
           lost_nodes: "{{ lookup('quorum.kubeadm.option', 'lost_nodes') }}"
           confirm: "{{ lookup('quorum.kubeadm.option', 'confirm') }}"
@@ -197,7 +208,7 @@
       when: inventory_hostname not in __cluster.etcd_machines
 
     # This runs while etcd is starting.
-    - name: Restore | Delete the copy of the snapshot
+    - name: Restore | Delete an interrupted run's copy of the snapshot
       ansible.builtin.file:
         path: "{{ __restore.plan.copy_path | dirname }}"
         state: absent

@@ -1,6 +1,7 @@
 ---
 # A snapshot contains all Secrets, so the controller keeps it in a private directory and deletes it afterwards. The path is
-# always the same, so that the next run cleans up after an interrupted one.
+# always the same, so that the next run cleans up after an interrupted one. A snapshot that the user has put on the
+# controller is read where it is, and kept.
 - name: restore | copy_snapshot | Copy the snapshot
   vars:
     __restore_cluster_address: "{{ kube_vip | default(__cluster.control_plane_addresses.values() | min, true) }}"
@@ -16,6 +17,7 @@
       # This is a variable because ansible_become in the inventory overrides the keyword.
       vars: {ansible_become: false}
       run_once: true
+      when: not __restore.plan.on_controller
 
     - name: restore | copy_snapshot | Fetch the snapshot to the controller
       quorum.kubeadm.snapshot_fetch:
@@ -23,6 +25,7 @@
         dest: "{{ __restore_transit }}/snapshot.db"
       delegate_to: "{{ __restore.plan.source }}"
       run_once: true
+      when: not __restore.plan.on_controller
 
     - name: restore | copy_snapshot | Create the directory on the host
       ansible.builtin.file:
@@ -32,7 +35,7 @@
 
     - name: restore | copy_snapshot | Copy the snapshot to the host
       ansible.builtin.copy:
-        src: "{{ __restore_transit }}/snapshot.db"
+        src: "{{ __restore.plan.path if __restore.plan.on_controller else __restore_transit ~ '/snapshot.db' }}"
         dest: "{{ __restore.plan.copy_path }}"
         mode: "0600"
       diff: false

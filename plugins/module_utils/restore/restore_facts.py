@@ -20,6 +20,9 @@ from .data_dir_plan import ACTIVATED, NONE, PREPARED, snapshot_identity
 from .recover_facts import EtcdHost, describe_host, describe_time, format_age
 from .revisions import MAX_CLOCK_SKEW, low_revision_problems, token_time
 
+# The value of snapshot_host that selects the controller.
+CONTROLLER = "localhost"
+
 
 @dataclass(frozen=True)
 class RestoreHost(EtcdHost):
@@ -66,7 +69,7 @@ class RestoreHost(EtcdHost):
 @dataclass(frozen=True)
 class RestoreRequest:
     snapshot: str
-    snapshot_host: str = ""  # empty: the host that has the file
+    snapshot_host: str = ""  # empty: whichever host has the file, or the controller
     lost: tuple[str, ...] = ()  # unreachable hosts that the user has confirmed are permanently lost
     confirmation: str = ""
     cluster: str = ""  # its name in the inventory
@@ -150,14 +153,18 @@ def required_confirmation(ids: Sequence[str], revision: int, request: RestoreReq
     return "-".join(parts)
 
 
+def source_name(source: RestoreHost) -> str:
+    return "the controller" if source.name == CONTROLLER else source.name
+
+
 def data_loss(hosts: Sequence[RestoreHost], source: RestoreHost, foreign: str, now: float) -> list[str]:
     """Describe what the restore brings back and what is lost."""
     snapshot, host_cas = source.snapshot, {host.ca for host in hosts if host.ca}
     taken = float(snapshot["taken"])
+    keys = f" with {snapshot['total_keys']} keys" if snapshot["total_keys"] else ""
     lines = [
-        f"To be restored: {snapshot['path']} on {source.name}, {snapshot['size']} bytes, revision "
-        f"{snapshot['revision']} with {snapshot['total_keys']} keys, taken {describe_time(taken)}, "
-        f"{format_age(now - taken)} ago.",
+        f"To be restored: {snapshot['path']} on {source_name(source)}, {snapshot['size']} bytes, revision "
+        f"{snapshot['revision']}{keys}, taken {describe_time(taken)}, {format_age(now - taken)} ago.",
         "Lost: everything that was written after it, on all members.",
     ]
     if foreign:

@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ..common.next_steps import NextStep, Playbook, Rerun
+from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from .data_dir_plan import initial_cluster
 from .recover_facts import RECONCILE_STEP
 from .recover_plan import unfenced_problems, unread_hosts
@@ -28,6 +28,7 @@ from .restore_facts import (
     is_finished,
     replaced_clusters,
     required_confirmation,
+    source_name,
     space_problems,
     usable_progress,
     version_problems,
@@ -45,6 +46,7 @@ class RestorePlan:
     refusals: tuple[str, ...] = ()
     steps: tuple[str, ...] = ()
     source: str = ""  # the host that has the snapshot
+    on_controller: bool = False  # only the controller has it
     path: str = ""
     sha256: str = ""
     members: Mapping[str, str] = field(default_factory=dict)  # all members of the new cluster, name to peer URL
@@ -67,17 +69,20 @@ def choose_snapshot(hosts: Sequence[RestoreHost], request: RestoreRequest) -> tu
     """The host whose file is restored, or why there is none."""
     owners = [host for host in hosts if host.snapshot and request.snapshot_host in ("", host.name)]
     if len({host.snapshot["sha256"] for host in owners}) > 1:
-        names = ", ".join(host.name for host in owners)
+        names = ", ".join(map(source_name, owners))
         return None, (
             NextStep(
                 f"{names} have different files {request.snapshot}: choose one with ",
                 Rerun(snapshot_host=owners[0].name),
+                OR,
+                f", or for the file on {source_name(owners[-1])} with ",
+                Rerun(snapshot_host=owners[-1].name),
             )
         )
     if owners:
         return owners[0], ""
     examined = [host for host in hosts if host.reachable and request.snapshot_host in ("", host.name)]
-    errors = "; ".join(f"{host.name}: {host.error}" for host in examined if host.error)
+    errors = "; ".join(f"{source_name(host)}: {host.error}" for host in examined if host.error)
     return None, f"there is no usable snapshot {request.snapshot} ({errors or 'no such file on any host'})"
 
 
@@ -134,12 +139,18 @@ def _cluster_size(members: Sequence[RestoreHost], later: Sequence[str]) -> list[
     return lines + ([f"With {count} members, none may fail until others have joined."] if count < 3 else [])
 
 
-def plan_restore(hosts: Sequence[RestoreHost], request: RestoreRequest, now: float, new_token: str) -> RestorePlan:
-    """`new_token` is a cluster token that was never used before."""
+def plan_restore(
+    hosts: Sequence[RestoreHost],
+    request: RestoreRequest,
+    now: float,
+    new_token: str,
+    controller: RestoreHost | None = None,
+) -> RestorePlan:
+    """`new_token` is a cluster token that was never used before. `controller` is only a source of the snapshot."""
     report = [describe_restore_host(host, now) for host in hosts]
     members = _members(hosts, request)
     refusals = host_problems(hosts, members, request)
-    source, problem = choose_snapshot(hosts, request)
+    source, problem = choose_snapshot([*hosts, controller] if controller else hosts, request)
     if source is None or not members:
         return RestorePlan(report=tuple(report), refusals=(*refusals, *([problem] if problem else [])))
     urls = {host.name: host.peer_url for host in members}
@@ -165,24 +176,28 @@ def plan_restore(hosts: Sequence[RestoreHost], request: RestoreRequest, now: flo
         refusals=tuple(refusals),
         report=(*report, *_cluster_size(members, later), *data_loss(hosts, source, foreign, now)),
         source=source.name,
+        on_controller=source is controller,
         path=str(source.snapshot["path"]),
         sha256=sha256,
         members=urls,
         token=progress.token,
         later=later,
     )
-    return _add_remaining_work(base, hosts, progress, request)
+    return _add_remaining_work(base, hosts, source.snapshot, progress, request)
 
 
 def _add_remaining_work(
-    base: RestorePlan, hosts: Sequence[RestoreHost], progress: RestoreProgress, request: RestoreRequest
+    base: RestorePlan,
+    hosts: Sequence[RestoreHost],
+    snapshot: Mapping[str, Any],
+    progress: RestoreProgress,
+    request: RestoreRequest,
 ) -> RestorePlan:
     """Add what depends on how far an earlier run got."""
     members, refusals = _members(hosts, request), list(base.refusals)
     prepare = [host for host in members if host.name not in progress.restored]
     have_file = [host.name for host in hosts if host.snapshot.get("sha256") == base.sha256]
     copies = tuple(host.name for host in prepare if host.name not in have_file)
-    snapshot = next(host.snapshot for host in hosts if host.name == base.source)
     refusals += version_problems(members, snapshot) + space_problems(prepare, snapshot, copies, DISK_RESERVE)
     report, finishes = list(base.report), progress.complete
     if progress.old_data_moved:

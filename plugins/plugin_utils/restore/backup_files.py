@@ -14,16 +14,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file import has_memory_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import pki_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import BackupFiles
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.credentials import temporary_admin_group
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.host import open_database, snapshot_cas
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint, fingerprints
-from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.directory import SnapshotStore
-from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.file import find_defect
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.snapshot_file import read_snapshot_file
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.backup_version import backup_version
 
 
@@ -75,27 +72,20 @@ def read_backup(
     snapshot: str, pki: Mapping[str, str], *, custom_encryption: bool, external_etcd: bool = False
 ) -> BackupFiles:
     """custom_encryption: the API servers get an encryption configuration that the user provides."""
-    contents = SnapshotStore(os.path.dirname(snapshot)).read(require_file("snapshot", snapshot))
-    defect = find_defect(contents)
-    if defect:
-        raise RefusedError(
-            "This is not a complete etcd snapshot", where=snapshot, found=defect, next_step="Use another snapshot"
-        )
-    cas = snapshot_cas(snapshot)
+    file = read_snapshot_file(require_file("snapshot", snapshot))
     restored = pki_archive.without_rotation(pki)
     former = fingerprints(restored.get(pki_archive.FORMER_CAS, "").encode())
     own = {fingerprint(restored[pki_archive.CLUSTER_CA].encode()), *former}
-    with open_database(snapshot) as database:
-        return BackupFiles(
-            sha256=contents.sha256,
-            revision=database.revision(),
-            etcd_version=database.storage_version(),
-            needed_keys=database.encryption_keys(),
-            keys=HostKeys(None) if custom_encryption else pki_archive.archive_keys(pki),
-            is_same_ca=not cas or not own.isdisjoint(cas),
-            is_rotated=bool(former),
-            is_rotating=pki_archive.ROTATION_KEYS in pki,
-            admin_group=temporary_admin_group(database),
-            extended_cas=extended_cas(pki, datetime.now(UTC)),
-            kube_version=_kube_version(snapshot, external_etcd=external_etcd),
-        )
+    return BackupFiles(
+        sha256=file.sha256,
+        revision=file.revision,
+        etcd_version=file.version,
+        needed_keys=file.encryption_keys,
+        keys=HostKeys(None) if custom_encryption else pki_archive.archive_keys(pki),
+        is_same_ca=not file.authorities or not own.isdisjoint(file.authorities),
+        is_rotated=bool(former),
+        is_rotating=pki_archive.ROTATION_KEYS in pki,
+        admin_group=file.admin_group,
+        extended_cas=extended_cas(pki, datetime.now(UTC)),
+        kube_version=_kube_version(snapshot, external_etcd=external_etcd),
+    )

@@ -4,6 +4,7 @@
 """Plan the restore of a snapshot from the hosts' registered results, and report the data loss. Changes nothing.
 
 Reads the results that the control planes and etcd hosts have registered under `data_register` and `etcd_register`.
+Also looks for the snapshot on the controller.
 Prints the state of every host, the age and the cluster of the snapshot, what will be lost, the steps, and the text that
 `acknowledge` has to repeat. The members of the new cluster are all `hosts` that can start an etcd and are not in
 `lost`. Fails when the snapshot is damaged, missing, or different on several hosts; when a host's etcdutl cannot restore
@@ -23,8 +24,8 @@ Options:
     min_revision: Resume above this etcd revision, even if the clock suggests a lower one.
     ignore_keys: Encryption keys, like `secretbox:key1`, whose absence does not stop the restore.
     data_register: Name under which the control planes and etcd hosts registered `etcd_restore` with `state=examined`.
-    snapshot: Path of the snapshot.
-    snapshot_host: Host that has the snapshot. If empty, all hosts are searched.
+    snapshot: Path of the snapshot. A relative path is on the controller.
+    snapshot_host: Host that has the snapshot, or `localhost` for the controller. If empty, all are searched.
     copy_path: Destination of the snapshot on hosts that do not have it.
     cluster: Name of the cluster, which is compared with the one in the snapshot's file name.
 
@@ -39,7 +40,7 @@ Results:
         confirmed and allowed. `group_members`, the same as a list of `name` and `group`. `added_keys`, for each control
         plane the retired encryption keys that it gets, by name and source. `next`, the commands to run afterwards.
         `confirmed`, whether the plan is confirmed and allowed. `finishes`, whether it only starts what an interrupted
-        run has stopped.
+        run has stopped. `on_controller`, whether the snapshot is copied from the controller.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import play_groups
-from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreRequest
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import CONTROLLER, RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan, plan_restore
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
@@ -62,6 +63,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
     with_keys,
     with_manifests,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.snapshot_file import examine_controller
 
 
 def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = True, **extra: object) -> str:
@@ -91,10 +93,13 @@ class Step(InPlacePlanAction):
         request = RestoreRequest(
             options["snapshot"], options["snapshot_host"], lost, options["acknowledge"], options["cluster"]
         )
+        # Read the clock before the file, which can take minutes: it is compared with the times that the hosts reported.
         now = time.time()
         hosts = restore_hosts(options, hostvars)
-        plan = plan_restore(hosts, request, now, new_token(options, now))
-        snapshot = next((host.snapshot for host in hosts if host.name == plan.source), {})
+        controller = examine_controller(request.snapshot) if request.snapshot_host in ("", CONTROLLER) else None
+        plan = plan_restore(hosts, request, now, new_token(options, now), controller)
+        sources = [controller] if controller and plan.on_controller else hosts
+        snapshot = next((host.snapshot for host in sources if host.name == plan.source), {})
         plan = with_credentials(plan, snapshot, [*plan.start, *plan.serve], options, hostvars)
         plan = with_manifests(plan, plan.stop, options, hostvars)
         plan, keys = with_keys(plan, snapshot, plan.serve, options, hostvars)

@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.revisions import LEAST_BUMP, revision_bump
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
+from tests.unit.released_backup import REVISION, write_snapshot
 
 SNAPSHOT = "/var/backups/etcd/one.db"
 ALL = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
@@ -119,6 +120,24 @@ def test_a_member_without_the_file_gets_it_and_nothing_stays_on_the_way(
             if call.arguments["state"] == "prepared"}  # fmt: skip
     assert told == {"cp1": str(source), "cp2": str(source), "cp3": str(copy)}, plays.output
     assert not left.exists()
+
+
+def test_a_snapshot_on_the_controller_reaches_every_member_and_no_copy_outlives_a_failure(
+    plays: Rehearsal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    source, copy = write_snapshot(tmp_path, with_secret=False), tmp_path / "restore" / "snapshot.db"
+    without_file = {**plays.answers["etcd_restore"]["*"], "snapshot": {}, "ca": ""}
+    plays.answers["etcd_restore"] = {"*": without_file, "cp3": [without_file, {"failed": True, "msg": "disk error"}]}
+    options = f"snapshot=~/{source.name} confirm=give-up-abcdef01-after-revision-{REVISION} __restore_copy={copy}"
+    assert plays.play("restore_etcd", "-e", options) != 0
+    given = {(call.arguments["state"], call.arguments["snapshot"]) for call in plays.of("etcd_restore")}
+    assert given == {("examined", ""), ("prepared", str(copy))}, plays.output
+    assert sorted(done(plays)) == [("etcd_restore prepared", name) for name in PLANES]
+    assert f"To be restored: {source} on the controller" in plays.output
+    assert source.exists()
+    assert not copy.parent.exists()
+    assert not plays.of("snapshot_fetch")
 
 
 def rotated(plays: Rehearsal, retired: str = "") -> None:
