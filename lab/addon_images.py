@@ -17,8 +17,8 @@ from lab.images import SUITE, Image
 
 # Kubernetes is built with this tag, so Go reuses the packages that both import.
 TAGS = "grpcnotrace"
-# The commands that local-path's helper runs.
-BUSYBOX_COMMANDS = ("sh", "mkdir", "rm")
+# The commands that local-path's helper and the manual's first application run.
+BUSYBOX_COMMANDS = ("sh", "mkdir", "rm", "httpd")
 # The variable that holds the version, by component.
 VERSION_VARIABLES = {
     "argo-rollouts": "github.com/argoproj/argo-rollouts/utils/version.version",

@@ -121,7 +121,8 @@ def _network_variables(cache: Path, network: str) -> dict[str, str]:
     return {"kube_cni": network, "kube_cni_release_file": str(path)}
 
 
-def _images(cache: Path, addon: AddonRelease, *, download: bool) -> Path:
+def archive_of(cache: Path, addon: AddonRelease, *, download: bool = False) -> Path:
+    """Build or reuse the archive of an add-on's images. Returns its directory."""
     name = f"{addon.name}-{addon.version}"
     if addon_files.given_images(addon.name) or not (download or addon.name in KNOWN):
         return _given_images(cache, addon.name)
@@ -156,7 +157,7 @@ def prepare(
     files = {file: find(cache, file) for addon in addons for file in wanted_files(addon, more.get(addon.name, {}))}
     network_variables = _network_variables(cache, network) if network else {}
     archives = [_given_images(cache, network)] if network else []
-    archives += [_images(cache, addon, download=download) for addon in addons if addon.images]
+    archives += [archive_of(cache, addon, download=download) for addon in addons if addon.images]
     rows = [
         (
             {

@@ -1,6 +1,6 @@
 ---
 # A cluster for applications: three control plane nodes, three workers, and two load balancers that are also the monitors.
-# docs/applications.md explains how to create the backup key and the vault that this inventory refers to.
+# docs/applications.md#production explains how to create the backup key and the vault that this inventory refers to.
 all:
   children:
     kube_lb:

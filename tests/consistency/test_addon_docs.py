@@ -45,7 +45,7 @@ def test_the_guide_defines_everything_that_example_production_needs(tmp_path: Pa
     (vault,) = (block for block in blocks("applications.md") if block.startswith("vault_"))
     (inventory / "group_vars" / "all" / "vault.yml").write_text(vault)
     (inventory / ".files").mkdir()
-    for name in re.findall(r"-out prod/(\S+)", (DOCS / "applications.md").read_text()):
+    for name in re.findall(r"`prod/(\.files/\S+)`", (DOCS / "applications.md").read_text()):
         (inventory / name).write_text(CERTIFICATE)
     names = "[kube_addons, etcd_backup_destinations, etcd_backup_recipient, kube_monitor_receivers]"
     task = {"ansible.builtin.copy": {"content": f"{{{{ {names} | to_json }}}}", "dest": str(tmp_path / "values.json")}}

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import dataclasses
 import re
+from typing import Any
 
 import pytest
+import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import (
@@ -15,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
     component,
 )
 from ansible_collections.quorum.kubeadm.plugins.modules import cluster_verify
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from lab.releases import DEFAULT as LAB_DEFAULT
 from lab.releases import RELEASES as LAB
 from lab.releases import RELINKED_FROM
@@ -69,11 +72,31 @@ def test_probe_pods_have_the_image_that_nodes_of_the_default_version_have() -> N
     assert default == f"{REGISTRY}/e2e-test-images/agnhost:{component(DEFAULT_VERSION, 'agnhost')}"
 
 
+def newest_supported(entries: list[Any]) -> str:
+    """The default version, or else the newest earlier one that is in the range of every add-on."""
+    ranges = [addon.kubernetes for addon, _request in catalog.chosen(entries)]
+    versions = [parse_version(row.newest_patch) for row in RELEASES.values()]
+    return str(
+        max(
+            version
+            for version in versions
+            if version <= parse_version(DEFAULT_VERSION)
+            and not any(one.too_old(version) or one.untested(version) or one.too_new(version) for one in ranges)
+        )
+    )
+
+
+def test_the_first_application_runs_on_the_default_version() -> None:
+    (appended,) = re.findall(r"(?ms)^ +kube_addons:.*?(?=^ +EOF)", (ROOT / "docs" / "applications.md").read_text())
+    assert newest_supported(yaml.safe_load(appended)["kube_addons"]) == DEFAULT_VERSION
+
+
 def test_the_examples_and_commands_name_the_default_version() -> None:
-    """Users who copy them get the most thoroughly tested version."""
+    """Users who copy them get the most thoroughly tested version that their add-ons support."""
     for example in ROOT.glob("inventories/example-*"):
         files = [load(path) for path in example.glob("group_vars/**/*.yml")]
-        assert [one["kube_version"] for one in files if "kube_version" in one] == [DEFAULT_VERSION], where(example)
+        wanted = newest_supported([entry for one in files for entry in one.get("kube_addons", ())])
+        assert [one["kube_version"] for one in files if "kube_version" in one] == [wanted], where(example)
     for path in ROOT.glob("docs/*.md"):
         named = set(re.findall(r"\bkube_version[=:] ?(\d+\.\d+\.\d+)", path.read_text()))
         assert named <= {DEFAULT_VERSION}, where(path)

@@ -91,6 +91,8 @@ def write(site: Site, machines: Collection[str], folder: Path) -> tuple[str, ...
     variables = folder / "group_vars" / "all"
     shutil.copy(inventory.GROUP_VARS / "all.yml", variables / "containers.yml")
     lab = {"ansible_ssh_private_key_file": connection["ansible_ssh_private_key_file"], **bundle_variables(site)}
+    # The add-ons that limit the example's version are left out, and the lab has built this one.
+    lab["kube_version"] = KUBE_VERSION
     (variables / "lab.yml").write_text(yaml.safe_dump(lab), encoding="utf-8")
 
     vault = {

@@ -37,6 +37,11 @@ class PublishedFile:
     # A subdirectory of the controller's cache.
     folder: str
 
+    @property
+    def cache_name(self) -> str:
+        """Its path in `folder`."""
+        return f"{self.title.replace(' ', '-')}/{self.url.rsplit('/', 1)[1]}"
+
     def known_sum(self, sources: Mapping[str, Any]) -> str:
         return str(as_dict(sources.get("kube_source_checksums")).get(self.url, self.sha256))
 
@@ -78,8 +83,7 @@ def local_path(published: PublishedFile, given: str, sources: Mapping[str, Any],
         return given_path(published, given, sha256)
     folder = os.path.join(os.path.dirname(cache_directory()), published.folder)
     url = mirrored(published.url, str(sources.get("kube_source_files") or ""))
-    name = f"{published.title.replace(' ', '-')}/{published.url.rsplit('/', 1)[1]}"
-    item = Download(name, (url,), sha256)
+    item = Download(published.cache_name, (url,), sha256)
     try:
         Fetcher(opener or _opener(url, sources), folder).fetch([item])
     except UnreachableError as exc:

@@ -1,7 +1,8 @@
 ---
 # An unused address in the load balancers' subnet.
 kube_vip: 192.0.2.10
-kube_version: 1.37.3
+# Rook and cert-manager do not support a newer minor version yet.
+kube_version: 1.36.8
 
 # metrics-server verifies these certificates. Schedule approve_serving_certificates monthly to approve their renewals.
 kube_kubelet_serving_certificates: true
