@@ -144,8 +144,9 @@ plugin_routing:
         warning_text: Use quorum.kubeadm.step with the step removal_plan instead.
   modules:
     # Not action redirects: Ansible would then treat these modules as one, and mix up their module_defaults.
-    adopt_balancer: &shared
+    address_info: &shared
       action_plugin: quorum.kubeadm.run_module
+    adopt_balancer: *shared
     adopt_node: *shared
     bootstrap_token: *shared
     bundle_files: *shared

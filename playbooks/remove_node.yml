@@ -21,6 +21,7 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: remove_node
+    addresses_leaving: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
 
 - name: Plan | Check the machines to remove and the cluster
   hosts: >-

@@ -21,6 +21,7 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: replace_node
+    addresses_leaving: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}"
 
 - name: Plan | Check the old machine, the new one and the cluster
   hosts: >-

@@ -12,6 +12,7 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: startup
+    addresses_later: true
 
 # The lock and the API credentials come from the machines, so this play precedes them.
 - name: Wait | Wait for the machines to boot
@@ -25,6 +26,11 @@
         state: responding
         timeout: "{{ lookup('quorum.kubeadm.option', 'startup_timeout') }}"
       failed_when: false # the plan reports this with everything else
+
+- name: Plan | Detect the machines' addresses
+  ansible.builtin.import_playbook: phases/addresses.yml
+  vars:
+    start_playbook: startup
 
 - name: Plan | Check every machine
   hosts: *machines

@@ -6,6 +6,7 @@
 #   version_required_on   the hosts of that playbook
 #   version_unused        do not look up the cluster's version, which waits for each dead control plane in turn
 #   __imported            true if another playbook has imported this one, and so has already run these plays
+# addresses.yml has two more variables.
 
 - name: Start | Validate the options
   hosts: >-
@@ -46,3 +47,8 @@
 
 - name: Start | Derive the cluster's layout
   ansible.builtin.import_playbook: layout.yml
+  vars:
+    layout_detects: true
+
+- name: Start | Detect the machines' addresses
+  ansible.builtin.import_playbook: addresses.yml

@@ -119,6 +119,7 @@ options:
     description:
       - Hostname to set, both live and in C(/etc/hostname). It also replaces the old name in C(/etc/hosts).
       - If the host has cloud-init, a file in C(/etc/cloud/cloud.cfg.d) keeps it from restoring the old name at boot.
+      - An IP address is ignored, because programs would take its first number for the machine's short name.
     type: str
   keep_runtimes:
     description:

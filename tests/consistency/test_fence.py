@@ -14,6 +14,7 @@ from tests.consistency.rules import rule
 
 # These modules change nothing on any host, or implement the lock itself.
 LOOKS = {
+    "address_info",
     "addon_verify", "adopt_info", "ca_rotation_info", "certificate_info", "cluster_info", "cluster_verify",
     "component_files_info", "control_plane_info", "drift_info", "encryption_stored", "endpoint_check",
     "endpoint_info", "etcd_gate", "etcd_info", "kubeconfig", "machine_info", "machine_wait", "node_info",

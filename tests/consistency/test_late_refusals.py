@@ -12,7 +12,7 @@ from typing import Any
 from tests.consistency.repo import ROOT, load, playbook_files, tasks
 
 PLAYBOOKS = ROOT / "playbooks"
-LATER_PHASES = {path.stem for path in playbook_files("phases/*.yml")} - {"start", "layout", "site_prepare"}
+LATER_PHASES = {path.stem for path in playbook_files("phases/*.yml")} - {"start", "layout", "addresses", "site_prepare"}
 STOPS = {"ansible.builtin.assert", "ansible.builtin.fail"}
 INCLUDES = ("ansible.builtin.import_tasks", "ansible.builtin.include_tasks")
 LOCK = "cluster | take_run_lock | Take the cluster's lock"

@@ -118,12 +118,6 @@ CASES = (
         burdens=("local-resolver",),
     ),
     OrdinaryCase(
-        "`ansible_host` is a DNS name, and the address is in `ip`, as other tools want it",
-        REFUSED,
-        ("kube_node_ip is not set, and ansible_host is 'cp2.invalid'", 'kube_node_ip: "{{ ip }}"'),
-        inventory=name_instead_of_address,
-    ),
-    OrdinaryCase(
         "`kube_node_ip` is an address that the machine does not have, and it has two networks",
         REFUSED,
         ("is not on any of its interfaces", "Set kube_node_ip to the address that the other machines reach"),
@@ -135,6 +129,11 @@ CASES = (
         VERIFIED,
     ),
     OrdinaryCase("The same again", UNCHANGED),
+    OrdinaryCase(
+        "`ansible_host` is a DNS name, and the address is in `ip`, as other tools want it",
+        UNCHANGED,
+        inventory=name_instead_of_address,
+    ),
     OrdinaryCase(
         "The same again by a controller that reaches nothing but SSH, two of the machines through a jump host",
         UNCHANGED,

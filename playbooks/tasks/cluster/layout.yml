@@ -10,6 +10,7 @@
       local_proxy: "{{ kube_local_proxy | default(omit) }}"
       local_proxy_port: "{{ kube_local_proxy_port | default(omit) }}"
       playbook: "{{ start_playbook | default(omit) }}"
+      detects: "{{ layout_detects | default(omit) }}"
       leaving: "{{ removal_nodes | default(omit) }}"
       etcd_leaving: "{{ site_etcd_remove | default(omit) }}"
       version: "{{ kube_version | default(omit) }}"

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 from typing import Any
 
+from ..common.addresses import is_address
 from ..common.kubelet_labels import updated_flags
 from ..common.next_steps import OR, THEN_RERUN, NextStep
 from ..errors import InputError, RefusedError
@@ -185,7 +186,7 @@ def make_plan(host: Host, files: Files, params: dict[str, Any]) -> HostConfigPla
         settings += plan_swap(host)
         units += without_swap_units(host)
         desired += replaced_content(host, "/etc/fstab", without_swap(host.read_text("/etc/fstab") or ""))
-    if params["hostname"]:
+    if params["hostname"] and not is_address(params["hostname"]):
         settings += plan_hostname(params["hostname"])
         desired += hostname_files(host, os.uname().nodename, params["hostname"])
     if params.get("kubelet_labels") is not None:

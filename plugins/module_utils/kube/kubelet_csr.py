@@ -83,7 +83,8 @@ def parse_allowed_names(given: Mapping[str, Collection[str]]) -> dict[str, Allow
     for node, values in sorted(given.items()):
         names: set[str] = {node}
         addresses: set[bytes] = set()
-        for value in values:
+        # A kubelet whose node name is an IP address requests it as one.
+        for value in (node, *values):
             try:
                 addresses.add(ipaddress.ip_address(value).packed)
             except ValueError:

@@ -57,6 +57,8 @@ def check_kubelet(request: MoveRequest, node: NodeInfo, status: MoveStatus) -> I
             ", or change the address in the flag",
         )
         yield fatal(name, CHECK, "kubelet_extra_args sets --node-ip, which overrides kube_node_ip", step)
+    elif name in node_address.joined_addresses(node) and name not in status.new:
+        yield fatal(name, CHECK, "its name is its old address, and a node cannot be renamed", _replace(request))
     elif not node_address.joined_addresses(node):
         add = Manual(f"Add --node-ip with the old address to {KUBEADM_FLAGS}", name)
         yield fatal(

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import asdict
 from itertools import combinations
 from typing import Any
 
@@ -15,9 +16,10 @@ from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Sh
 from ..common.urls import host_port
 from ..load_balancer.endpoint_change import SWITCHING
 from ..load_balancer.vip import interface_for, vrid
+from ..site.address_candidates import candidates, choose_one
 from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.facts import NodeInfo, endpoint_change, endpoint_of
-from ..site.inputs import CONTROL_PLANE, LB
+from ..site.inputs import CONTROL_PLANE, LB, RIGHT_ADDRESS, HostInputs
 from ..site.node_address import has_moved, joined_addresses, lost_addresses
 from ..site.plan import EXISTING
 from .context import Check, PreflightContext
@@ -130,10 +132,19 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
                 own = _addresses_like(address, node)
                 shown = ", ".join(own[:ADDRESSES_SHOWN]) + (" ..." if len(own) > ADDRESSES_SHOWN else "")
                 found = (
-                    f"kube_node_ip {address} is not on any of its interfaces "
+                    f"{host.address_source} {address} is not on any of its interfaces "
                     f"({shown or 'no address in this IP family'})"
                 )
-                yield fatal(host.name, "node-ip", found, host.address_step)
+                yield fatal(host.name, "node-ip", found, _other_address(context, host, node))
+
+
+def _other_address(context: PreflightContext, host: HostInputs, node: NodeInfo) -> str:
+    """Behind NAT, Ansible connects to an address that the machine does not have."""
+    own = candidates(map(asdict, node.addresses), [context.inputs.vip_host])
+    own = [one for one in own if one.network.version == parse_address(host.node_ip).version]
+    if host.second_ip or not own or host.address_step != RIGHT_ADDRESS:
+        return host.address_step
+    return choose_one(host.name, own)
 
 
 def kubelet_addresses(context: PreflightContext) -> Iterator[Finding]:

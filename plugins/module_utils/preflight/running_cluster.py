@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
+from ..common.validators import DNS
 from ..common.x509 import same_ca
 from ..site import live_inputs
 from ..site.identity import check_identity
@@ -52,11 +52,9 @@ def manual_changes(context: PreflightContext) -> Iterator[Finding]:
 
 def _name_problem(name: str) -> tuple[str, str]:
     """The problem with a machine's name and the fix, or two empty strings."""
-    if is_address(name):
-        return (
-            "its inventory name is an IP address, which would become the machine's hostname",
-            f"Give it a hostname in the inventory, and set ansible_host: {name}",
-        )
+    # The inputs have a finding for such a name.
+    if not DNS.fullmatch(name):
+        return "", ""
     if name.partition(".")[0] == "localhost":
         return "localhost is not a unique node name", "Give it a unique name, and set ansible_host"
     if len(name) > LONGEST_NAME:

@@ -13,12 +13,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.addresses import Network, parse_address
+from ..common.next_steps import NextStep, SetVariable
 
 # Interfaces of container runtimes, hypervisors and pod networks. Their addresses mean nothing to another machine.
 LOCAL_INTERFACE = re.compile(
     r"lo|docker.*|br-[0-9a-f]{12}|podman\d+|cni.*|virbr\d+|(?:lxc|lxd|incus|mpqemu)br\d+|vboxnet\d+|vmnet\d+"
     r"|flannel.*|cilium_.*|cali.*|.*\.calico|tunl0|weave|kube-(?:ipvs0|bridge|dummy-if)|nodelocaldns"
 )
+LINES_SHOWN = 3
 
 
 @dataclass(frozen=True)
@@ -72,3 +74,12 @@ def next_to(own: Sequence[Candidate], others: Collection[str]) -> list[Candidate
         return list(own)
     addresses = [parse_address(address) for address in others]
     return [one for one in own if any(address in one.network for address in addresses)] or list(own)
+
+
+def choose_one(host: str, own: Sequence[Candidate]) -> NextStep:
+    """The next step for a host that needs kube_node_ip. own: at least one candidate."""
+    setting = SetVariable("kube_node_ip", own[0].address if len(own) == 1 else None, host)
+    lines = " or ".join(f"`kube_node_ip: {candidate.address}`" for candidate in own[:LINES_SHOWN])
+    return NextStep(
+        setting.saying("Set kube_node_ip to the address that the other machines reach"), f": add {lines} to {host}"
+    )

@@ -48,6 +48,8 @@ class HostInputs:
     # "" if it is invalid or unknown. On a dual-stack machine, the first address.
     node_ip: str = ""
     second_ip: str = ""
+    # The variable that the address comes from, or "the host's name".
+    address_source: str = "kube_node_ip"
     # The next step to suggest if the address is wrong.
     address_step: str = RIGHT_ADDRESS
     in_play: bool = True
@@ -231,10 +233,14 @@ def _address_step(raw: Mapping[str, Any], otherwise: str) -> str:
     return NextStep(SetVariable("kube_node_ip"), f': "{{{{ {others[0]} }}}}". Nothing reads {" and ".join(others)}')
 
 
+def _address_source(raw: Mapping[str, Any]) -> str:
+    return next((key for key in ("kube_node_ip", "ansible_host") if raw.get(key)), "the host's name")
+
+
 def _node_ips(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> list[str]:
     """Uses only the inventory, because unreachable hosts also need an address."""
     value = given_address(name, raw)
-    given = next((key for key in ("kube_node_ip", "ansible_host") if raw.get(key)), "the host's name")
+    given = _address_source(raw)
     source = given if given == "kube_node_ip" else f"kube_node_ip is not set, and {given}"
     try:
         found = read.node_addresses(value)
@@ -254,7 +260,11 @@ def _node_ips(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> lis
 def _check_name(name: str, findings: list[Finding]) -> None:
     shown = read.show(name)
     if not read.DNS.fullmatch(name):
-        step = "Use lower-case letters, digits, - and . (RFC 1123). The node and the etcd member get the same name"
+        step = "Use lower-case letters, digits, - and . (RFC 1123), and at most 63 of them"
+        corrected = name.lower().replace("_", "-")
+        if read.DNS.fullmatch(corrected):
+            step = f"Call it {corrected}, because a Node's name has only lower-case letters, digits, dashes and dots"
+        step += ". If Ansible connects by the current name, keep that in ansible_host"
         findings.append(fatal(shown.strip("'"), "input", f"the host's name is {shown}", step))
 
 
@@ -267,6 +277,7 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
         groups=frozenset(str(group) for group in raw.get("groups") or []),
         node_ip=node_ip,
         second_ip=second_ip,
+        address_source=_address_source(raw),
         address_step=_address_step(raw, RIGHT_ADDRESS),
         in_play=bool(raw.get("in_play", True)),
         unreachable=bool(raw.get("unreachable", False)),

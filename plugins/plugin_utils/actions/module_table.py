@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import
 PLUGINS = "ansible_collections.quorum.kubeadm.plugins"
 # These modules only read their host.
 READS = {
+    "address_info",
     "component_files_info",
     "control_plane_info",
     "encryption_stored",

@@ -10,6 +10,7 @@ each name, because a missing result looks the same as a host that did not respon
 from __future__ import annotations
 
 PLAYBOOK_OPTIONS = "__options"
+ADDRESS_FACTS = "__address_facts"
 PREFLIGHT_FACTS = "__kube_preflight_node"
 SITE_PLAN = "__kube_preflight_plan"
 CONTAINERD_CONFIG = "__containerd_config"

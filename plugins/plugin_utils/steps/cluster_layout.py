@@ -14,6 +14,7 @@ Options:
     local_proxy: Whether each node has a proxy on its loopback address.
     local_proxy_port: Port of that proxy.
     playbook: The playbook that is starting. Some refuse an inventory with neither `vip` nor `local_proxy`.
+    detects: Whether phases/addresses.yml follows, and detects the addresses that the inventory lacks.
     leaving: Comma-separated hosts that are leaving the cluster. The result omits them.
     etcd_leaving: Comma-separated machines that are leaving an external etcd.
     version: The value of `kube_version` in the play, which may be the default of a role.
@@ -54,6 +55,8 @@ Results:
     templated_hosts: Control planes, load balancers and etcd machines whose `ansible_host` is a template, with its
         value. For a delegated task, Ansible renders this template with the `inventory_hostname` of the original host,
         and so connects to the wrong machine. Set the rendered value on the host first.
+    hosts_without_address: With `detects`, the hosts for which the inventory has no IP address. If there are any, the
+        version is not looked up yet, and one of them joins the group `kube_address_detection`.
     host_variables: For `add_host`, the name of a host and the variables to set on it. When a playbook starts, they
         include the usual spelling of the inventory's values, and the API port of colocated load balancers.
     version: The `kube_version` that the user has set, for the play or for some hosts. Otherwise the version that all
@@ -66,8 +69,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible.errors import AnsibleError
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_detection import needs_detection
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import not_set
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import (
@@ -97,6 +103,7 @@ SPEC: dict[str, Any] = {
     "local_proxy": {"type": "bool", "default": False},
     "local_proxy_port": {"type": "int", "default": local_proxy.PORT},
     "playbook": {"type": "str", "default": ""},
+    "detects": {"type": "bool", "default": False},
     "leaving": {"type": "str", "default": ""},
     "etcd_leaving": {"type": "str", "default": ""},
     "version": {"type": "str", "default": ""},
@@ -120,9 +127,27 @@ def require_endpoint(options: Mapping[str, Any]) -> None:
         )
 
 
-def templated_hosts(groups: Groups, hostvars: Mapping[str, Any]) -> dict[str, str]:
-    """Hosts whose ansible_host is a template, with its value. Workers are skipped: no task is delegated to them."""
-    names = dict.fromkeys(name for group in (PLANES, BALANCERS, ETCD) for name in groups.get(group) or [])
+def lacks_address(hostvars: Mapping[str, Any], name: str) -> bool:
+    """Renders as little as possible, because it runs for every worker. Preflight reports a broken template."""
+    variables = untemplated(hostvars, name)
+    if variables.get("kube_node_ip") or not needs_detection(variables.get("ansible_host") or name):
+        return False
+    try:
+        return "ansible_host" not in variables or needs_detection(plain(hostvars[name]["ansible_host"]) or name)
+    except AnsibleError:
+        return False
+
+
+def hosts_without_address(layout: Mapping[str, Any], hostvars: Mapping[str, Any], playbook: str) -> list[str]:
+    """adopt writes the addresses of the nodes and etcd members into the inventory itself."""
+    skipped = {*layout["nodes"], *layout["etcd_hosts"]} if playbook == "adopt" else set()
+    return [name for name in layout["host_roles"] if name not in skipped and lacks_address(hostvars, name)]
+
+
+def templated_hosts(groups: Groups, hostvars: Mapping[str, Any], others: Sequence[str] = ()) -> dict[str, str]:
+    """Hosts whose ansible_host is a template, with its value. No task is delegated to a worker, except to `others`."""
+    members = (name for group in (PLANES, BALANCERS, ETCD) for name in groups.get(group) or [])
+    names = dict.fromkeys([*members, *others])
     return {
         str(name): str(hostvars[name]["ansible_host"])
         for name in names
@@ -151,6 +176,7 @@ def host_variables(
     vip: str,
     addresses: Mapping[str, str],
     versions: Mapping[str, str],
+    *,
     clarified: Mapping[str, Mapping[str, Any]],
 ) -> list[dict[str, Any]]:
     """Variables to set on single hosts for the rest of the run.
@@ -183,15 +209,21 @@ class Step(PlanAction, TimeoutsAction):
         options["api_port"] = next(ports, options["api_port"])
         layout = make_layout(groups, hostvars.__getitem__, options).as_dict()
         version, without_version = given_version(groups, hostvars.__getitem__, options)
+        undetected = hosts_without_address(layout, hostvars, options["playbook"]) if options["detects"] else []
+        if undetected:
+            without_version = []
         if without_version and not version and options["kubeconfig"]:
             version = self._served_version(options["kubeconfig"], layout["control_plane_urls"])
-        addresses = templated_hosts(groups, hostvars)
+        addresses = templated_hosts(groups, hostvars, undetected)
         versions = dict.fromkeys(without_version, version) if version else {}
+        variables = host_variables(groups, hostvars, options["vip"], addresses, versions, clarified=clarified)
+        variables += [{"name": name, "groups": "kube_address_detection"} for name in undetected[:1]]
         return {
             **layout,
             "layout": layout,
             "templated_hosts": addresses,
-            "host_variables": host_variables(groups, hostvars, options["vip"], addresses, versions, clarified),
+            "hosts_without_address": undetected,
+            "host_variables": variables,
             "version": version,
             "hosts_without_version": without_version,
         }

@@ -33,7 +33,7 @@ argument_specs:
         default: "off"
         choices: ["off", keep]
       kube_host_set_hostname:
-        description: Set the hostname to the inventory name.
+        description: Set the hostname to the inventory name, unless that is an IP address.
         type: bool
         default: true
       kube_host_addon_modules:

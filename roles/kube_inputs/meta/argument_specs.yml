@@ -56,6 +56,8 @@ argument_specs:
         description:
           - The machine's address inside the cluster. For dual-stack, give two, such as V(192.0.2.11,fd00::11). The first must
             have the same IP family as the VIP.
+          - If the default is a DNS name, an SSH alias or a loopback address, the playbooks detect the address. A machine that
+            is in the cluster keeps the one that it runs with.
         type: str
         default: "{{ ansible_host | default(inventory_hostname) }}"
       kube_node_address:

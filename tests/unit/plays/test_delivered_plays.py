@@ -13,13 +13,13 @@ from tests.unit.preflight_world import World
 
 
 class OtherToolsInventory(Rehearsal):
-    """w2 is reached by host name and has its address in `ip`."""
+    """w2 is reached through NAT, and has its address in `ip`."""
 
     def inventory(self) -> dict[str, Any]:
         found = super().inventory()
         machine = found["all"]["children"]["kube_node"]["hosts"]["w2"]
         machine["ip"] = machine.pop("kube_node_ip")
-        machine["ansible_host"] = "w2.invalid"
+        machine["ansible_host"] = "203.0.113.42"
         return found
 
 
@@ -39,7 +39,7 @@ def test_one_report_has_everything_and_the_way_out(tmp_path: Path) -> None:
         "Preflight found 2 reason(s) to stop; nothing was changed",
         "w1: /etc/resolv.conf lists the name server 127.0.0.1",
         "nameserver ADDRESS",
-        "w2: kube_node_ip is not set, and ansible_host is 'w2.invalid'",
+        "w2: ansible_host 203.0.113.42 is not on any of its interfaces",
         'kube_node_ip: "{{ ip }}"',
     ):
         assert told in words, plays.output[-3000:]

@@ -153,7 +153,9 @@ def make(tmp_path: Path) -> Make:
             name: {"node": {"receipts": {}, **blank_node(name, address)}} for name, address in (addresses or {}).items()
         }
         away = {"failed": True, "unreachable": True, "msg": "no route to host"}
-        plays.answers = {"node_info": {"*": away, **nodes}}
+        running = {"node1": "10.0.0.21", "node2": "10.0.0.41"}
+        detected = {name: {"address_facts": {"running": address}} for name, address in running.items()}
+        plays.answers = {"node_info": {"*": away, **nodes}, "address_info": detected}
         return plays
 
     return create
@@ -205,8 +207,8 @@ def test_an_inventory_that_runs(make: Make, text: str, addresses: dict[str, str]
         ),
         (ONE_OF_ALL, ["kube_lb is empty", "node1 is the only control plane"]),
         (OLD_NAMES, ["kube-master: did you mean kube_control_plane?", "the host is in both etcd and kube_node"]),
-        (DNS_NAMES, ["ansible_host is 'node1.example.com'", "Set kube_node_ip:", "did you mean kube_pod_cidr?"]),
-        (ONE_HOST, ["ansible_host is 127.0.0.1", "kube_lb is empty"]),
+        (DNS_NAMES, ["did you mean kube_pod_cidr?"]),
+        (ONE_HOST, ["kube_lb is empty"]),
         (WORKERS_LOST, ["kube_nodes: did you mean kube_node?", "kube_vip is not set"]),
         (LONG_NAMES, ["name has 69 characters", "kube_lb_vrid", "kube_lb is empty"]),
     ],

@@ -256,6 +256,10 @@ def test_swap_and_hostname_edit_their_files(host: FakeHost) -> None:
     assert host.read_text("/etc/fstab") == "# /dev/sda2 none swap sw 0 0\n"
 
 
+def test_an_address_does_not_become_the_hostname(host: FakeHost) -> None:
+    assert converge(host, params(hostname="192.0.2.21"))["steps"] == []
+
+
 def test_a_missing_hostname_file_is_created(host: FakeHost) -> None:
     assert own_name.hostname_files(host, "dhcp-7", "w1") == [FileSpec("/etc/hostname", b"w1\n", 0o644)]
 

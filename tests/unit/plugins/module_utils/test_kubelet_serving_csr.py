@@ -52,6 +52,11 @@ def test_only_the_exact_requester_is_the_node(user: str, groups: list[str], name
     assert bool(found) is not own
 
 
+def test_a_node_may_request_the_address_that_is_its_name() -> None:
+    allowed = subject.parse_allowed_names({"192.0.2.1": ["10.0.0.1"]})["192.0.2.1"]
+    assert allowed.addresses == {bytes([192, 0, 2, 1]), bytes([10, 0, 0, 1])}
+
+
 def test_a_name_or_address_that_two_nodes_would_have_is_refused() -> None:
     for shared in ({"a": ["192.0.2.1"], "b": ["192.0.2.1"]}, {"a": [], "b": ["a"]}, {"a": ["x.org"], "b": ["x.org"]}):
         with pytest.raises(InputError, match="Two nodes"):

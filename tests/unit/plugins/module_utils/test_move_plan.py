@@ -86,6 +86,14 @@ def test_a_node_that_has_lost_its_address_is_only_cordoned() -> None:
     assert "shop/web" in refusal(ask(readdress(cluster(), "cp1"), "cp1", blocked=blocked))
 
 
+def test_a_node_that_is_named_after_its_address_cannot_move() -> None:
+    world, name = cluster(), "10.0.0.77"
+    world.add(name, "worker", NEW)
+    world.node_of(name)
+    world.kubernetes(name)["node_ip"] = name
+    assert "its name is its old address" in refusal(ask(world, name))
+
+
 def test_a_node_at_its_address_is_left_alone() -> None:
     plan = ask(cluster(), "w1", status={"old": [], "new": [ADDRESSES["w1"]], "outdated": False})
     assert (plan.moves, plan.is_refused) == (False, False)

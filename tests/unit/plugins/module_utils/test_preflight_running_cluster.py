@@ -113,7 +113,6 @@ LONG = "worker-01.prod.eu-central-1.compute.internal.platform.example-company.co
 @pytest.mark.parametrize(
     ("name", "found", "step"),
     [
-        ("10.0.0.41", "its inventory name is an IP address", "ansible_host: 10.0.0.41"),
         ("localhost", "localhost is not a unique node name", "ansible_host"),
         ("localhost.localdomain", "localhost is not a unique node name", "ansible_host"),
         (LONG, "its name has 73 characters, but a node name can have at most 63", "worker-01"),
