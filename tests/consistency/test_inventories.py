@@ -16,7 +16,7 @@ import jinja2
 import pytest
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.filter.input_types import as_list
+from ansible_collections.quorum.kubeadm.plugins.filter.input_types import FilterModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
 from tests.consistency.repo import ROOT, defaults, load, options
@@ -32,7 +32,7 @@ SMALL = ROOT / "inventories" / "example-three-machines"
 
 
 TEMPLATES = jinja2.Environment(undefined=jinja2.StrictUndefined)
-TEMPLATES.filters["quorum.kubeadm.as_list"] = as_list
+TEMPLATES.filters |= {f"quorum.kubeadm.{name}": function for name, function in FilterModule().filters().items()}
 TEMPLATES.globals["lookup"] = lambda _kubeconfig_path, *endpoints: default_path("inventory/hosts.yml", [], endpoints)
 
 
@@ -44,11 +44,8 @@ def ansible(*argv: str) -> str:
 
 @functools.cache
 def inventory(path: Path) -> dict[str, Any]:
-    """The inventory as Ansible parses it, with templated addresses of host ranges resolved."""
-    found = dict(json.loads(ansible("ansible-inventory", "-i", str(path), "--list")))
-    for name, values in found["_meta"]["hostvars"].items():
-        values["ansible_host"] = jinja2.Template(values["ansible_host"]).render(inventory_hostname=name)
-    return found
+    """The inventory as Ansible parses it."""
+    return dict(json.loads(ansible("ansible-inventory", "-i", str(path), "--list")))
 
 
 def members(found: dict[str, Any], group: str) -> list[str]:
@@ -177,6 +174,15 @@ def test_three_machines_are_in_every_group() -> None:
 
 
 @pytest.mark.slow
+def test_the_manuals_three_machines_are_accepted(tmp_path: Path) -> None:
+    (block,) = re.findall(r"```ini\n(.*?)```", (ROOT / "docs" / "topologies.md").read_text(), re.DOTALL)
+    (tmp_path / "hosts").write_text(block)
+    answer = ask(inventory(tmp_path / "hosts"))
+    assert not answer.fatal
+    assert sorted(answer.plan.hosts) == ["node1", "node2", "node3"]
+
+
+@pytest.mark.slow
 def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> None:
     """Ansible renders a template in ansible_host for the task's original host, not for the delegate."""
     ssh = tmp_path / "ssh"
@@ -196,7 +202,10 @@ def test_a_task_is_delegated_to_the_machine_that_is_meant(tmp_path: Path) -> Non
         ],
     }
     (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
-    ansible("ansible-playbook", "-i", str(SMALL), str(tmp_path / "play.yml"))
+    hosts = tmp_path / "hosts.yml"
+    variables = {"ansible_host": "192.0.2.2{{ inventory_hostname | last }}", "kube_vip": "192.0.2.10"}
+    hosts.write_text(yaml.safe_dump({"kube_control_plane": {"hosts": {"node[1:3]": None}, "vars": variables}}))
+    ansible("ansible-playbook", "-i", str(hosts), str(tmp_path / "play.yml"))
     assert re.findall(r"192\.0\.2\.\d+", (tmp_path / "calls").read_text()) == ["192.0.2.21"] * 3
 
 

@@ -1,6 +1,4 @@
 ---
-# node1 is 192.0.2.21, node2 is 192.0.2.22, and so on.
-ansible_host: 192.0.2.2{{ inventory_hostname | last }}
 # Cloud images disable root login. Use the image's user (debian, ubuntu, rocky) and add `ansible_become: true`.
 ansible_user: root
 
