@@ -91,6 +91,7 @@ nav:
       - addon-catalog.md
       - addon-format.md
       - bundle-format.md
+      - hosts.md
       - security-reference.md
       - measurements.md
       - releases.md

@@ -16,13 +16,13 @@ from .source import load, page, table
 INTRO = """\
 # Add-on catalog
 
-`make docs` generates this page from the [add-on files](../playbooks/addons). To install an add-on, see
-[add-ons](addons.md).
+To install one of these [add-on files](../playbooks/addons), see [add-ons](addons.md).
 
-*Tested* add-ons have passed their proofs in the lab, with images built from source. The
-[test status](test-status.md#supplied-images) says what has run. *Untested* add-ons have never run on a cluster, and
-preflight warns about them. It also refuses a Kubernetes version below an add-on's range, and warns about one above it.
+The add-ons have passed their proofs [in the lab](test-status.md#supplied-images), with images built from source.
+*Untested* ones have never run on a cluster, and preflight warns about them. It also refuses a Kubernetes version below
+an add-on's range, and warns about one above it.
 
+An add-on's namespace has its name, unless its section gives another. Helm is needed on the controller only.
 A setting has the type of its default. Without one, it is a string unless marked otherwise.
 """
 Notes = Mapping[str, Any]
@@ -53,20 +53,19 @@ def supported(addon: AddonRelease) -> str:
 
 def default(setting: Setting) -> str:
     """A default that depends on the cluster is explained in the setting's description."""
-    if setting.required:
-        return "*required*"
-    if setting.default in (None, "", [], {}) or "$cluster" in str(setting.default):
+    if setting.required or setting.default in (None, "", [], {}) or "$cluster" in str(setting.default):
         return ""
     return f"`{setting.default if isinstance(setting.default, str) else json.dumps(setting.default)}`"
 
 
-def setting_row(name: str, setting: Setting) -> tuple[str, ...]:
-    """A row of the settings table."""
+def setting_item(name: str, setting: Setting) -> str:
+    """An item of the list of settings."""
     choices = f" One of {', '.join(f'`{one}`' for one in setting.choices)}." if setting.choices else ""
-    is_evident = setting.type == "string" or default(setting).startswith("`")
-    marks = [setting.type] * (not is_evident) + ["secret"] * setting.secret
+    shown = default(setting)
+    marks = [setting.type] * (setting.type != "string" and not shown) + ["secret"] * setting.secret
+    marks += ["**required**"] * setting.required + [f"default: {shown}"] * bool(shown)
     label = f"`{name}` ({', '.join(marks)})" if marks else f"`{name}`"
-    return label, default(setting), cell(setting.description) + choices
+    return f"- {label}: {cell(setting.description)}{choices}"
 
 
 def facts(addon: AddonRelease) -> Iterator[tuple[str, str]]:
@@ -76,12 +75,12 @@ def facts(addon: AddonRelease) -> Iterator[tuple[str, str]]:
         + " by default" * (one not in addon.requirements_for(None))
         for one in addon.requirements_for({})
     ]
-    needs += ["Helm on the controller"] if any(step.chart for step in addon.steps) else []
+    needs += ["Helm"] if any(step.chart for step in addon.steps) else []
     needs += [f"the kernel module `{name}`" for name in addon.modules_for({})]
     ports = [f"{one['port']}/{one.get('protocol', 'tcp')} from {one['from']}" for one in addon.ports]
     images = [f"`{one.by_tag}`" + " (digest-pinned)" * bool(one.digest) for one in addon.images]
     yield "Requires", ", ".join(needs)
-    yield "Namespace", addon.namespace and f"`{addon.namespace}`"
+    yield "Namespace", f"`{addon.namespace}`" if addon.namespace and addon.namespace != addon.name else ""
     yield "Node ports", ", ".join(ports)
     yield "Images", ", ".join(images)
     yield "Gates", "; ".join(one["name"] for one in addon.gates)
@@ -94,9 +93,10 @@ def description(addon: AddonRelease) -> str:
 
 
 def settings(addon: AddonRelease) -> list[str]:
-    """The table of settings. For an untested add-on, only their names and a link to its file."""
+    """The list of settings. For an untested add-on, only their names and a link to its file."""
     if not addon.untested:
-        return table(("Setting", "Default", "Description"), [setting_row(*one) for one in addon.settings.items()])
+        items = [setting_item(*one) for one in addon.settings.items()]
+        return ["Settings:\n", *items, "\nNotes:\n"] if items else []
     names = ", ".join(f"`{name}`" + " (required)" * one.required for name, one in addon.settings.items())
     return [f"**Untested.** [Its file](../playbooks/addons/{addon.name}.yml) describes the settings: {names}.\n"]
 
@@ -122,13 +122,12 @@ def render() -> str:
     addons = [catalog.load(name) for name in notes()]
     rows = [
         (
-            f"[{one.name}](#{one.name})",
+            f"[{one.name}](#{one.name})" + " (untested)" * one.untested,
             cell(description(one).partition(". ")[0].removesuffix(".")),
             one.version,
             supported(one),
-            "Untested" if one.untested else "Tested",
         )
         for one in addons
     ]
-    overview = table(("Add-on", "Purpose", "Version", "Kubernetes", "Status"), rows)
+    overview = table(("Add-on", "Purpose", "Version", "Kubernetes"), rows)
     return page([INTRO, *overview, *(line for one in addons for line in section(one, notes()[one.name]))])

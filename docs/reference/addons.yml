@@ -65,7 +65,7 @@ metrics-server:
       forge metrics.
 rook-ceph:
   pitfalls:
-    - Upstream supports only Kubernetes 1.36 and older. Block volumes and kernel mounts are untested.
+    - Block volumes and kernel mounts are untested.
     - "**Ceph overwrites the disks that you name.** Use paths in `/dev/disk/by-id`, because names like `/dev/sdb` can change at boot."
     - Taking a disk or node out of `nodes` does not move its data. Remove its OSDs as Rook's documentation describes.
     - Each drain [waits until Ceph is healthy](drains.md#add-on-gates), which can take hours.

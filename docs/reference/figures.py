@@ -22,8 +22,9 @@ All machines are containers on one host with two cores, which also runs Ansible 
 ([how they differ from real machines](../lab/README.md#what-differs-from-machines)). The figures do not predict
 those of real hardware. Unless noted, the cluster has 2 load balancers, 3 control planes and 2 workers, with flannel.
 
-`make docs` generates this page. The results of the [benchmarks](../bench/RESULTS.md) and of the
-[campaigns](../tests/faults/RESULTS.md) have the date and the versions of each run, and more figures.
+The results of the [benchmarks](../bench/RESULTS.md) and of the
+[campaigns](../tests/faults/RESULTS.md) have the date and the versions of each run, and more figures. A row without a
+command comes from the one above it.
 """
 README_INTRO = """\
 Each figure comes from one or two runs on 3 control planes, 2 workers and, with a VIP, 2 load balancers. All are
@@ -98,6 +99,11 @@ def runs(figure: Figure, section: Section) -> str:
     return f"{row['valid runs']}, {row['invalid runs']}" if "valid runs" in row else "-"
 
 
+def without_repeats(cells: Sequence[str]) -> list[str]:
+    """The cells of a column, with an empty one where the previous row has the same text."""
+    return ["" if cell == previous else cell for previous, cell in zip(["", *cells], cells, strict=False)]
+
+
 def render() -> str:
     """The measurements page."""
     lines = []
@@ -109,10 +115,13 @@ def render() -> str:
             "Target": [target(*pair) for pair in found],
             "Valid, invalid runs": [runs(*pair) for pair in found],
             "CPU": [", ".join(section.processors) for _figure, section in found],
-            "Command": [f"`{section.command}`" for _figure, section in found],
+            "Command": without_repeats([f"`{section.command}`" for _figure, section in found]),
         }
+        processors = set(columns["CPU"])
+        cpu = f"CPU: {columns.pop('CPU')[0]}.\n" if len(processors) == 1 else ""
         used = {head: cells for head, cells in columns.items() if set(cells) != {"-"}}
-        lines += [f"## {title}\n", topic["intro"], "", *table(tuple(used), list(zip(*used.values(), strict=True)))]
+        rows = list(zip(*used.values(), strict=True))
+        lines += [f"## {title}\n", topic["intro"], "", cpu, *table(tuple(used), rows)]
     return page([INTRO, *lines])
 
 

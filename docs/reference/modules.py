@@ -14,8 +14,6 @@ Use these in custom playbooks. Anything that this page does not list is internal
 keep working, but do not build on them. Those that ran only on the controller are deprecated aliases of
 `quorum.kubeadm.step`.
 
-`make docs` generates this page from the plugins' documentation.
-
 ## Modules
 
 `ansible-doc -l quorum.kubeadm` shows what each module does, and `ansible-doc quorum.kubeadm.NAME` shows its options,

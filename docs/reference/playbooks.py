@@ -30,6 +30,7 @@ TOPICS = (
 )
 # A playbook with a guide links to it, instead of repeating it in a description and notes.
 GUIDES = {
+    "init": "install.md#write-an-inventory",
     "site": "install.md#build-the-cluster",
     "adopt": "adopt.md",
     "verify": "diagnosis.md#read-the-report",
@@ -79,9 +80,8 @@ ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
 
 Every playbook runs like this, in a clone and with the installed collection. Separate the values of a list with commas.
 With `output=json`, a report is one line that starts with `{"PLAYBOOK":`. [How runs work](runs.md) explains the plan,
-`--check`, the run lock and resuming. Each playbook's file starts with a fuller description.
-
-`make docs` generates this page from `playbooks/*.meta.yml` and `playbooks/options/`.
+`--check`, the run lock and resuming. Each playbook's file starts with a fuller description. A switch is shown with the
+value that changes its default.
 """
 OPTIONS_INTRO = """\
 ## Options
@@ -213,8 +213,24 @@ def _option_table(options: Iterable[Option]) -> list[str]:
     return table(("Option", "Default", "Description"), rows)
 
 
+def _default(option: Option) -> str:
+    if option.is_required:
+        return " (**required**)"
+    is_switch = {option.value, option.default.strip("`")} == {"true", "false"}
+    return f" (default: {option.default})" if option.default and not is_switch else ""
+
+
+def _option_list(options: Iterable[Option]) -> list[str]:
+    """Most playbooks have only a few options, so a table would mainly repeat its headings."""
+    items = [
+        f"- `{option.name}={option.value}`{_default(option)}: {option.text.replace(USUAL_SEPARATOR, '')}"
+        for option in options
+    ]
+    return [*items, ""]
+
+
 def common_options() -> list[str]:
-    """Return the table of the options that mean the same in every playbook."""
+    """Return the table of the options that several playbooks share."""
     return _option_table(_options(specs.option_sets()["common"]["options"]))
 
 
@@ -272,12 +288,18 @@ def _described_elsewhere(one: Playbook) -> dict[Option, str]:
     return homes
 
 
+def _direct_imports(one: Playbook) -> list[str]:
+    """Return the imported playbooks with options, without those that another of them already links to."""
+    indirect = {inner for name in one.includes for inner in playbook(name).includes}
+    return [name for name in one.includes if playbook(name).options and name not in indirect]
+
+
 def section(one: Playbook) -> list[str]:
     elsewhere = _described_elsewhere(one)
     shared = [
         *(f"[`{option.name}`]({home})" for option, home in elsewhere.items()),
         *_set_links(one.name),
-        *(f"[{name}'s options](#{name})" for name in one.includes if playbook(name).options),
+        *(f"[{name}'s options](#{name})" for name in _direct_imports(one)),
     ]
     accepts = f"Also accepts: {', '.join(shared)}." if shared else ""
     return [
@@ -285,20 +307,19 @@ def section(one: Playbook) -> list[str]:
         f"[{one.title}]({GUIDES[one.name]}).\n" if one.name in GUIDES else f"{one.summary}\n",
         "" if one.needs_inventory else f"```sh\n{one.command}\n```\n",
         f"**Changes:** {one.changes}\n",
-        *_option_table(option for option in _listed(one) if option not in elsewhere),
+        *_option_list(option for option in _listed(one) if option not in elsewhere),
         f"{accepts} {_old_names(one)}".strip() + "\n",
         "" if one.name in GUIDES else f"{one.notes}\n",
     ]
 
 
 def _set_section(option_set: Mapping[str, Any]) -> list[str]:
-    return [f"### {option_set['title']}\n", *_option_table(_options(option_set["options"]))]
+    return [f"### {option_set['title']}\n", *_option_list(_options(option_set["options"]))]
 
 
 def render() -> str:
     topics = {topic: list(members) for topic, members in groupby(names(), key=lambda name: specs.entry(name)["topic"])}
-    overview = [(topic, ", ".join(f"[{name}](#{name})" for name in members)) for topic, members in topics.items()]
-    lines = [INTRO, *table(("Task", "Playbooks"), overview)]
+    lines = [INTRO]
     for topic, members in topics.items():
         lines.append(f"\n## {topic}\n")
         for name in members:

@@ -11,7 +11,7 @@ from . import playbooks
 from .source import page, table
 
 CODE = re.compile(r"-e \w+=\w+|systemctl start [\w-]+|\b(?:upgrade|renew_certificates)\b")
-WITHOUT_LOCK = ("bundle", "certificates", "diff", "kubeconfig", "status", "support_bundle", "verify")
+WITHOUT_LOCK = ("bundle", "certificates", "diff", "init", "kubeconfig", "status", "support_bundle", "verify")
 INTRO = """\
 # Unfinished operations
 
@@ -19,24 +19,22 @@ An operation that is interrupted or paused leaves a record on its hosts, so any 
 `verify` warns about each one. A playbook that would conflict with it stops before its first change, and prints the
 command that resumes it.
 
-These playbooks are permitted unless the table refuses them: {repairs}.
-So are playbooks that change no host, such as `verify`.
-
-`make docs` generates this page.
+Playbooks that change no host, such as `verify`, always run. So do the following, unless a row explicitly refuses them:
+{repairs}.
 """
 RULES = """\
-- A playbook that another one imports counts as that one. For example, `move_node` can run `site` at its end.
-- If several operations are unfinished, resume the first one in the table. The later ones never refuse its playbook.
+- Only the playbook that you start is checked. For example, `move_node` can run `site` as its last step.
+- If several operations are unfinished, resume them in the order of the table.
 - `rotate_ca -e rotate_mode=extend` is never refused after a CA has expired, because the API is down.
 - `rotate_ca -e rotate_mode=leak` shuts out the leaked `admin.conf` before it checks this table.
 - `add_nodes` can set up a load balancer during a CA rotation or the response to a leak, because both need one.
-- A playbook reads the records of the hosts that it inspects, so a host that is down refuses nothing.
+- A playbook sees only the records on the hosts that it inspects. A record on a host that is down does not stop it.
 - A permitted playbook still runs its own checks. It may refuse a node that the operation has left stopped or cordoned.
 
 ## A machine is lost
 
-`replace_node` works during most operations. It is refused while the machines must agree on something that is changing.
-The interrupted playbook then prints these steps:
+`replace_node` works during most operations. During those below, it is refused, because the new machine could get the
+old or the new settings. The interrupted playbook then prints these steps:
 
 - **An upgrade with control planes at different versions, a change of the API endpoint, a move, or enabling
   encryption.** Run `remove_node`, take the machine out of the inventory, and resume. Then put a fresh one back, and run

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any
 
@@ -48,7 +48,13 @@ RUN_OPTIONS = {
     "kube_cni_client_rate",
     "kube_cni_client_seconds",
 }
-HEAD = ("Variable", "Default", "Description")
+# The page describes these defaults, which are Jinja expressions, in words.
+DERIVED = {
+    "kube_control_plane_endpoint": "`kube_vip` and `kube_api_port`",
+    "kube_kubeconfig": "`.kube/config` in the inventory directory, or `.kube/prod.config` next to `prod.yml`",
+    "kube_node_ip": "`ansible_host`, or detected",
+    "kube_proxy": "`true`, except with Cilium",
+}
 # The sections of the page. A variable is in the one with its longest matching pattern.
 TOPICS = {
     "Common variables": (
@@ -93,6 +99,8 @@ GUIDES = {
     "certificates.md#automatic-renewal": "kube_certificates_renewal_timer",
     "certificates.md#kubelet-serving-certificates": "kube_kubelet_serving_certificates kube_node_serving_names",
     "configuration.md#containerd-settings-and-node-files": "containerd_config kube_host_files",
+    "configuration.md#extra-packages": "kube_host_extra_packages",
+    "configuration.md#node-addresses": "kube_node_ip",
     "configuration.md#other-runtimes": "containerd_runtimes",
     "configuration.md#slow-machines": "kube_timeout_factor",
     "control-plane.md#additional-static-pods": "kube_control_plane_host_files",
@@ -114,10 +122,14 @@ GUIDES = {
     "monitoring.md#host-metrics": "kube_certificates_metrics_dir etcd_backup_metrics_dir",
     "monitoring.md#long-term-storage-with-thanos": "kube_monitor_thanos kube_monitor_thanos_s3",
     "monitoring.md#use-an-existing-prometheus": "kube_monitor_server",
-    "own-ca.md": "kube_ca_cert kube_ca_key kube_ca_chain kube_front_proxy_ca_cert etcd_ca_cert",
+    "own-ca.md": (
+        "kube_ca_cert kube_ca_key kube_ca_chain kube_front_proxy_ca_cert kube_front_proxy_ca_key etcd_ca_cert "
+        "etcd_ca_key"
+    ),
     "pod-network.md": "kube_cni kube_pod_cidr kube_service_cidr kube_proxy",
+    "pod-network.md#calico": "kube_cni_release_file",
+    "pod-network.md#flannel": "kube_cni_flannel_port",
     "pod-network.md#cilium": "kube_cni_cilium_values",
-    "pod-network.md#ipv6-and-dual-stack": "kube_node_ip",
     "pod-network.md#migrate-from-flannel-to-cilium": "kube_cni_cilium_pod_cidr",
     "requirements.md#firewalls": "kube_host_firewall kube_host_firewall_clients",
     "requirements.md#jump-hosts": "kube_api_via",
@@ -134,15 +146,15 @@ GUIDES = {
     "topologies.md#external-load-balancer": "kube_preflight_allow_no_lb",
     "topologies.md#local-proxies": "kube_local_proxy kube_local_proxy_port",
     "topologies.md#node-pools": "kube_node_labels kube_node_taints",
+    "topologies.md#stacked-etcd": "kube_preflight_allow_even",
     "topologies.md#unmanaged-etcd": "kube_control_plane_etcd_external",
     "troubleshooting.md#no-space-in-etcd": "etcd_quota_mib",
     "upgrade.md": "kube_version",
 }
 # These also show only their first sentence. The rest is background, without a limit or a warning.
 BRIEF = (
-    "etcd_backup_directory etcd_cert_sans etcd_max_request_kib etcd_metrics_urls "
-    "etcd_snapshot_directory kube_certificates_renewal_schedule kube_cni_release_file "
-    "kube_control_plane_encryption_algorithm kube_host_sysctls kube_lb_advert_seconds"
+    "etcd_backup_directory etcd_cert_sans etcd_max_request_kib kube_certificates_renewal_schedule "
+    "kube_control_plane_encryption_algorithm kube_host_sysctls"
 )
 # Few clusters change these, so the page only names them.
 ADVANCED = (
@@ -152,20 +164,28 @@ ADVANCED = (
     "kube_control_plane_coredns_repository kube_control_plane_etcd_cert_sans "
     "kube_control_plane_timeout kube_lb_drain_seconds kube_lb_metrics kube_lb_restore_seconds "
     "kube_preflight_arp_address kube_preflight_min_* kube_preflight_*_seconds kube_worker_timeout "
-    "kubelet_settle_timeout kubelet_stable_seconds"
+    "kubelet_settle_timeout kubelet_stable_seconds "
+    "containerd_restrict_oom_score_adj etcd_backup_minimum_free_mib etcd_backup_ssh_port etcd_compaction_* "
+    "etcd_encryption_algorithm etcd_metrics_urls etcd_snapshot_* kube_bundle_containerd_version kube_bundle_dir "
+    "kube_certificates_fail_days kube_certificates_warn_days kube_lb_advert_seconds kube_lb_max_connections "
+    "kube_lb_priority kube_monitor_thanos_file kube_source_key* "
+    # Their guides describe these in full.
+    "*_ca_cert *_ca_key kube_ca_chain *_metrics_dir etcd_backup_allow_unencrypted_pki kube_api_via kube_bundle_key "
+    "kube_bundle_share kube_cni_cilium_pod_cidr kube_cni_flannel_port kube_cni_release_file "
+    "kube_control_plane_authorization kube_control_plane_eviction_guard_seconds kube_control_plane_host_files "
+    "kube_control_plane_patches kube_node_serving_names kube_preflight_allow_even kube_preflight_allow_no_lb "
+    "kube_source_no_proxy kube_source_packages"
 )
 
 USERS_INTRO = """\
 # Variables
 
-These are the settings of a cluster. Only `kube_vip` is required. [Configuration](configuration.md) says which playbook
-applies a change to a running cluster, and [Playbooks](playbooks.md) lists the options of a run.
+These are the settings of a cluster, with their defaults in parentheses. A cluster needs only `kube_vip` or
+`kube_local_proxy`. [Configuration](configuration.md) says which playbook applies a change to a running cluster.
 
-Many descriptions are shortened here, and advanced variables are only named. For the full text, types and fields, run
+A linked name leads to its guide. Advanced variables are only named. For full descriptions, types and fields, run
 `ansible-doc -t role quorum.kubeadm.ROLE`. `ROLE` is the [role](variables-roles.md) that the variable's name starts
 with, or `kube_inputs` for a shared variable.
-
-`make docs` generates this page from `roles/*/meta/argument_specs.yml`.
 """
 ROLES_INTRO = """\
 # Roles
@@ -173,6 +193,8 @@ ROLES_INTRO = """\
 Roles with public entry points (`tasks_from`) work in custom playbooks. `ansible-doc -t role quorum.kubeadm.NAME`
 describes each entry point and its parameters. Inventory settings are under [Variables](variables.md). Other roles and
 entry points are internal steps of the [playbooks](playbooks.md), and cannot be used alone.
+
+## Use a role in your own play
 
 A role validates its own variables and the shared ones that it uses. To validate all shared variables, import
 `quorum.kubeadm.kube_inputs` first.
@@ -199,7 +221,10 @@ This play prepares hosts with containerd and the Kubernetes binaries from upstre
       ansible.builtin.import_role: {name: quorum.kubeadm.containerd}
 ```
 
-`make docs` generates this page from `roles/*/meta`.
+Run it with `ansible-playbook`, like any other. Without preflight, nothing checks the machines first, and a changed
+setting restarts containerd without a drain.
+
+## Public roles
 """
 
 
@@ -264,11 +289,16 @@ def described(name: str, option: Mapping[str, Any]) -> str:
     return text
 
 
-def rows(given: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
-    """Yield a table row for each option."""
-    for name, option in given.items():
-        link = f" [Details]({guide(name)})" if guide(name) else ""
-        yield f"`{name}`", shown(option), described(name, option) + link
+def linked(name: str) -> str:
+    """Return a variable's name, as a link to its guide if it has one."""
+    return f"[`{name}`]({guide(name)})" if guide(name) else f"`{name}`"
+
+
+def item(name: str, option: Mapping[str, Any]) -> str:
+    """Return a variable's list item. An empty or absent default is not shown."""
+    default = DERIVED.get(name, shown(option))
+    label = linked(name) if default in ('`""`', "none") else f"{linked(name)} ({default})"
+    return f"- {label}: {described(name, option)}"
 
 
 def topic(name: str) -> str:
@@ -291,12 +321,13 @@ def role_anchors(title: str) -> str:
 
 
 def section(title: str, settings: Mapping[str, Any]) -> list[str]:
-    """Return a topic's table, followed by the names of its advanced variables."""
+    """Return a topic's list, followed by the names of its advanced variables."""
     usual = [(name, option) for name, option in settings.items() if not is_advanced(name)]
     required_first = dict(sorted(usual, key=lambda item: not item[1].get("required")))
-    advanced = ", ".join(f"`{name}`" for name in settings if is_advanced(name))
+    advanced = ", ".join(linked(name) for name in settings if is_advanced(name))
     heading = [f"{role_anchors(title)}\n", f"## {title}\n"]
-    return [*heading, *table(HEAD, rows(required_first)), f"Advanced: {advanced}.\n" if advanced else ""]
+    items = [item(name, option) for name, option in required_first.items()]
+    return [*heading, *items, "", f"Advanced: {advanced}.\n" if advanced else ""]
 
 
 def render_variables() -> str:
@@ -314,8 +345,10 @@ def render_roles() -> str:
         (
             f'<a id="{role}"></a>`{role}`',
             describes(role),
-            ", ".join(f"`{entry}`" for entry in roles.get(role, ())) or "None",
+            ", ".join(f"`{entry}`" for entry in roles[role]),
         )
-        for role in sorted((*ROLES, "kube"), key=lambda role: (role not in roles, role))
+        for role in sorted(roles)
     ]
-    return page([ROLES_INTRO, *table(("Role", "Purpose", "Public entry points"), overview)])
+    others = ", ".join(f'<a id="{role}"></a>`{role}`' for role in sorted({*ROLES, "kube"} - set(roles)))
+    head = ("Role", "Purpose", "Public entry points")
+    return page([ROLES_INTRO, *table(head, overview), f"These roles are internal: {others}."])

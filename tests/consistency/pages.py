@@ -67,8 +67,8 @@ def defaults() -> dict[str, set[str]]:
     """Map every variable and option to its defaults. An option may have a different one in each playbook."""
     found: dict[str, set[str]] = {}
     for role in variables.ROLES:
-        for name, default, _text in variables.rows(variables.options(role)):
-            found.setdefault(name.strip("`"), set()).add(_plain(default))
+        for name, option in variables.options(role).items():
+            found.setdefault(name, set()).add(_plain(variables.shown(option)))
     for name in playbooks.names():
         for option in playbooks.playbook(name).options:
             found.setdefault(option.name, set()).add(_plain(option.default))

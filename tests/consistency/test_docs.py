@@ -128,7 +128,7 @@ def test_every_variable_is_in_one_page() -> None:
             if name in variables.RUN_OPTIONS:
                 assert re.search(rf"`{name}[=`]", options), name
             else:
-                entry = rf"(?m)^Advanced: .*`{name}`" if variables.is_advanced(name) else rf"\| `{name}` \|"
+                entry = rf"(?m)^Advanced: .*`{name}`" if variables.is_advanced(name) else rf"(?m)^- \[?`{name}`"
                 assert bool(re.search(entry, settings)) == variables.is_for_users(name, option), name
 
 
@@ -141,7 +141,7 @@ def test_every_option_has_a_row_or_links_to_one(name: str) -> None:
         if link:
             sections = re.split(r"^#+ ", (DOCS / (link[1] or "playbooks.md")).read_text(), flags=re.MULTILINE)
             (home,) = (part for part in sections if part.lower().replace(" ", "-").startswith(f"{link[2]}\n"))
-        assert f"| `{option}=" in home, option
+        assert re.search(rf"(?m)^[|-] `{option}=", home), option
 
 
 @rule([*sorted(DOCS.glob("*.md")), ROOT / "README.md"])

@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 
+from docs.reference.variables import render_roles
 from tests.unit.plays.rehearsal import Rehearsal, serving
 
 
@@ -54,6 +56,15 @@ def test_a_standalone_role_validates_shared_variables(plays: Rehearsal) -> None:
     assert not plays.calls
     assert run(plays, roles=["quorum.kubeadm.kube_host"]) == 0, plays.output
     assert plays.of("host_config")
+
+
+def test_the_manuals_play_installs_containerd(plays: Rehearsal) -> None:
+    (block,) = re.findall(r"```yaml\n(.*?)```", render_roles(), re.DOTALL)
+    (play,) = yaml.safe_load(block)
+    plays.variables = {}
+    assert run(plays, **play | {"hosts": "w1", "become": False}) == 0, plays.output
+    for module in ("release_files", "release_packages", "bundle_files", "host_config"):
+        assert plays.of(module), module
 
 
 def test_options_are_checked_for_every_host(plays: Rehearsal) -> None:
