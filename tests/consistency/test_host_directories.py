@@ -1,4 +1,4 @@
-"""What the roles write on a host has a parent directory, and is listed in the manual."""
+"""Each path that the roles write on a host has a parent directory, and is listed in the manual."""
 
 from __future__ import annotations
 
