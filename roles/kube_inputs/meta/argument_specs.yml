@@ -48,7 +48,7 @@ argument_specs:
         default: false
       kube_local_proxy_port:
         description:
-          - Port of that proxy on 127.0.0.1. If it equals O(kube_api_bind_port), as in clusters from kubespray, control planes
+          - Port of the local proxy on 127.0.0.1. If it equals O(kube_api_bind_port), as in clusters from kubespray, control planes
             run no proxy and use their own API server.
         type: int
         default: 7445
