@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import difflib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
 from ..common.text_tables import host_list
 from ..errors import InputError
@@ -89,7 +90,13 @@ def check_group_names(groups: Groups) -> list[Finding]:
     return findings
 
 
-def _no_inventory(sources: Iterable[str], unreadable: str) -> InputError:
+def _no_inventory(sources: Sequence[str], unreadable: str) -> InputError:
+    # Ansible has already turned the argument into an absolute path.
+    names = [source.rpartition("/")[2] for source in sources]
+    if not unreadable and len(names) == 1 and is_address(names[0]):
+        found = f"Ansible takes {names[0]} for the name of a file"
+        step = f"Put a comma after a single machine, as in '-i {names[0]},'"
+        return InputError("No hosts match. Nothing was changed", where=sources[0], found=found, next_step=step)
     return InputError(
         "No hosts match. Nothing was changed",
         where=", ".join(sources),

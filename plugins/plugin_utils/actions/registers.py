@@ -33,6 +33,8 @@ HOST_CHANGES = (
     KUBELET_CONFIG,
 )
 
+INIT_LOGIN = "__init_login"
+
 ADOPTION_SURVEY = "__adopt_survey"
 ADOPTED_BALANCER = "__adopt_balancer"
 

@@ -1,0 +1,33 @@
+---
+short_description: Write the inventory of a new cluster
+description: >-
+  Reads the machines that you list with C(-i), and writes an inventory for them, with the reason for each value. It keeps the
+  collection's variables that you give with C(-e), except for secrets, and the groups and variables of an inventory file.
+argument_specs:
+  init:
+    short_description: Options of the init playbook
+    topic: Build and inspect
+    position: 0
+    changes: >-
+      Nothing on any machine. It writes a new directory, and ansible.cfg in the current directory if no such file is in effect.
+    check_mode: Print the proposal, and write nothing.
+    notes: A single machine needs a comma after it, or Ansible takes it for the name of a file.
+    one_stage: writes only files on the controller
+    without_run_lock: changes no machine
+    examples: ansible-playbook quorum.kubeadm.init -i 192.0.2.21,192.0.2.22,192.0.2.23 -u ubuntu
+    options:
+      init_dir:
+        description: The inventory directory to write. It must be missing or empty.
+        type: path
+        default: cluster
+        metavar: PATH
+      init_network:
+        description: The network of the nodes' addresses.
+        type: str
+        default_text: one that all machines share
+        metavar: CIDR
+      kube_vip:
+        description: An unused address in the machines' subnet, for the API.
+        type: str
+        default_text: local proxies instead
+        metavar: ADDRESS

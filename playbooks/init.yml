@@ -1,0 +1,68 @@
+---
+# `make docs` generates this comment from init.meta.yml.
+
+- name: Init | Read the machines and write the inventory
+  hosts: >-
+    {{ (['kube_control_plane', 'kube_node', 'kube_lb', 'etcd', 'kube_monitor'] | select('in', groups) | list
+        if groups['kube_control_plane'] | default([]) is truthy else ['all'])
+       | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Init | Validate the options
+      quorum.kubeadm.step:
+        name: playbook_options
+        args:
+          playbook: init
+      register: __options
+      run_once: true
+
+    - name: Init | Check that the directory is unused
+      quorum.kubeadm.step:
+        name: init_request
+        args: &options
+          directory: "{{ lookup('quorum.kubeadm.option', 'init_dir') }}"
+          network: "{{ lookup('quorum.kubeadm.option', 'init_network') }}"
+      register: __init_request
+      run_once: true
+
+    - name: Init | Split user@host into its parts
+      ansible.builtin.add_host:
+        name: "{{ __member.name }}"
+        ansible_host: "{{ __member.ansible_host }}"
+        ansible_user: "{{ __member.ansible_user }}"
+        ansible_port: "{{ __member.ansible_port | default(omit) }}"
+      loop: "{{ __init_request.logins }}"
+      loop_control:
+        loop_var: __member
+        label: "{{ __member.name }}"
+      changed_when: false # changes only the in-memory inventory
+      run_once: true
+
+    - name: Init | Check the host key, the login and sudo
+      quorum.kubeadm.step:
+        name: init_login
+      register: __init_login
+
+    - name: Init | Read the machine's facts
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_preflight
+        rolespec_validate: false
+      vars:
+        ansible_become: "{{ __init_login.become }}"
+        ansible_become_exe: "{{ __init_login.become_exe }}"
+        ansible_python_interpreter: "{{ __init_login.python }}"
+        # Without it, Ansible would leave its directory on the machine.
+        ansible_pipelining: true
+        kube_preflight_arp_address: "{{ __init_request.vip }}"
+        kube_preflight_vrrp_listen_seconds: "{{ 1.0 if __init_request.vip else 0.0 }}"
+        kube_preflight_settle_seconds: 0.0
+        __kube_preflight_proxy_ports: "{{ __init_request.ports }}"
+      when: __init_login.is_ready
+      ignore_errors: true # noqa: ignore-errors - the plan names the machines that could not be read
+
+    - name: Init | Propose the inventory and write it
+      quorum.kubeadm.step:
+        name: init_plan
+        args: *options
+      run_once: true

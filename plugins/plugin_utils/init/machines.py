@@ -1,0 +1,177 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The machines that init has read: whether they can form a new cluster, and their names and roles. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import count
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    OR,
+    THEN_RERUN,
+    Manual,
+    NextStep,
+    Playbook,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.hosts import KUBEADM_CPUS, KUBEADM_MEMORY_MIB
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import PAGE, ForeignHost, find_foreign
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CONTROL_PLANE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import (
+    BALANCERS,
+    ETCD,
+    MONITORS,
+    PLANES,
+    WORKERS,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import Login
+
+GROUPS = (PLANES, WORKERS, BALANCERS, ETCD, MONITORS)
+# The name is also the value of the label kubernetes.io/hostname.
+LONGEST_NAME = 63
+# Up to this many machines, dedicated control planes would leave too few for workloads.
+FEW_MACHINES = 5
+
+
+@dataclass(frozen=True)
+class InspectedMachine:
+    # Its name in the inventory of this run.
+    typed: str
+    # The user's variables, without secrets.
+    variables: Mapping[str, Any]
+    groups: Sequence[str]
+    login: Login
+    # The result of node_info.
+    result: Mapping[str, Any]
+
+    @cached_property
+    def node(self) -> NodeInfo:
+        return parse_node_info(self.typed, self.result["node"])
+
+    @property
+    def target(self) -> str:
+        """What Ansible connects to."""
+        return str(self.variables.get("ansible_host") or self.variables.get("ansible_ssh_host") or self.typed)
+
+    @property
+    def fits_control_plane(self) -> bool:
+        cpus, memory = self.node.cpu_count or KUBEADM_CPUS, self.node.memory_mib or KUBEADM_MEMORY_MIB
+        return cpus >= KUBEADM_CPUS and memory >= KUBEADM_MEMORY_MIB
+
+
+def listed_twice(machines: Sequence[InspectedMachine]) -> Iterator[Finding]:
+    """Clones share the machine ID and containers the boot ID, but neither have the same addresses."""
+    first: dict[object, str] = {}
+    for machine in machines:
+        node = machine.node
+        other = first.setdefault((node.machine_id, node.boot_id, node.addresses), machine.typed)
+        if other != machine.typed:
+            step = NextStep(Manual("Leave one of the two out of -i"), ", ", THEN_RERUN)
+            yield fatal(machine.typed, "duplicate", f"it is the same machine as {other}", step)
+
+
+def _foreign_finding(host: ForeignHost) -> Finding:
+    found = f"it belongs to a cluster that {host.tool.name} has set up, and init is for new clusters"
+    keep = f"adopt cannot take it over ({PAGE}). Leave it out of -i"
+    if not (host.tool.has_kubeadm_layout or host.tool.is_convertible):
+        return fatal(host.name, "cluster", found, NextStep(Manual(keep)))
+    step = NextStep(
+        Manual(
+            "To take the cluster over, list all its nodes in inventory/hosts, under their Node names (docs/adopt.md)"
+        ),
+        ", then run ",
+        Playbook("adopt", check=True, inventory=["inventory"]),
+        OR,
+        ". Otherwise leave it out of -i",
+    )
+    return fatal(host.name, "cluster", found, step)
+
+
+def existing_clusters(machines: Sequence[InspectedMachine]) -> Iterator[Finding]:
+    nodes = {machine.typed: machine.node for machine in machines}
+    foreign = find_foreign(nodes, {CONTROL_PLANE: list(nodes)}).hosts
+    for name, node in nodes.items():
+        if name in foreign:
+            yield _foreign_finding(foreign[name])
+        elif node.kubernetes.has_kubelet_conf or node.kubernetes.marker:
+            found = "it belongs to a cluster that quorum.kubeadm has set up, and init is for new clusters"
+            step = NextStep(
+                Manual("Keep using the inventory of that cluster, and add new machines to it (docs/nodes.md)"),
+                OR,
+                ". Otherwise leave it out of -i",
+            )
+            yield fatal(name, "cluster", found, step)
+
+
+def _node_name(text: str) -> str:
+    """The text as a Node name, or "". Ansible gives a meaning to localhost and to the names of groups."""
+    name = text.lower().replace("_", "-").rstrip(".")
+    name = name.partition(".")[0] if len(name) > LONGEST_NAME else name
+    is_reserved = name.startswith("localhost") or name in (*GROUPS, "all", "ungrouped")
+    return name if read.DNS.fullmatch(name) and any(map(str.isalpha, name)) and not is_reserved else ""
+
+
+def _name_choices(machine: InspectedMachine, hostnames: Mapping[str, int]) -> Iterator[tuple[str, str]]:
+    """Possible names in order of preference, each with the reason."""
+    if machine.typed != machine.target and "@" not in machine.typed:
+        yield _node_name(machine.typed), "its name in your inventory"
+    hostname = machine.node.hostname
+    name = _node_name(hostname)
+    if name and hostnames[name] == 1:
+        yield name, "its hostname" if name == hostname else f"its hostname {hostname}, as a valid Node name"
+    why = f"its hostname {hostname} is {'not unique' if name else 'not usable'}"
+    if not is_address(machine.target):
+        yield _node_name(machine.target), f"the name that you gave, because {why}"
+    yield "", f"numbered, because {why}"
+
+
+def choose_names(machines: Sequence[InspectedMachine]) -> dict[str, tuple[str, str]]:
+    """The Node name of each machine, and the reason."""
+    hostnames = Counter(_node_name(machine.node.hostname) for machine in machines)
+    chosen: dict[str, tuple[str, str]] = {}
+    taken = {""}
+    for machine in machines:
+        choices = list(_name_choices(machine, hostnames))
+        chosen[machine.typed] = next((choice for choice in choices if choice[0] not in taken), choices[-1])
+        taken.add(chosen[machine.typed][0])
+    for position, (typed, (name, reason)) in enumerate(chosen.items(), 1):
+        if not name:
+            chosen[typed] = next(f"node{number}" for number in count(position) if f"node{number}" not in taken), reason
+            taken.add(chosen[typed][0])
+    return chosen
+
+
+def _control_plane_reason(planes: int, machines: int) -> str:
+    if planes == 3:
+        return "Three control planes tolerate the loss of one. These are the first machines that are large enough."
+    second = "A second would tolerate no failure either, because etcd needs a majority. " if machines == 2 else ""
+    return f"One control plane. {second}High availability needs three."
+
+
+def choose_roles(machines: Sequence[InspectedMachine], *, serves_vip: bool) -> dict[str, tuple[list[str], str]]:
+    """The members of each group, and the reason. The groups of the user's inventory are kept."""
+    given = {group: [machine.typed for machine in machines if group in machine.groups] for group in GROUPS}
+    roles = {group: (members, "As in your inventory.") for group, members in given.items() if members}
+    if PLANES not in roles:
+        nodes = [machine for machine in machines if not machine.groups or WORKERS in machine.groups] or list(machines)
+        ranked = sorted(nodes, key=lambda machine: (bool(machine.groups), not machine.fits_control_plane))
+        planes = [machine.typed for machine in ranked[: 3 if len(nodes) >= 3 else 1]]
+        roles[PLANES] = planes, _control_plane_reason(len(planes), len(nodes))
+        workers = [machine.typed for machine in nodes]
+        if len(nodes) <= FEW_MACHINES:
+            roles[WORKERS] = workers, "With so few machines, the control planes also run workloads."
+        else:
+            others = [name for name in workers if name not in planes]
+            roles[WORKERS] = others, "The other machines run the workloads, which then cannot slow down etcd."
+    if serves_vip and BALANCERS not in roles:
+        roles[BALANCERS] = roles[PLANES][0], "The control planes serve kube_vip, so it needs no other machines."
+    return {group: roles[group] for group in GROUPS if group in roles}

@@ -1,0 +1,227 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The inventory that init proposes for a set of machines, with the reason for each value. Pure."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import Network, first
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, MONITORS, PLANES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import networks
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.given import parse_vip
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import SYSTEM_PYTHON
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import (
+    InspectedMachine,
+    choose_names,
+    choose_roles,
+)
+
+GIVEN = "You gave this value."
+# These stay with their host, even if there is only one.
+PER_HOST = ("ansible_host", "kube_node_ip")
+COLOCATED_PORT = 8443
+
+
+@dataclass(frozen=True)
+class ChosenValue:
+    value: Any
+    reason: str
+
+
+@dataclass
+class Proposal:
+    """All keys are the names in the new inventory."""
+
+    machines: dict[str, InspectedMachine]
+    name_reasons: dict[str, str]
+    # The members of each group, and the reason.
+    groups: dict[str, tuple[list[str], str]]
+    values: dict[str, dict[str, ChosenValue]] = field(default_factory=dict)
+    findings: list[Finding] = field(default_factory=list)
+
+    def choose(self, variable: str, value: Any, reason: str, hosts: Iterable[str] | None = None) -> None:
+        """Set a variable for these hosts, or for all. A value that a host already has is kept."""
+        for host in self.machines if hosts is None else hosts:
+            self.values.setdefault(host, {}).setdefault(variable, ChosenValue(value, reason))
+
+    def members(self, group: str) -> list[str]:
+        return self.groups[group][0] if group in self.groups else []
+
+    def variables(self, host: str) -> dict[str, Any]:
+        return {name: chosen.value for name, chosen in self.values[host].items()}
+
+    @property
+    def cluster(self) -> dict[str, Any]:
+        """The variables of the first control plane, which decide for the cluster."""
+        return self.variables(self.members(PLANES)[0])
+
+    def shared(self) -> dict[str, ChosenValue]:
+        """The variables that are the same for all hosts."""
+        own, *others = self.values.values()
+        return {
+            name: chosen
+            for name, chosen in own.items()
+            if name not in PER_HOST and all(name in other and other[name].value == chosen.value for other in others)
+        }
+
+
+def _connection(proposal: Proposal) -> None:
+    for host, machine in proposal.machines.items():
+        login = machine.login
+        if not login.is_root:
+            password = " sudo asks for a password, so run every playbook with -K." if login.needs_password else ""
+            proposal.choose("ansible_become", True, f"The login user is not root.{password}", [host])
+        if login.python not in ("", SYSTEM_PYTHON):
+            proposal.choose("ansible_python_interpreter", login.python, f"There is no {SYSTEM_PYTHON}.", [host])
+
+
+def _endpoint(proposal: Proposal) -> None:
+    planes, balancers = proposal.members(PLANES), proposal.members(BALANCERS)
+    if not proposal.cluster.get("kube_vip"):
+        reason = (
+            "You gave no kube_vip, and init never guesses that an address is free. "
+            "Each node reaches the API servers through its own proxy."
+        )
+        proposal.choose("kube_local_proxy", True, reason)
+    elif set(planes) & set(balancers):
+        proposal.choose("kube_api_port", COLOCATED_PORT, "HAProxy shares its machines with the API servers on 6443.")
+    elif not balancers and isinstance(parse_vip(proposal.cluster["kube_vip"]), str):
+        proposal.choose("kube_preflight_allow_no_lb", True, "kube_vip is a name, so your own load balancer serves it.")
+
+
+def _given_networks(cluster: Mapping[str, Any], variable: str) -> Sequence[Network]:
+    """Preflight reports an invalid value."""
+    try:
+        return read.running_networks(cluster[variable]) if variable in cluster else ()
+    except ValueError:
+        return ()
+
+
+def _families(proposal: Proposal, wanted: Network | None) -> list[int]:
+    """The cluster's IP families, the primary one first."""
+    cluster = proposal.cluster
+    given = _given_networks(cluster, networks.POD_CIDR) or _given_networks(cluster, networks.SERVICE_CIDR)
+    decisive = wanted or parse_vip(cluster.get("kube_vip")) or parse_vip(first(cluster.get("kube_node_ip")))
+    if given:
+        return [network.version for network in given]
+    return [
+        networks.preferred_family(list(proposal.machines.values())) if isinstance(decisive, str) else decisive.version
+    ]
+
+
+def _addresses(proposal: Proposal, families: Sequence[int], wanted: Network | None) -> None:
+    # A monitor may be outside the cluster's network.
+    machines = {
+        host: machine
+        for host, machine in proposal.machines.items()
+        if "kube_node_ip" not in machine.variables and list(machine.groups) != [MONITORS]
+    }
+    if not machines:
+        return
+    vip = parse_vip(proposal.cluster.get("kube_vip"))
+    network = networks.choose_network(
+        list(machines.values()), families[0], None if isinstance(vip, str) else vip, wanted
+    )
+    for host, machine in machines.items():
+        own = network.addresses[machine.typed]
+        address = ",".join([own.address, *(networks.second_address(machine, own) if len(families) > 1 else ())])
+        # Even where it repeats ansible_host, it shows the choice, and keeps it if the way to connect changes.
+        proposal.choose("kube_node_ip", address, network.reason, [host])
+
+
+def _cidrs(proposal: Proposal, families: Sequence[int]) -> None:
+    used, cluster = networks.networks_in_use(proposal.machines.values()), proposal.cluster
+    variables = (networks.POD_CIDR, networks.SERVICE_CIDR)
+    given = {network: variable for variable in variables for network in _given_networks(cluster, variable)}
+    for network, variable in given.items():
+        if conflict := networks.first_overlap(network, used):
+            step = SetVariable(variable).saying(f"Leave {variable} out, unless pods need nothing in that network")
+            proposal.findings.append(warning("", "route", f"{variable} {network} overlaps {conflict}", step))
+    used |= given
+    if not isinstance(vip := parse_vip(cluster.get("kube_vip")), str):
+        used[ipaddress.ip_network(vip)] = "kube_vip"
+    for variable in (name for name in variables if name not in cluster):
+        chosen = dict(networks.choose_cidr(variable, family, len(proposal.machines), used) for family in families)
+        proposal.choose(variable, ",".join(map(str, chosen)), " ".join(dict.fromkeys(chosen.values())))
+        used |= dict.fromkeys(chosen, variable)
+
+
+def _production(proposal: Proposal) -> None:
+    proposal.choose("kube_version", DEFAULT_VERSION, "Pinned, so that updating the collection changes no version.")
+    is_single = len(proposal.members(PLANES)) == 1
+    where = "on the control plane" if is_single else "copied between the control planes"
+    reason = f"A backup every six hours, {where}. Add a destination outside the cluster (docs/backups.md)."
+    proposal.choose("etcd_backup_enabled", True, reason)
+    proposal.choose(
+        "kube_certificates_renewal_timer", True, "Certificates expire after a year unless they are renewed."
+    )
+    if is_single and proposal.cluster["kube_certificates_renewal_timer"]:
+        reason = "The only API server restarts for a renewal. Remove this when there are three control planes."
+        proposal.choose("kube_certificates_renewal_allow_downtime", True, reason)
+
+
+def _host_settings(machine: InspectedMachine, families: Sequence[int]) -> Iterator[tuple[str, Any, str]]:
+    if machine.node.swap:
+        yield "kube_host_swap", "off", "Swap is on, and the kubelet does not start with it. site turns it off."
+    if machine.login.port != 22:
+        yield "etcd_backup_ssh_port", machine.login.port, "sshd listens on this port, and backups are copied over SSH."
+    if 6 in families and machine.node.advertised_route:
+        sysctl = f"net.ipv6.conf.{machine.node.advertised_route.replace('.', '/')}.accept_ra"
+        yield "kube_host_sysctls", {sysctl: 2}, "A node that forwards packets would lose its IPv6 default route."
+
+
+def open_firewalls(proposal: Proposal, blocking: Sequence[str]) -> None:
+    """blocking: the hosts whose firewall preflight objects to."""
+    if not blocking:
+        proposal.choose("kube_host_firewall", "check", "No firewall on the machines blocks the cluster's traffic.")
+        return
+    reason = f"The firewall of {host_list(blocking)} blocks the cluster's traffic. site opens only the ports it needs."
+    proposal.choose("kube_host_firewall", "manage", reason)
+    servers = (proposal.machines[host] for host in proposal.members(BALANCERS) or proposal.members(PLANES))
+    if clients := sorted({machine.login.client for machine in servers} - {""}):
+        reason = "This controller, as the machines see it. Add the other machines that run kubectl."
+        proposal.choose("kube_host_firewall_clients", clients, reason)
+
+
+def _serves_vip(machines: Sequence[InspectedMachine]) -> bool:
+    """A name belongs to an external load balancer. A single machine can be the endpoint itself."""
+    given = machines[0].variables
+    vip = parse_vip(given.get("kube_vip"))
+    if isinstance(vip, str) or given.get("kube_preflight_allow_no_lb"):
+        return False
+    return len(machines) > 1 or not machines[0].node.interface_with(str(vip))
+
+
+def propose(machines: Sequence[InspectedMachine], wanted: Network | None = None) -> Proposal:
+    """Everything but the firewall, which depends on preflight's verdict. wanted: the option init_network."""
+    names = choose_names(machines)
+    roles = choose_roles(machines, serves_vip=_serves_vip(machines))
+    proposal = Proposal(
+        {names[machine.typed][0]: machine for machine in machines},
+        dict(names.values()),
+        {group: ([names[typed][0] for typed in members], reason) for group, (members, reason) in roles.items()},
+    )
+    for host, machine in proposal.machines.items():
+        proposal.choose("ansible_host", machine.target, GIVEN, [host])
+        for variable, value in machine.variables.items():
+            proposal.choose(variable, value, GIVEN, [host])
+    families = _families(proposal, wanted)
+    _connection(proposal)
+    _addresses(proposal, families, wanted)
+    _endpoint(proposal)
+    _cidrs(proposal, families)
+    _production(proposal)
+    for host, machine in proposal.machines.items():
+        for variable, value, reason in _host_settings(machine, families):
+            proposal.choose(variable, value, reason, [host])
+    return proposal

@@ -1,0 +1,88 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run the preflight of site on a proposal, so that init has no rules of its own about machines and settings."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cache
+from typing import Any
+
+from ansible.module_utils.common.yaml import yaml_load
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import find
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER, GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, open_firewalls
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import ROLES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import read_host
+
+# Findings of these checks mean that the inventory is wrong. The others are about the machines.
+INVENTORY_CHECKS = (
+    "duplicate-address", "endpoint", "family", "input", "lb", "network", "node-ip", "overlap", "version", "vip", "vrid",
+)  # fmt: skip
+# As in the role kube_preflight.
+RULE_VARIABLES = {
+    "min_memory_control_plane": "kube_preflight_min_memory_mib_control_plane",
+    "min_memory_worker": "kube_preflight_min_memory_mib_worker",
+    "min_memory_etcd": "kube_preflight_min_memory_mib_etcd",
+    "min_cpus_control_plane": "kube_preflight_min_cpus_control_plane",
+    "min_free": "kube_preflight_min_free_mib",
+    "kubelet_config": "kube_control_plane_kubelet_config",
+    "controller_manager_args": "kube_control_plane_controller_manager_args",
+    "max_clock_skew": "kube_preflight_max_clock_skew_seconds",
+    "allow_cgroup_v1": "kube_preflight_allow_cgroup_v1",
+    "allow_even": "kube_preflight_allow_even",
+    "allow_no_lb": "kube_preflight_allow_no_lb",
+    "allow_unsupported_os": "kube_preflight_allow_unsupported_os",
+}
+
+
+@cache
+def _preflight_defaults() -> dict[str, Any]:
+    return dict(yaml_load((ROLES / "kube_preflight" / "defaults" / "main.yml").read_text(encoding="utf-8")))
+
+
+def preflight(
+    groups: Mapping[str, list[str]],
+    variables: Mapping[str, Mapping[str, Any]],
+    results: Mapping[str, Mapping[str, Any]],
+) -> list[Finding]:
+    """variables, results: the inventory's variables and the result of node_info, by host."""
+    roles = {host: [role for role, group in GROUP_NAMES.items() if host in groups.get(group, ())] for host in variables}
+    hosts = {host: read_host(variables[host], results[host], own, True) for host, own in roles.items() if own}
+    for host in hosts.values():
+        host["firewall"] = host.pop("values")
+    settings = _preflight_defaults() | dict(variables[groups[GROUP_NAMES["control_plane"]][0]])
+    inputs = {
+        "cluster": {name: settings[name] for name in CLUSTER if name in settings},
+        "rules": {rule: settings[name] for rule, name in RULE_VARIABLES.items() if name in settings},
+        "groups": groups,
+        "hosts": hosts,
+    }
+    return find(inputs, {host: results[host]["node"] for host in hosts})
+
+
+def _findings(proposal: Proposal) -> list[Finding]:
+    return preflight(
+        {group: proposal.members(group) for group in proposal.groups},
+        {host: proposal.variables(host) for host in proposal.machines},
+        {host: machine.result for host, machine in proposal.machines.items()},
+    )
+
+
+def review(proposal: Proposal) -> list[Finding]:
+    """Add the firewall's settings to the proposal, and return what site would then find."""
+    findings = _findings(proposal)
+    blocking = list(dict.fromkeys(finding.host for finding in findings if finding.check == "firewall"))
+    open_firewalls(proposal, blocking)
+    findings = _findings(proposal) if blocking else findings
+    # Preflight reports the overlaps with the machines' own networks.
+    routes = [] if any(finding.check == "overlap" for finding in findings) else proposal.findings
+    # The proposal explains what happens to swap.
+    return [finding for finding in (*findings, *routes) if finding.check != "swap" or finding.level == FATAL]
+
+
+def refuses_inventory(finding: Finding) -> bool:
+    return finding.level == FATAL and finding.check in INVENTORY_CHECKS

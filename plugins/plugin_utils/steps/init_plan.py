@@ -1,0 +1,174 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Propose an inventory for the machines of the play, check it with the preflight of site, print it and write it.
+
+Reads the results of init_login and node_info. Writes nothing if a machine could not be read, or in check mode.
+
+Options:
+    directory: The inventory directory to write.
+    network: The network of the nodes' addresses, or "".
+
+Results:
+    files: The content of each file of the inventory, by its path in `directory`.
+    findings: Why nothing was written, or else what site will find.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible import constants, context
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    CONTROLLER,
+    THEN_RERUN,
+    Manual,
+    NextStep,
+    Playbook,
+    Shell,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import aligned, host_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_findings, show_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import INIT_LOGIN, PREFLIGHT_FACTS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import files, given, text
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.known_hosts import (
+    KeyProbe,
+    accept_command,
+    fingerprint,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import Login, failure_finding
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import (
+    GROUPS,
+    InspectedMachine,
+    existing_clusters,
+    listed_twice,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, propose
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.review import refuses_inventory, review
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_request import SPEC, wanted_network
+
+SHOW_FINGERPRINTS = "for key in /etc/ssh/ssh_host_*.pub; do ssh-keygen -lf $key; done"
+# The inventory cannot hold what these options of ansible-playbook ask for.
+PROMPTS = {"ask_pass": "-k", "become_ask_pass": "-K"}
+
+
+def read_machines(task_vars: Mapping[str, Any]) -> tuple[list[InspectedMachine], list[Finding], list[str]]:
+    """The machines with facts, why the others have none, and the names of the secret variables."""
+    hostvars, groups = task_vars["hostvars"], {name: set(task_vars["groups"].get(name, ())) for name in GROUPS}
+    machines, findings, secrets = [], [], set()
+    for host in map(str, task_vars["ansible_play_hosts_all"]):
+        raw = untemplated(hostvars, host)
+        access, result = plain(result_of(raw, [INIT_LOGIN])), plain(result_of(raw, [PREFLIGHT_FACTS]))
+        findings += map(Finding.from_dict, access.get("findings", ()))
+        if "node" in result:
+            variables, secret = given.read_variables(host, raw, hostvars[host])
+            variables = plain(given.from_command_line(context.CLIARGS)) | variables
+            own = [name for name, members in groups.items() if host in members]
+            machines.append(InspectedMachine(host, variables, own, Login(**access["login"]), result))
+            secrets.update(secret)
+        elif access.get("is_ready", True):
+            findings.append(failure_finding(host, problem_of(result or access)[1]))
+    return machines, findings, sorted(secrets)
+
+
+def unknown_keys(task_vars: Mapping[str, Any]) -> dict[str, KeyProbe]:
+    hostvars, hosts = task_vars["hostvars"], task_vars["ansible_play_hosts_all"]
+    found = {str(host): result_of(untemplated(hostvars, host), [INIT_LOGIN]).get("unknown_key") for host in hosts}
+    return {host: KeyProbe(**plain(probe)) for host, probe in found.items() if probe}
+
+
+def keys_text(keys: Mapping[str, KeyProbe]) -> str:
+    rows = [(f"  {host}", shown) for host, probe in keys.items() for shown in set(map(fingerprint, probe.lines))]
+    return "\n".join(
+        [
+            "This controller does not know these SSH host keys:",
+            *aligned(rows),
+            f"Compare them with what each machine prints on its console: {SHOW_FINGERPRINTS}",
+            "If they match, this command accepts exactly these keys:",
+            "",
+            f"  {accept_command(keys.values())}",
+            "",
+        ]
+    )
+
+
+def access_notes(proposal: Proposal) -> list[str]:
+    servers = {host: proposal.machines[host] for host in proposal.members(PLANES)}
+    addresses = {host: str(proposal.variables(host)["kube_node_ip"]).split(",") for host in servers}
+    if any(not one.login.server or one.login.server in addresses[host] for host, one in servers.items()):
+        return []
+    return ["SSH does not arrive at the node addresses. kubectl needs a route to them, or must run on a control plane."]
+
+
+def site_command(directory: str, machines: Sequence[InspectedMachine], arguments: Mapping[str, Any]) -> str:
+    flags = {flag for option, flag in PROMPTS.items() if arguments.get(option)}
+    if not any(machine.login.needs_password for machine in machines) and arguments.get("become_method") == "sudo":
+        flags.discard("-K")
+    return " ".join([str(Playbook("site", inventory=[directory])), *sorted(flags)])
+
+
+class Step(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        machines, findings, secrets = read_machines(task_vars)
+        findings += (*listed_twice(machines), *existing_clusters(machines))
+        hosts = len(task_vars["ansible_play_hosts_all"])
+        if keys := unknown_keys(task_vars):
+            raise self._key_refusal(keys, findings, hosts)
+        if findings:
+            return self._refuse(findings, hosts)
+        proposal = propose(machines, wanted_network(options["network"]))
+        findings = review(proposal)
+        if any(map(refuses_inventory, findings)):
+            # The findings use the proposed names.
+            self.messages.display(text.machine_table(proposal))
+            return self._refuse(findings, hosts)
+        content = text.inventory_files(proposal, secrets)
+        self.messages.display(f"{text.report(proposal)}\n\n")
+        show_findings(self.messages, findings, hosts)
+        notes = [*access_notes(proposal), *([text.secrets_note(secrets)] if secrets else [])]
+        notes += self._write(options["directory"], content, str(task_vars.get("ansible_config_file") or ""))
+        lead = "Fix the fatal findings above. Then build" if any(one.level == FATAL for one in findings) else "Build"
+        command = site_command(options["directory"], machines, context.CLIARGS)
+        closing = [] if self._task.check_mode else [f"{lead} the cluster:", f"  {command}"]
+        self.messages.display("\n".join(["", *notes, *closing]))
+        return {"changed": True, "files": content, "findings": [finding.as_dict() for finding in findings]}
+
+    def _refuse(self, findings: Sequence[Finding], hosts: int) -> dict[str, Any]:
+        plan = OperationPlan(tuple(findings))
+        show_plan(self.messages, plan, hosts)
+        return plan.verdict()
+
+    def _key_refusal(self, keys: Mapping[str, KeyProbe], findings: Sequence[Finding], hosts: int) -> RefusedError:
+        if findings:
+            show_findings(self.messages, findings, hosts)
+        self.messages.display(keys_text(keys))
+        accept = Shell(accept_command(keys.values()), CONTROLLER).saying("run the command above")
+        return RefusedError(
+            "The SSH host keys of these machines are not known. Nothing was written",
+            where=host_list(keys),
+            next_step=NextStep(Manual("Compare the fingerprints"), ", ", accept, ", ", THEN_RERUN),
+        )
+
+    def _write(self, directory: str, content: Mapping[str, str], configuration: str) -> list[str]:
+        effects = not self._task.check_mode
+        if effects:
+            files.write_inventory(directory, content)
+        paths = " and ".join(os.path.join(directory, name) for name in content if not name.startswith("."))
+        is_recommended = str(constants.config.get_config_value("DEFAULT_STDOUT_CALLBACK")) == "quorum.kubeadm.progress"
+        return [
+            f"Wrote {paths}." if effects else f"Without --check, init would write {paths}.",
+            *files.provide_configuration(configuration, is_recommended=is_recommended, effects=effects),
+        ]

@@ -1,0 +1,60 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the options of init before it connects to any machine.
+
+Options:
+    directory: The inventory directory to write.
+    network: The network of the nodes' addresses, or "".
+
+Results:
+    logins: For each host that was typed as user@host, its `name` and its connection variables.
+    vip: The address to look for in the machines' network segment, or "".
+    ports: The ports that HAProxy may need.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import Network
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.files import require_unused
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.given import parse_vip, split_login
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import COLOCATED_PORT
+
+SPEC: dict[str, Any] = {"directory": {"type": "path", "required": True}, "network": {"type": "str", "default": ""}}
+
+
+def wanted_network(text: str) -> Network | None:
+    try:
+        return ipaddress.ip_network(text.strip(), strict=False) if text else None
+    except ValueError as exc:
+        step = NextStep("Name one network, such as 192.0.2.0/24: ", Rerun(init_network="CIDR"))
+        raise InputError("This is not a network", where="init_network", found=text[:80], next_step=step) from exc
+
+
+class Step(PlanAction):
+    SPEC = SPEC
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        require_unused(options["directory"])
+        wanted_network(options["network"])
+        hosts, hostvars = [str(host) for host in task_vars["ansible_play_hosts_all"]], task_vars["hostvars"]
+        own = hostvars[task_vars["inventory_hostname"]]
+        vip = parse_vip(plain(own.get("kube_vip")))
+        return {
+            "logins": [
+                {"name": host, **login}
+                for host in hosts
+                if (login := split_login(host)) and "ansible_host" not in hostvars[host]
+            ],
+            "vip": "" if isinstance(vip, str) else str(vip),
+            "ports": [COLOCATED_PORT, plain(own.get("kube_local_proxy_port", local_proxy.PORT))],
+        }
