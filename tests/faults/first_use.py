@@ -42,7 +42,7 @@ ON_THREE_MACHINES = range(3, 7)
 BACKUP_TIMER = "quorum-kubeadm-etcd-backup.timer"
 TIMERS = (BACKUP_TIMER, "quorum-kubeadm-certificates.timer")
 TEST_TOOLS = {"ansible-lint", "hypothesis", "kubernetes", "molecule", "mypy", "pytest", "ruff"}
-SSH_COMMAND = re.compile(r"^ +(ssh .* get nodes)$", re.MULTILINE)
+SSH_COMMAND = re.compile(r" (ssh .* get nodes)$", re.MULTILINE)
 READY_ROW = re.compile(r"^(\S+) +Ready ", re.MULTILINE)
 UNCHANGED = re.compile(r"Finished: \d+ hosts?; no changes$", re.MULTILINE)
 PACKAGE = "strace"
@@ -78,11 +78,11 @@ def listing_problem(lab: FirstUseLab, command: str, nodes: Collection[str]) -> s
     return failure(command, ended) or ("" if ready == sorted(nodes) else f"`{command}` lists {ready} as Ready")
 
 
-def closing_problems(lab: FirstUseLab, site: Run, nodes: Collection[str]) -> Iterator[str]:
-    """Follow the closing message, first without kubectl on the controller."""
+def closing_problems(lab: FirstUseLab, site: Run, nodes: Collection[str], *, resumes: bool) -> Iterator[str]:
+    """Follow the closing message, first without kubectl on the controller. It is shorter if no machine has joined."""
     kubectl, ssh = quick_start.read().kubectl, SSH_COMMAND.search(site.text)
     yield listing_problem(lab, ssh[1], nodes) if ssh else "site has printed no ssh command"
-    yield "" if kubectl in map(str.strip, site.text.splitlines()) else f"site has not printed `{kubectl}`"
+    yield "" if resumes or kubectl in map(str.strip, site.text.splitlines()) else f"site has not printed `{kubectl}`"
     lab.provide_kubectl()
     yield listing_problem(lab, kubectl, nodes)
 
@@ -121,7 +121,8 @@ def build(
     site = lab.shell(command, check=False)
     require(not site.status, failure(command, site))
     note = "`site` continued a failed attempt" if resumes else f"`site` took {time.monotonic() - began:.0f} s"
-    problems = [warnings_problem(site), *closing_problems(lab, site, nodes.values()), *check(), *rerun_problems(lab)]
+    problems = [warnings_problem(site), *closing_problems(lab, site, nodes.values(), resumes=resumes)]
+    problems += [*check(), *rerun_problems(lab)]
     if any(problems):
         return Failed("; ".join(filter(None, problems)), note)
     unfinished.unlink()

@@ -11,7 +11,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from lab import network, publishing
+from lab import network, nodes, publishing
 from lab.shell import run
 from tests import quick_start
 from tests.e2e.support import Run
@@ -24,6 +24,7 @@ INIT = "ansible-playbook quorum.kubeadm.init"
 ACCEPT_KEYS = re.compile(r"^\s*((?:mkdir -p .* && )?printf '%s\\n' .* >> \S+)\s*$", re.MULTILINE)
 # No container has this node's address.
 ABSENT = "w9"
+FOREIGN = "w2"
 # These overlap the collection's default networks of pods and Services.
 ROUTES = ("10.244.7.0/24", "10.100.0.0/16")
 
@@ -115,5 +116,19 @@ def on_running_cluster(lab: FirstUseLab, names: Sequence[str]) -> str:
     again = lab.shell(command, check=False)
     require(contents() == before, f"init has changed {INVENTORY}")
     require(again.status and "init_dir" in again.text, "init has not refused the existing directory with a next step")
-    refused(lab, f"{command} -e init_dir=another", "quorum.kubeadm.adopt", directory="another")
-    return ""
+    refused(lab, f"{command} -e init_dir=another", "docs/nodes.md", directory="another")
+    lab.replace_machines([FOREIGN])
+    try:
+        on_foreign_node(lab, FOREIGN)
+    finally:
+        nodes.remove(lab.site.settings, [FOREIGN])
+    return Passed("the other cluster's node is an imitation: a kubelet and its kubeconfig")
+
+
+def on_foreign_node(lab: FirstUseLab, name: str) -> None:
+    """The machine has what a join with kubeadm leaves behind."""
+    run(["podman", "cp", lab.binaries / "kubelet", f"{lab.site.settings.container(name)}:/usr/bin/kubelet"])
+    lab.site.on(name, "sh", "-c", "mkdir -p /etc/kubernetes && echo 'kind: Config' >/etc/kubernetes/kubelet.conf")
+    lab.accept_host_keys([name])
+    command = f"{quick_start.read([lab.dns_name(name)]).init} -e init_dir=another"
+    refused(lab, command, "quorum.kubeadm.adopt", directory="another")

@@ -49,7 +49,7 @@ install -d -m 700 -o {USER} ~{USER}/.ssh
 """
 # These settings of inventories/lab are conveniences, or belong to Cilium.
 NOT_NEEDED = ("ansible_ssh_common_args", "kube_source", "kube_cni_cilium_values", "kube_host_swap")
-ANSIBLE_WARNING = re.compile(r"^\[(?:DEPRECATION )?WARNING\].*", re.MULTILINE)
+ANSIBLE_WARNING = re.compile(r"^(?:\[(?:DEPRECATION )?WARNING\]|\S+\.py:\d+: \w*Warning:).*", re.MULTILINE)
 
 
 def container_settings() -> dict[str, Any]:
@@ -76,6 +76,7 @@ class FirstUseLab(LoggedCampaign):
         super().__init__(site, campaign)
         self.work = site.cluster.work / campaign
         self.controller = Controller(self.work / "controller")
+        self.binaries = site.settings.cache / "bundles" / site.version / "bin"
 
     @cached_property
     def upstream(self) -> publishing.MockUpstream:
@@ -95,7 +96,7 @@ class FirstUseLab(LoggedCampaign):
         self.replace_machines(names)
 
     def provide_kubectl(self) -> None:
-        self.controller.provide(self.site.settings.cache / "bundles" / self.site.version / "bin" / "kubectl")
+        self.controller.provide(self.binaries / "kubectl")
 
     def deliver_archive(self) -> None:
         """Build the collection's archive from the working tree, and put it into the home directory."""

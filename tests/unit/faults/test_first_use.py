@@ -85,7 +85,12 @@ def test_the_overrides_keep_host_key_checking_and_the_default_source() -> None:
 
 @pytest.mark.parametrize(
     ("line", "is_problem"),
-    [("[WARNING]: No match", True), ("[DEPRECATION WARNING]: Old", True), ("Warning: cp1 has no clock", False)],
+    [
+        ("[WARNING]: No match", True),
+        ("[DEPRECATION WARNING]: Old", True),
+        ("/a/b.py:18: DeprecationWarning: DSA", True),
+        ("Warning: cp1 has no clock", False),
+    ],
 )
 def test_only_warnings_of_ansible_fail_a_step(line: str, *, is_problem: bool) -> None:
     assert bool(first_use_lab.warnings_problem(Run(0, f"Plan\n{line}\n", {}, {}))) == is_problem
