@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import difflib
 import json
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -88,17 +88,19 @@ def known_names() -> frozenset[str]:
 @cache
 def similar(name: str) -> str:
     """Return the known variable that this name is probably a misspelling of, or ""."""
-    return next(iter(difflib.get_close_matches(name, sorted(known_names()), 1, SIMILAR)), "")
+    return next(iter(difflib.get_close_matches(name.lower(), sorted(known_names()), 1, SIMILAR)), "")
 
 
-def unknown(names: Iterable[str]) -> list[str]:
+def unknown(names: Collection[str]) -> list[str]:
     """Return the variables that have a role's prefix but belong to no role. Most are typos.
 
-    Users may have `kube_` variables too, so such a name counts only if it resembles a known one.
+    Users may have `kube_` variables too, so such a name counts only if it resembles a known one. A role variable in
+    another case counts too.
     """
     known = known_names() | VARIABLES.keys()
     others = [name for name in names if name.startswith((*_prefixes(), "kube_")) and name not in known]
-    return sorted(name for name in others if name.startswith(_prefixes()) or similar(name))
+    misspelled = {name for name in others if name.startswith(_prefixes()) or similar(name)}
+    return sorted(misspelled | {name for name in names if name != name.lower() and name.lower() in all_options()})
 
 
 def _holds_secret(option: Mapping[str, Any]) -> bool:
@@ -141,7 +143,8 @@ def _shape_error(name: str, value: Any) -> str:
     return ""
 
 
-def _as_used(name: str, value: Any) -> Any:
+def as_used(name: str, value: Any) -> Any:
+    """The value as the roles see it. An invalid one is left to its validation."""
     try:
         return CONVERTED_AT_USE[name](value) if name in CONVERTED_AT_USE else value
     except ValueError:
@@ -156,7 +159,7 @@ def read(variables: Mapping[str, Any], prefixes: tuple[str, ...] = ("",)) -> tup
         if not name.startswith(prefixes) or name not in variables or name in PLAY_VARS:
             continue
         try:
-            values[name] = _as_used(name, plain(variables[name]))
+            values[name] = as_used(name, plain(variables[name]))
         except AnsibleError as exc:
             errors[name] = template_problem(name, str(exc))
             continue

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Convert inventory values whose meaning is clear to the one spelling that the roles read. Valid values stay as they are.
+"""Convert inventory values whose meaning is clear to the one spelling that the roles read, and leave the others.
 
 The playbooks set the result of `respelled` on each host before anything reads it. That cannot override extra variables,
 play variables or `host_vars` files. So versions, labels and taints, which often come from there, are converted

@@ -225,7 +225,8 @@ def read_host(
     for name in (*HOST_VARIABLES, *CLUSTER_VARIABLES) if needs_all else ADDRESS_VARIABLES:
         try:
             if name in variables:
-                (host["overrides"] if name in CLUSTER_VARIABLES else host)[name] = plain(variables[name])
+                value = role_arguments.as_used(name, plain(variables[name]))
+                (host["overrides"] if name in CLUSTER_VARIABLES else host)[name] = value
         except AnsibleError as exc:
             host["unreadable"][name] = " ".join(str(exc).split())[:200]
     if in_play:

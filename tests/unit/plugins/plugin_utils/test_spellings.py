@@ -126,3 +126,8 @@ def test_only_colocated_load_balancers_without_a_port_get_another() -> None:
 def test_extra_packages_are_plain_names_of_other_software(name: str) -> None:
     assert role_arguments.read({"kube_host_extra_packages": "open-iscsi, g++, NetworkManager"})[1] == {}
     assert name in role_arguments.read({"kube_host_extra_packages": [name]})[1]["kube_host_extra_packages"]
+
+
+def test_a_variable_in_another_case_is_not_ignored_silently() -> None:
+    assert role_arguments.unknown(["KUBE_CNI", "kube_cni", "KUBECONFIG"]) == ["KUBE_CNI"]
+    assert role_arguments.similar("KUBE_CNI") == "kube_cni"
