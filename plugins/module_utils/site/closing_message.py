@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.input_types import as_list
-from ..common.next_steps import NextStep, Playbook, SetVariable, join_steps
+from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.validators import truth
 from .backup_encryption import is_off_cluster
 from .ssh_login import SshLogin
@@ -75,8 +75,8 @@ def _renewal(control_planes: Sequence[Variables]) -> Iterator[Suggestion]:
     needed = (RENEWAL, RENEWAL_DOWNTIME) if len(control_planes) == 1 else (RENEWAL,)
     missing = [name for name in needed if not all(_is_on(host, name) for host in control_planes)]
     if missing:
-        settings = join_steps(" and ", (SetVariable(name, True) for name in missing))
-        step = NextStep("Renew certificates before they expire: ", settings, " (docs/certificates.md)")
+        settings: list[Any] = [part for name in missing for part in (" and ", SetVariable(name, True))][1:]
+        step = NextStep("Renew certificates before they expire: ", *settings, " (docs/certificates.md)")
         yield Suggestion("certificate renewal (docs/certificates.md)", step)
 
 
