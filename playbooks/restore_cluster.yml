@@ -67,7 +67,7 @@
 
 # In a resumed run, the plan of site would refuse what the snapshot has brought back.
 - name: Reconcile | Make the cluster's objects match the hosts
-  hosts: "{{ 'kube_control_plane:kube_node' if 'kube_restore_resumed' in groups else [] }}"
+  hosts: "{{ ['kube_control_plane', 'kube_node'] | select('in', groups) | list if 'kube_restore_resumed' in groups else [] }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:

@@ -63,7 +63,7 @@
         kube_cni_workload_image: &image "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__kube_cni_plan.probe_image) }}"
 
 - name: Software | Install the CNI plugins and images on every node
-  hosts: kube_control_plane:kube_node
+  hosts: "{{ ['kube_control_plane', 'kube_node'] | select('in', groups) | list }}"
   gather_facts: false
   any_errors_fatal: true
   vars:
@@ -75,7 +75,7 @@
       ansible.builtin.import_tasks: tasks/pod_network/software.yml
 
 - name: Pod network | Roll out the upgrade one node at a time
-  hosts: kube_control_plane:kube_node
+  hosts: "{{ ['kube_control_plane', 'kube_node'] | select('in', groups) | list }}"
   gather_facts: false
   any_errors_fatal: true
   vars:

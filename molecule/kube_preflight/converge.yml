@@ -57,7 +57,7 @@
       rescue:
         - name: Preflight | Save the findings for the tests
           ansible.builtin.copy:
-            content: "{{ __kube_preflight_plan.findings | to_json }}"
+            content: "{{ ansible_failed_result.invocation.findings | to_json }}"
             dest: "{{ inventory_dir }}/findings.json"
             mode: "0600"
           delegate_to: localhost

@@ -2,7 +2,7 @@
 # Internal: a phase of site. Joins the control planes one at a time, then the workers in parallel.
 
 - name: Cluster | Prepare a restored cluster for the joins, for restore_cluster
-  hosts: "{{ 'kube_control_plane:kube_node' if site_restore_snapshot is defined else [] }}"
+  hosts: "{{ ['kube_control_plane', 'kube_node'] | select('in', groups) | list if site_restore_snapshot is defined else [] }}"
   gather_facts: false
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]

@@ -18,7 +18,7 @@
   hosts: >-
     {{ [] if site_prepared | default(false)
        else site_hosts | default(['kube_lb', 'kube_control_plane', 'kube_node', 'etcd']
-                                 | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all)) }}
+                                 | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all, quiet=true)) }}
   gather_facts: false
   vars:
     # Includes the endpoint's DNS name, to find a machine that cannot resolve it before it joins.
@@ -32,6 +32,8 @@
       {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
          | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
+    __kube_preflight_later_stages: true
+    __kube_preflight_new: "{{ site_new | default(none) }}"
     kube_preflight_addon_modules: "{{ __addon_needs.kernel_modules }}"
     # The plan reads a value from the inventory for each host. This one is for the hosts that have none.
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
@@ -95,7 +97,7 @@
       register: __schedule
       run_once: true
 
-    - name: Plan | Check etcd membership changes, backups and monitoring
+    - name: Plan | Check etcd membership changes and monitoring
       ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml
       vars:
         later_stages: "{{ __schedule.stages }}"

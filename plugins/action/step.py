@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.dispatch import DispatchAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import without_repetition
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.preload import preload
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_class
 
@@ -42,3 +43,8 @@ class ActionModule(DispatchAction):
         task = copy.copy(self._task)
         task.action, task.args = f"quorum.kubeadm.{name}", options
         return step_class(name), task
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """A task that uses a released plugin name keeps its released result."""
+        result = super().run(tmp, task_vars)
+        return without_repetition(result) if self._task.action.rpartition(".")[2] == "step" else result

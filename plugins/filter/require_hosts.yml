@@ -29,6 +29,10 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
+    quiet:
+      description: Do not warn about groups that seem to be misnamed, because the play's own checks report them.
+      type: bool
+      default: false
     reason:
       description: Why there may be no host, for a playbook that not every cluster needs.
       type: str

@@ -24,7 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.selection
 # With these options Ansible runs nothing, and may have no inventory.
 LISTINGS = ("syntax", "listhosts", "listtasks", "listtags")
 # Optional groups. Ansible warns about a pattern that names an unknown group.
-OPTIONAL_GROUPS = ("etcd", "kube_lb", "kube_monitor")
+OPTIONAL_GROUPS = ("etcd", "kube_lb", "kube_monitor", "kube_node")
 
 
 def join_scope(
@@ -71,9 +71,14 @@ def _refuse_task_filters() -> None:
 
 
 def require_hosts(
-    names: Sequence[str], groups: Mapping[str, Sequence[str]], hosts: Sequence[str], reason: str = ""
+    names: Sequence[str],
+    groups: Mapping[str, Sequence[str]],
+    hosts: Sequence[str],
+    reason: str = "",
+    *,
+    quiet: bool = False,
 ) -> Sequence[str]:
-    """hosts: all within --limit."""
+    """hosts: all within --limit. quiet: the play's own checks report misnamed groups."""
     known = [name for name in names if name not in OPTIONAL_GROUPS or name in groups or name in hosts]
     names = known or names
     options = context.CLIARGS
@@ -85,7 +90,7 @@ def require_hosts(
     if "localhost" in names and (not limit or "localhost" in re.split(r"[,:]", limit)):
         return names
     if {host for name in names for host in groups.get(name) or [name]} & set(hosts):
-        for group in misnamed_groups(groups):
+        for group in () if quiet else misnamed_groups(groups):
             if not groups.get(group.meant):
                 Display().warning(str(group))
         return names

@@ -19,5 +19,7 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         if not ignore_errors:
+            # A refused plan keeps its findings there, so that they are not printed again.
+            failure = {"findings": result.result.get("invocation", {}).get("findings"), **result.result}
             with open(os.environ["FAILURES_FILE"], "a", encoding="utf-8") as stream:
-                stream.write(json.dumps([result.host.name, dict(result.result)], default=str) + "\n")
+                stream.write(json.dumps([result.host.name, failure], default=str) + "\n")

@@ -79,7 +79,7 @@ class Run:
 
 def first_errors(text: str) -> str:
     """Return the first errors in a playbook's output, shortened to fit a table."""
-    failing = [line for line in text.splitlines() if line.startswith(("fatal:", "[ERROR]", "FAIL"))]
+    failing = [line for line in text.splitlines() if line.startswith(("FATAL", "fatal:", "[ERROR]", "FAIL"))]
     return " ".join(failing[:2])[:300]
 
 

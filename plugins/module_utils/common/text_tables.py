@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import re
 import textwrap
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from .findings import FATAL, Finding
@@ -31,6 +33,7 @@ NAMES_SHOWN = 8
 HOSTS_SHOWN = 30
 MIN_WIDTH = 60
 COLUMN_LIMIT = 30
+REFUSAL = "Preflight found "
 UNBREAKABLE = "\N{NO-BREAK SPACE}"
 
 
@@ -82,23 +85,52 @@ def table(header: Sequence[str], rows: Sequence[Sequence[str]], width: int) -> l
     return lines
 
 
-def _rows(findings: Iterable[Finding]) -> list[list[str]]:
-    """One row per finding. Hosts with the same finding share a row."""
-    groups: dict[tuple[str, str, str, str], list[str]] = {}
-    for item in findings:
-        groups.setdefault((item.level, item.check, item.found, item.next_step), []).append(item.host)
+def without_host(message: str, names: Iterable[str]) -> str:
+    """Replace a host's name and address with a placeholder, so that messages of different hosts can be compared."""
+    for name in filter(None, names):
+        message = re.sub(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", "<host>", message)
+    return message
+
+
+def share_texts(findings: Sequence[Finding], addresses: Mapping[str, str]) -> list[Finding]:
+    """Give findings the same text if they differ only in the host's own name or address. Their steps must be equal."""
+    texts = [without_host(item.found, (item.host, addresses.get(item.host, ""))) for item in findings]
+    spellings = {(text, item.level, item.next_step, item.found) for text, item in zip(texts, findings)}
+    counts = Counter(spelling[:3] for spelling in spellings)
     return [
-        [level.upper() if level == FATAL else level, host_list(hosts) or "cluster", found, step]
-        for (level, _check, found, step), hosts in groups.items()
+        replace(item, found=text) if counts[text, item.level, item.next_step] > 1 else item
+        for text, item in zip(texts, findings)
     ]
 
 
-def findings_text(findings: Sequence[Finding], hosts: int, width: int = 120) -> str:
-    bad = sum(item.level == FATAL for item in findings)
-    title = f"Preflight of {hosts} hosts: {bad} fatal, {len(findings) - bad} warnings"
-    if not findings:
-        return title
-    return "\n".join([title, *table(["LEVEL", "HOST", "FOUND", "WHAT TO DO"], _rows(findings), width)])
+def _rows(findings: Sequence[Finding]) -> list[list[str]]:
+    """One row per finding. Hosts with the same finding share a row."""
+    groups: dict[tuple[str, str, str], set[str]] = {}
+    for item in share_texts(findings, {}):
+        groups.setdefault((item.level, item.found, item.next_step), set()).add(item.host)
+    return [
+        [level.upper() if level == FATAL else level, host_list(filter(None, hosts)) or "cluster", found, step]
+        for (level, found, step), hosts in groups.items()
+    ]
+
+
+def _line(row: Sequence[str]) -> str:
+    return f"{row[1]}: {row[2]}. Next: {row[3]}"
+
+
+def finding_lines(findings: Sequence[Finding]) -> list[str]:
+    """The rows of the table as lines, which a search in a log can match."""
+    return [f"{row[0]} {_line(row)}" for row in _rows(findings)]
+
+
+def findings_text(findings: Sequence[Finding], hosts: int, width: int | None = 120) -> str:
+    """The title counts rows, not hosts. Without a width, each row is one line."""
+    rows = _rows(findings)
+    bad = sum(row[0] == FATAL.upper() for row in rows)
+    title = f"Preflight of {hosts} hosts: {bad} fatal, {len(rows) - bad} warnings"
+    if not rows or width is None:
+        return "\n".join([title, *finding_lines(findings)])
+    return "\n".join([title, *table(["LEVEL", "HOST", "FOUND", "WHAT TO DO"], rows, width)])
 
 
 def plan_text(state: str, contact: str, hosts: Mapping[str, str], width: int = 120) -> str:
@@ -122,6 +154,5 @@ def plan_text(state: str, contact: str, hosts: Mapping[str, str], width: int = 1
 
 def failure_text(findings: Sequence[Finding]) -> str:
     """All fatal findings, for the error message."""
-    bad = [item for item in findings if item.level == FATAL]
-    lines = [f"{row[1]}: {row[2]}. Next: {row[3]}" for row in _rows(bad)]
-    return "\n".join([f"Preflight found {len(bad)} reason(s) to stop; nothing was changed.", *lines])
+    lines = [_line(row) for row in _rows([item for item in findings if item.level == FATAL])]
+    return "\n".join([f"{REFUSAL}{len(lines)} reason(s) to stop; nothing was changed.", *lines])

@@ -42,6 +42,22 @@ class SiteRequest:
     with_defrag_timer: Collection[str] = ()
 
 
+def _configured(present: Iterable[str], plan: Facts, request: SiteRequest) -> set[str]:
+    staying = set(present).difference(plan["etcd_leave"])
+    return staying if request.new is None else staying.intersection(request.new)
+
+
+def stage_hosts(plan: Facts, layout: Facts, request: SiteRequest) -> dict[str, list[str]]:
+    """The hosts to check for each later stage. The plan may be a refused one."""
+    present = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}.difference(plan["idle"])
+    return {
+        "etcd_members": sorted(present.intersection(layout["etcd_hosts"])),
+        "kubelets": sorted(present.intersection(layout["nodes"])),
+        "backups": sorted(_configured(present, plan, request).intersection(request.with_backups)),
+        "monitoring": sorted(present.union(layout["monitors"])) if layout["monitors"] else [],
+    }
+
+
 class SiteSchedule:
     def __init__(self, plan: Facts, layout: Facts, nodes: Mapping[str, Facts], request: SiteRequest) -> None:
         self._plan, self._layout, self._nodes, self._request = plan, layout, nodes, request
@@ -118,8 +134,7 @@ class SiteSchedule:
 
     def _configured(self, present: Iterable[str]) -> set[str]:
         """The hosts whose timers this run configures."""
-        staying = set(present).difference(self._plan["etcd_leave"])
-        return staying if self._request.new is None else staying.intersection(self._request.new)
+        return _configured(present, self._plan, self._request)
 
     def _is_unguarded(self, name: str) -> bool:
         """Whether a stacked member would start without its data. New members are guarded by their init or join."""
@@ -128,15 +143,7 @@ class SiteSchedule:
 
     def stages(self) -> dict[str, list[str]]:
         """The hosts that stage_check checks, by stage."""
-        plan, layout = self._plan, self._layout
-        present = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}.difference(plan["idle"])
-        configured = self._configured(present)
-        return {
-            "etcd_members": sorted(present.intersection(layout["etcd_hosts"])),
-            "kubelets": sorted(present & self._cluster_nodes),
-            "backups": sorted(configured.intersection(self._request.with_backups)),
-            "monitoring": sorted(present.union(layout["monitors"])) if layout["monitors"] else [],
-        }
+        return stage_hosts(self._plan, self._layout, self._request)
 
     def needs_dry_run(self) -> bool:
         """Not while nodes cannot reach the API: this run may be the repair, and webhooks may fail until it is done."""

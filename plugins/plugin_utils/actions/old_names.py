@@ -14,7 +14,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import PasteableAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.interpreter import SilentDiscoveryAction
 
 # Module, old option, new option.
 OPTIONS = {
@@ -117,7 +117,7 @@ def add_old_results(module: str, result: dict[str, Any]) -> dict[str, Any]:
     return result
 
 
-class OldNamesAction(PasteableAction):
+class OldNamesAction(SilentDiscoveryAction):
     """Replaces old names in the task's arguments before the action reads them."""
 
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -116,14 +116,14 @@ def in_ini(text: str, source: str) -> Iterator[ConvertedScalar]:
                     yield from in_literal(name.strip(), value.strip(), f"{source}:{number}", is_host_line=not is_vars)
 
 
-def _read(path: str, loader: Any) -> str:
+def read_source(path: str, loader: Any) -> str:
     """The loader decrypts Vault files in memory. A pipe cannot be read a second time."""
     with suppress(AnsibleError, OSError, UnicodeError):
         return str(loader.get_text_file_contents(os.path.abspath(path))) if os.path.isfile(path) else ""
     return ""
 
 
-def _variable_files(source: str) -> Iterator[str]:
+def variable_files(source: str) -> Iterator[str]:
     base = source if os.path.isdir(source) else os.path.dirname(source)
     for name in ("group_vars", "host_vars") if os.path.exists(source) else ():
         for folder, _folders, files in os.walk(os.path.join(base, name), followlinks=True):
@@ -135,7 +135,7 @@ def _variable_files(source: str) -> Iterator[str]:
 def _in_extra_variables(arguments: Iterable[str], loader: Any) -> Iterator[ConvertedScalar]:
     for argument in arguments:
         if argument.startswith("@"):
-            yield from in_yaml(_read(os.path.expanduser(argument[1:]), loader), argument[1:])
+            yield from in_yaml(read_source(os.path.expanduser(argument[1:]), loader), argument[1:])
         elif argument.startswith("{"):
             yield from in_yaml(argument, COMMAND_LINE)
         else:
@@ -148,9 +148,9 @@ def find_converted_scalars(
 ) -> Iterator[ConvertedScalar]:
     """The first three arguments are those of ansible-playbook."""
     for path in (path for source in inventories for path in files_of(source)):
-        text = _read(path, loader)
+        text = read_source(path, loader)
         yield from in_yaml(text, path) if Path(path).suffix in YAML_SUFFIXES else ()
         yield from in_ini(text, path) if Path(path).suffix not in YAML_SUFFIXES[1:] else ()
-    for path in dict.fromkeys((*(path for source in inventories for path in _variable_files(source)), *playbooks)):
-        yield from in_yaml(_read(path, loader), path)
+    for path in dict.fromkeys((*(path for source in inventories for path in variable_files(source)), *playbooks)):
+        yield from in_yaml(read_source(path, loader), path)
     yield from _in_extra_variables(extra_variables, loader)

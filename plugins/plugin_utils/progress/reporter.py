@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import without_host
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.progress import text
 
 # Every playbook begins with a play of this phase, which only validates options and repeats for each import.
@@ -206,7 +207,7 @@ class Reporter:
     def _without_repetition(self, message: str, notices: Sequence[Notice]) -> str:
         """Refer to an error that has already been printed instead of printing it again."""
         first = notices[0]
-        pattern = text.without_host(first.message, (first.host, first.address))
+        pattern = without_host(first.message, (first.host, first.address))
         if earlier := self._first_reports.get(message) or self._first_reports.get(pattern):
             return f"Same error as on {earlier.host} above." if earlier.host else "Same error as above."
         shortened = message
@@ -232,6 +233,6 @@ def _grouped(notices: Iterable[Notice]) -> list[tuple[str, list[Notice]]]:
     for (kind, task, message), group in identical.items():
         pattern = message
         if len(group) == 1 and kind is not Kind.INFO:
-            pattern = text.without_host(message, (group[0].host, group[0].address))
+            pattern = without_host(message, (group[0].host, group[0].address))
         similar.setdefault((kind, task, pattern), []).extend(group)
     return [(group[0].message if len(group) == 1 else key[2], group) for key, group in similar.items()]

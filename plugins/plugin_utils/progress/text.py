@@ -53,13 +53,6 @@ def printable(text: str) -> str:
     return CONTROL_CHARACTERS.sub("", text)
 
 
-def without_host(message: str, names: Iterable[str]) -> str:
-    """Replace a host's name and address with a placeholder, so that errors from different hosts can be compared."""
-    for name in filter(None, names):
-        message = re.sub(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", "<host>", message)
-    return message
-
-
 def error_message(result: Result) -> str:
     """Explain why a task failed, with the next step on a separate line."""
     if "censored" in result:

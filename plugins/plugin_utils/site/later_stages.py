@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any
@@ -18,10 +19,10 @@ from yaml import YAMLError
 from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertmanager_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.ineffective import ineffective_settings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding, fatal, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import is_stopped, parse_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubelet
@@ -35,6 +36,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, stage_hosts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -46,6 +48,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_ar
 FACTS = (MONITORING_FACTS, PREFLIGHT_FACTS)
 # The variables of the roles that configure a node while it is out of service.
 NODE_SETTINGS = ("containerd_", "kubelet_", "kube_bundle_", "kube_control_plane_", "kube_source")
+# The plan of site checks these stages itself, so that their findings are in its table.
+CHECKED_BY_PLAN = ("kubelets", "backups")
 Variables = Mapping[str, Any]
 
 
@@ -103,8 +107,8 @@ def kubelets(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:
     planes = context.groups.get(PLANES) or hosts
     names = {"cluster_config": "kube_control_plane_kubelet_config", "version": "kube_version"}
     cluster = _given(context.hostvars[planes[0]], names)
-    # The plan has refused an invalid version already.
-    version = parse_version(str(cluster.pop("version"))) if "version" in cluster else None
+    # The plan refuses an invalid version.
+    version = known_version(str(cluster.pop("version"))) if "version" in cluster else None
     is_new = context.plan.get("state") == NEW
     yield from kubelet.check_cluster(cluster, version, is_new=is_new)
     defaults = kubelet.joining_defaults(map(context.node, planes), is_new=is_new)
@@ -130,7 +134,9 @@ def _backup_config(host: str, context: StageContext) -> Iterator[Finding]:
         parsed = parse_config(json.dumps(config, default=str), "etcd_backup_*")
     except KubeadmError as exc:
         found = ": ".join(filter(None, (exc.what, exc.where, exc.found)))
-        yield fatal(host, "backups", found, "Correct the variables of the etcd_backup role")
+        words = set(re.findall(r"\w+", found))
+        named = [name for key, name in names.items() if key in words and name in context.hostvars[host]]
+        yield fatal(host, "backups", found, f"Correct {' or '.join(named) or 'the variables of the etcd_backup role'}")
     else:
         yield from (warning(host, "backups", found, step) for found, step in ineffective_settings(parsed))
 
@@ -225,3 +231,15 @@ STAGES: dict[str, Callable[[Sequence[str], StageContext], Iterator[Finding]]] = 
 def check_stages(stages: Mapping[str, Sequence[str]], context: StageContext) -> list[Finding]:
     """stages: the hosts to check, by the name of a stage."""
     return [finding for stage, hosts in stages.items() if hosts for finding in STAGES[stage](list(hosts), context)]
+
+
+def check_with_plan(layout: Variables, new: Sequence[str] | None, context: StageContext) -> list[Finding]:
+    """The findings of later stages that site prints with its plan. new: see SiteRequest.
+
+    stage_check repeats the checks of monitoring, once it has the facts of the monitors outside the play.
+    """
+    with_backups = [name for name in layout["backups"] if "etcd_backup_enabled" in context.hostvars[name]]
+    hosts = stage_hosts(context.plan, layout, SiteRequest(new=new, with_backups=with_backups))
+    monitored = check_stages({"monitoring": hosts["monitoring"]}, context)
+    findings = check_stages({stage: hosts[stage] for stage in CHECKED_BY_PLAN}, context)
+    return findings + [finding for finding in monitored if finding.level == FATAL]

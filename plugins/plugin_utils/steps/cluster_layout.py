@@ -88,10 +88,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import (
     PLANES,
     every_machine,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_verdict
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.mistakes import Mistakes
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.served_version import served_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.spellings import converters, respelled
 
@@ -199,6 +201,14 @@ class Step(PlanAction, TimeoutsAction):
     """TimeoutsAction refuses an invalid kube_timeout_factor before any host is contacted."""
 
     SPEC = SPEC
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """The validation of SPEC would name this step's options instead of the user's variables."""
+        given = plain(self._task.args)
+        needs_vip = given.get("playbook") in NEED_ENDPOINT
+        if invalid := Mistakes(task_vars or {}, self._loader).of_layout(given, needs_vip=needs_vip):
+            return {"changed": False, **show_verdict(self.messages, invalid)}
+        return super().run(tmp, task_vars)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         require_endpoint(options)

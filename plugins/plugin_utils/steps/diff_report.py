@@ -31,7 +31,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.report import DriftReport
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_verdict
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drift.results import DriftCollector
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import (
@@ -67,7 +67,7 @@ class Step(PlanAction):
             Finding.from_dict(one) for one in options["plan"]["findings"] if (one["check"], one["level"]) == INVALID
         ]
         if invalid:
-            return OperationPlan(invalid).verdict()
+            return show_verdict(self.messages, invalid)
         layout, hosts = options["cluster"], [str(name) for name in task_vars["ansible_play_hosts_all"]]
         collector = DriftCollector(layout, options["plan"], options["version"], task_vars["hostvars"], hosts)
         collector.collect(options)

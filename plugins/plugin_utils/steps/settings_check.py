@@ -13,9 +13,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import find_differences
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_verdict
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -31,4 +31,4 @@ class Step(PlanAction):
         settings = parse_settings(plain(result_of(task_vars, [PREFLIGHT_FACTS])["node"]))
         host = str(task_vars["inventory_hostname"])
         findings = find_differences(host, settings, options["playbook"]) if settings else ()
-        return OperationPlan([finding for finding in findings if finding.level == FATAL]).verdict()
+        return show_verdict(self.messages, [finding for finding in findings if finding.level == FATAL])

@@ -4,7 +4,7 @@
 """Check all hosts of the play, plan what site does on them, and print both. Changes nothing.
 
 Reads the results of `node_info` that the hosts of the play have registered as `__kube_preflight_node`, and the
-inventory's variables of every host in `members`. Prints all findings in one table, then what will happen to each host.
+inventory's variables of every host in `members`. Prints one finding per mistake, then what will happen to each host.
 Fails if a finding is fatal. Changes nothing on any host. Determines from the hosts whether a cluster already exists
 (API servers that respond, CAs, etcd data, kubeconfigs of nodes). The order of the hosts in the inventory does not
 matter.
@@ -18,6 +18,8 @@ Options:
     adopting: Check hosts that another tool has set up like any others, require a healthy control plane, and print no
         plan.
     converting: The hosts whose etcd members `adopt` checks and converts.
+    later_stages: Also check the settings of the kubelets, the backups and the monitoring.
+    new: For `later_stages`, the only machines that the run configures. By default, all.
 
 Results:
     plan: The plan.
@@ -67,6 +69,7 @@ import contextlib
 import os
 import re
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
@@ -84,6 +87,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import capacity, kubespray
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.adoption import lasting_warnings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.causes import invalid_variable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.context import PreflightContext
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.fixed_settings import describe_fixed_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import summary
@@ -115,6 +119,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, check_with_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.mistakes import Mistakes
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 HOST_VARIABLES = (
@@ -331,6 +337,19 @@ def with_own_ca_findings(
     return preflight.with_findings(check.findings())
 
 
+def with_later_stages(
+    preflight: PreflightResult, options: Mapping[str, Any], task_vars: Mapping[str, Any]
+) -> PreflightResult:
+    if not options["later_stages"]:
+        return preflight
+    context = StageContext(task_vars["hostvars"], task_vars["groups"], plan=preflight.plan.as_dict())
+    # The stages rely on valid variables, and the error that an invalid one causes there must not hide its finding.
+    errors = (AnsibleError, KubeadmError, TypeError, ValueError) if preflight.fatal else ()
+    with contextlib.suppress(*errors):
+        return preflight.with_findings(check_with_plan(plain(task_vars[LAYOUT]["layout"]), options["new"], context))
+    return preflight
+
+
 class Step(StepAction):
     """Prints the findings and the plan; fails when any finding is fatal."""
 
@@ -346,6 +365,8 @@ class Step(StepAction):
                 "adopting": {"type": "bool", "default": False},
                 "converting": {"type": "list", "elements": "str", "default": []},
                 "quiet": {"type": "bool", "default": False},
+                "later_stages": {"type": "bool", "default": False},
+                "new": {"type": "list", "elements": "str"},
             }
         )
         variables = task_vars or {}
@@ -379,6 +400,13 @@ class Step(StepAction):
         preflight = with_kubeconfig_findings(preflight, cluster, own, options["rules"])
         pipelining = self._connection.transport != "ssh" or bool(self._connection.get_option("pipelining"))
         preflight = with_own_ca_findings(preflight, cluster, nodes, role_values, pipelining=pipelining)
+        preflight = with_later_stages(preflight, options, variables)
+        # The playbooks that only get a report select from its findings, unless the input is invalid.
+        if not options["report_only"] or any(map(invalid_variable, preflight.findings)):
+            ignored = plain(variables.get(PLAYBOOK_OPTIONS, {}).get("ignored_files")) or {}
+            mistakes = Mistakes(variables, self._loader)
+            findings = mistakes.of_preflight(preflight.findings, cluster, hosts, role_values, ignored)
+            preflight = replace(preflight, findings=tuple(findings))
         plan = self._operation_plan(
             preflight, summary(known["pod_network"]), {**role_values.get(preflight.plan.seed, {}), **cluster}
         )

@@ -40,6 +40,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, SITE_PLAN
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import CHECKED_BY_PLAN
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import control_plane_schedulable
 
 SPEC: dict[str, Any] = {
@@ -111,7 +112,7 @@ class Step(PlanAction):
             "members": [
                 {"name": name, "groups": groups, "inputs": inputs(name)} for name, groups in schedule.groups().items()
             ],
-            "stages": schedule.stages(),
+            "stages": {stage: hosts for stage, hosts in schedule.stages().items() if stage not in CHECKED_BY_PLAN},
             "dry_run": schedule.needs_dry_run(),
             "previews_addons": plan["state"] == NEW and task_vars["ansible_check_mode"] and not options["restores"],
             "checks_control_planes": checks_control_planes,

@@ -21,8 +21,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_verdict
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import SITE_PLAN
@@ -50,9 +49,4 @@ class Step(PlanAction):
             operation=options["operation"],
             leaving=options["leaving"],
         )
-        findings = check_stages(options["stages"], context)
-        if any(finding.level == FATAL for finding in findings):
-            return OperationPlan(findings).verdict()
-        for finding in findings:
-            self.messages.display(f"Warning: {finding.found}. Next: {finding.next_step}")
-        return {"findings": [finding.as_dict() for finding in findings]}
+        return show_verdict(self.messages, check_stages(options["stages"], context))

@@ -32,6 +32,8 @@
       report_only: "{{ __kube_preflight_report_only | default(false) }}"
       adopting: "{{ __kube_preflight_adopting | default(false) }}"
       converting: "{{ __kube_preflight_converting | default([]) }}"
+      later_stages: "{{ __kube_preflight_later_stages | default(false) }}"
+      new: "{{ __kube_preflight_new | default(none) }}"
       rules:
         min_memory_control_plane: "{{ kube_preflight_min_memory_mib_control_plane }}"
         min_memory_worker: "{{ kube_preflight_min_memory_mib_worker }}"

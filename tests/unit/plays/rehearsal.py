@@ -12,6 +12,7 @@ from __future__ import annotations
 import functools
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -33,6 +34,12 @@ SECONDS = 1800
 # The plans call these in check mode, to find out whether a later stage would be refused.
 DRY_RUNS = ("addon_apply", "encryption_rewrite", "kube_apply", "pod_network_apply", "static_pods")
 GROUPS = {"control_plane": "kube_control_plane", "worker": "kube_node", "lb": "kube_lb", "etcd": "etcd"}
+# What Ansible says about the collection's own plays. The collection's deprecations name the collection instead.
+ANSIBLE_WARNINGS = re.compile(
+    r"Could not match supplied host pattern\S* \S+ \S+|Found variable using reserved name \S+"
+    r"|discovered Python interpreter|will be removed from ansible-core|Encountered \d+ template error"
+    r"|found a duplicate dict key|Found duplicate mapping key \S+|loop variable \S+ is already in use"
+)
 # It stands in for the module on the controller, where a call costs a fraction of one on a host.
 DOUBLE = """
 import json, os, pathlib
@@ -182,7 +189,13 @@ class Rehearsal:
         return {"all": {"vars": every, "hosts": {"localhost": variables("localhost")}, "children": children}}
 
     def play(self, playbook: str, *words: str) -> int:
-        """Run it; the exit code."""
+        """Run it and return the exit code. A run that succeeds must have no warning from Ansible itself."""
+        status = self._run(playbook, *words)
+        warnings = ANSIBLE_WARNINGS.findall(" ".join(self.output.split()))
+        assert status or not warnings, f"Ansible warns: {warnings}"
+        return status
+
+    def _run(self, playbook: str, *words: str) -> int:
         (self.folder / "hosts.yml").write_text(yaml.safe_dump(self.inventory()))
         shutil.rmtree(self.folder / "answers", ignore_errors=True)
         for module, answers in self.answers.items():

@@ -209,7 +209,8 @@ def test_an_unreachable_load_balancer_is_reported_by_the_plan(plays: Rehearsal) 
         plays.answers[module]["lb1"] = {"unreachable": True, "msg": "No route to host"}
     assert plays.play("rolling_restart") != 0
     assert "lb1: it does not respond: No route to host" in plays.output
-    assert "lb2:" not in plays.output.partition("reason(s) to stop")[2].partition("PLAY RECAP")[0]
+    assert "FATAL lb2" not in plays.output
+    assert plays.output.count("lb1: it does not respond") == 1
     assert plays.order() == []
 
 

@@ -35,6 +35,18 @@ def test_the_same_finding_on_many_hosts_is_one_row() -> None:
     shown = " ".join(" ".join(line[column] for line in lines[3:]).split())
     assert shown == "w1, w2, w3, w4, w5, w6, w7, w8 and 992 more (1000)"
     assert len(text.splitlines()) < 12
+    assert lines[0] == "Preflight of 1000 hosts: 1 fatal, 0 warnings"
+
+
+def test_findings_that_differ_only_in_their_host_are_one_line() -> None:
+    findings = [warning(name, "kubelet", f"{name} has no D-Bus", "Start it") for name in ("w1", "w10")]
+    findings += [fatal(name, "etcd", f"{name} is down", f"Replace {name}") for name in ("cp1", "cp2")]
+    assert report.findings_text(findings, 4, None).splitlines() == [
+        "Preflight of 4 hosts: 2 fatal, 1 warnings",
+        "warning w1, w10: <host> has no D-Bus. Next: Start it",
+        "FATAL cp1: cp1 is down. Next: Replace cp1",
+        "FATAL cp2: cp2 is down. Next: Replace cp2",
+    ]
 
 
 @pytest.mark.parametrize("width", [40, 80, 120, 200])
