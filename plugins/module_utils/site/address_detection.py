@@ -191,7 +191,7 @@ class AddressDetection:
             set_address = SetVariable("kube_node_ip", host=name).saying("set its kube_node_ip to the address it had")
             return (
                 f"it cannot be read, and no machine has a record of its address: {reason}",
-                NextStep("Make it reachable", OR, ". If it is lost, ", set_address),
+                NextStep("Make sure that Ansible can run tasks on it", OR, ". If it is lost, ", set_address),
             )
         choices = self._choices[name]
         if choices:

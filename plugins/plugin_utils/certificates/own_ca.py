@@ -175,6 +175,9 @@ def required_names(purpose: str, variables: Mapping[str, Any]) -> list[str]:
     if purpose == "front-proxy":
         return []
     host = [variables.get("inventory_hostname"), addresses.first(variables.get("kube_node_ip") or "")]
+    # kubeadm lists the node's name among the DNS names even if it is an address. No permitted domain contains it.
+    if addresses.is_address(str(host[0])):
+        host[0] = f"{host[0]} as a DNS name"
     if purpose == "etcd":
         return [str(name) for name in ("localhost", "127.0.0.1", "::1", *host) if name]
     service = "kubernetes.default.svc"

@@ -101,6 +101,12 @@ def test_constraints_that_permit_the_cluster_are_accepted() -> None:
     )
 
 
+def test_constraints_on_dns_names_exclude_a_node_that_is_named_after_its_address() -> None:
+    names = [x509.DNSName(name) for name in ("kubernetes", "default", "svc", ".cluster.local", "example.com")]
+    with pytest.raises(InputError, match=r"exclude 192\.0\.2\.21 as a DNS name"):
+        read(**constrained(names, None), inventory_hostname="192.0.2.21")
+
+
 def test_with_local_proxies_the_constraints_must_permit_the_loopback_address() -> None:
     variables = constrained(None, [x509.IPAddress(ipaddress.ip_network("127.0.0.0/8"))])
     with pytest.raises(InputError, match=r"127\.0\.0\.1"):
