@@ -2,7 +2,7 @@
 short_description: Write the inventory of a new cluster
 description: >-
   Reads the machines that you list with C(-i), and writes an inventory for them, with the reason for each value. It keeps the
-  collection's variables that you give with C(-e), except for secrets, and the groups and variables of an inventory file.
+  collection's groups and variables from C(-e) or an inventory file, except for secrets.
 argument_specs:
   init:
     short_description: Options of the init playbook

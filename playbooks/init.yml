@@ -1,4 +1,13 @@
 ---
+# Reads the machines that you list with -i, and writes an inventory for them, with the reason for each value. It keeps the
+# collection's groups and variables from -e or an inventory file, except for secrets.
+# Changes: Nothing on any machine. It writes a new directory, and ansible.cfg in the current directory if no such file is in
+# effect.
+#   --check               Print the proposal, and write nothing
+#   -e init_dir=PATH      The inventory directory to write (cluster)
+#   -e init_network=CIDR  The network of the nodes' addresses (one that all machines share)
+#   -e kube_vip=ADDRESS   An unused address in the machines' subnet, for the API (local proxies instead)
+# A single machine needs a comma after it, or Ansible takes it for the name of a file.
 # `make docs` generates this comment from init.meta.yml.
 
 - name: Init | Read the machines and write the inventory

@@ -100,11 +100,16 @@ def _typed(name: str, value: Any) -> Any:
 
 
 def _relevant(names: Iterable[str]) -> list[str]:
-    """Misspelled names are included, so that preflight reports them."""
-    names = [str(name) for name in names]
-    options, misspelled = role_arguments.all_options(), role_arguments.unknown(names)
+    options = role_arguments.all_options()
+    return [name for name in map(str, names) if name in options or name in OLD_NAMES or CONNECTION.fullmatch(name)]
+
+
+def misspelled_notes(names: Iterable[str]) -> list[str]:
+    """One line for each variable that only looks like one of the collection's."""
+    similar = {name: role_arguments.similar(name) for name in role_arguments.unknown(map(str, names))}
     return [
-        name for name in names if name in options or name in (*OLD_NAMES, *misspelled) or CONNECTION.fullmatch(name)
+        f"Not written, because no role has it: {name}." + (f" Did you mean {meant}?" if meant else "")
+        for name, meant in similar.items()
     ]
 
 

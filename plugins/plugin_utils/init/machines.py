@@ -172,6 +172,7 @@ def choose_roles(machines: Sequence[InspectedMachine], *, serves_vip: bool) -> d
         else:
             others = [name for name in workers if name not in planes]
             roles[WORKERS] = others, "The other machines run the workloads, which then cannot slow down etcd."
+    roles.setdefault(WORKERS, (roles[PLANES][0], "There are no workers, so the control planes run the workloads."))
     if serves_vip and BALANCERS not in roles:
         roles[BALANCERS] = roles[PLANES][0], "The control planes serve kube_vip, so it needs no other machines."
     return {group: roles[group] for group in GROUPS if group in roles}

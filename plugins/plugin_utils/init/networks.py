@@ -45,7 +45,7 @@ POOLS = {
 
 
 @dataclass(frozen=True)
-class NodeNetwork:
+class ChosenNetwork:
     # Each machine's address, by its name in this run.
     addresses: Mapping[str, Candidate]
     reason: str
@@ -87,7 +87,7 @@ def _shared_networks(machines: Sequence[InspectedMachine], own: Mapping[str, Seq
 
 def _best_shared(
     machines: Sequence[InspectedMachine], own: Mapping[str, Sequence[Candidate]], vip: Address | None
-) -> NodeNetwork | None:
+) -> ChosenNetwork | None:
     def merits(network: Network) -> tuple[bool, bool, bool, bool]:
         chosen = _inside(own, network)
         has_ssh = all(chosen[machine.typed].address == _ssh_address(machine) for machine in machines)
@@ -110,11 +110,11 @@ def _best_shared(
     distinct = {tuple(_inside(own, network).values()): str(network) for network in reversed(shared)}
     others = sorted(name for found, name in distinct.items() if found != tuple(chosen.values()))
     if not others:
-        return NodeNetwork(chosen, f"{best} is the only network that all machines are in.")
+        return ChosenNetwork(chosen, f"{best} is the only network that all machines are in.")
     words = ("it contains kube_vip", "it is private", "SSH arrives there")
     why = " and ".join(text for text, applies in zip(words, merits(best)) if applies) or "it comes first"
-    change = f"For {' or '.join(others[:3])}, run init with -e init_network={others[0]}."
-    return NodeNetwork(chosen, f"Of the networks that all machines are in, {best} is used, because {why}. {change}")
+    change = f"The option init_network selects another: {' or '.join(others[:3])}."
+    return ChosenNetwork(chosen, f"Of the networks that all machines are in, {best} is used, because {why}. {change}")
 
 
 def _routed_address(machine: InspectedMachine, own: Sequence[Candidate]) -> Candidate | None:
@@ -131,13 +131,13 @@ def _undecided(missing: Sequence[str], own: Mapping[str, Sequence[Candidate]], p
 
 def choose_network(
     machines: Sequence[InspectedMachine], family: int, vip: Address | None, wanted: Network | None
-) -> NodeNetwork:
+) -> ChosenNetwork:
     every = _own_addresses(machines)
     if wanted:
         chosen = _inside(every, wanted)
         if missing := [name for name in every if name not in chosen]:
             raise _undecided(missing, every, f"A machine has no address in init_network {wanted}")
-        return NodeNetwork(chosen, f"They are in {wanted}, the init_network that you gave.")
+        return ChosenNetwork(chosen, f"They are in {wanted}, the init_network that you gave.")
     own = {name: [one for one in ones if one.network.version == family] for name, ones in every.items()}
     if shared := _best_shared(machines, own, vip):
         return shared
@@ -147,7 +147,7 @@ def choose_network(
     reason = (
         "The machines share no subnet, so each uses the address at which SSH arrives, or that of its default route."
     )
-    return NodeNetwork(routed, reason)
+    return ChosenNetwork(routed, reason)
 
 
 def second_address(machine: InspectedMachine, first: Candidate) -> list[str]:

@@ -17,7 +17,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Mapping
 from dataclasses import asdict
-from typing import Any
+from typing import Any, ClassVar
 
 from ansible import context
 from ansible.errors import AnsibleError
@@ -72,7 +72,7 @@ def login_result(host: str, login: Login, variables: Mapping[str, Any], argument
 
 class Step(PlanAction):
     SIDE_EFFECTS = True
-    SPEC: dict[str, Any] = {}  # noqa: RUF012 - a ClassVar of the base class
+    SPEC: ClassVar[dict[str, Any]] = {}
 
     def plan(self, _options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         host = str(task_vars["inventory_hostname"])

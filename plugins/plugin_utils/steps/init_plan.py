@@ -59,14 +59,14 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_ho
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_request import SPEC, wanted_network
 
 SHOW_FINGERPRINTS = "for key in /etc/ssh/ssh_host_*.pub; do ssh-keygen -lf $key; done"
-# The inventory cannot hold what these options of ansible-playbook ask for.
-PROMPTS = {"ask_pass": "-k", "become_ask_pass": "-K"}
 
 
 def read_machines(task_vars: Mapping[str, Any]) -> tuple[list[InspectedMachine], list[Finding], list[str]]:
     """The machines with facts, why the others have none, and the names of the secret variables."""
     hostvars, groups = task_vars["hostvars"], {name: set(task_vars["groups"].get(name, ())) for name in GROUPS}
-    machines, findings, secrets = [], [], set()
+    machines: list[InspectedMachine] = []
+    findings: list[Finding] = []
+    secrets: set[str] = set()
     for host in map(str, task_vars["ansible_play_hosts_all"]):
         raw = untemplated(hostvars, host)
         access, result = plain(result_of(raw, [INIT_LOGIN])), plain(result_of(raw, [PREFLIGHT_FACTS]))
@@ -112,10 +112,11 @@ def access_notes(proposal: Proposal) -> list[str]:
 
 
 def site_command(directory: str, machines: Sequence[InspectedMachine], arguments: Mapping[str, Any]) -> str:
-    flags = {flag for option, flag in PROMPTS.items() if arguments.get(option)}
-    if not any(machine.login.needs_password for machine in machines) and arguments.get("become_method") == "sudo":
-        flags.discard("-K")
-    return " ".join([str(Playbook("site", inventory=[directory])), *sorted(flags)])
+    """The inventory holds no password, so site must ask too. Only the password prompt of sudo is detected."""
+    asked = arguments.get("become_ask_pass") and arguments.get("become_method") != "sudo"
+    flags = ["-k"] if arguments.get("ask_pass") else []
+    flags += ["-K"] if asked or any(machine.login.needs_password for machine in machines) else []
+    return " ".join([str(Playbook("site", inventory=[directory])), *flags])
 
 
 class Step(PlanAction):
@@ -139,6 +140,7 @@ class Step(PlanAction):
         self.messages.display(f"{text.report(proposal)}\n\n")
         show_findings(self.messages, findings, hosts)
         notes = [*access_notes(proposal), *([text.secrets_note(secrets)] if secrets else [])]
+        notes += given.misspelled_notes(untemplated(task_vars["hostvars"], task_vars["inventory_hostname"]))
         notes += self._write(options["directory"], content, str(task_vars.get("ansible_config_file") or ""))
         lead = "Fix the fatal findings above. Then build" if any(one.level == FATAL for one in findings) else "Build"
         command = site_command(options["directory"], machines, context.CLIARGS)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.known_hosts im
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import SCRIPT, failure_finding, parse_login
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_login import login_result, ssh_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_plan import site_command
+from tests.unit.init_machines import machine
 
 LINE = "[192.0.2.21]:2222 ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
 # The real ssh evaluates the options. Instead of connecting, this saves them and plays the server's part.
@@ -182,3 +185,17 @@ def test_variables_are_kept_unless_they_are_secret() -> None:
 
 def test_a_single_machine_without_a_comma() -> None:
     assert "'-i 192.0.2.21,'" in no_hosts_error(["all"], {"all": []}, sources=["/home/me/192.0.2.21"]).next_step
+
+
+def test_a_misspelled_variable_is_named() -> None:
+    assert given.misspelled_notes(["kube_vip", "kube_verison", "mine"]) == [
+        "Not written, because no role has it: kube_verison. Did you mean kube_version?"
+    ]
+
+
+@pytest.mark.parametrize(("refusal", "flags"), [("", ""), ("sudo: a password is required", " -K")])
+def test_site_asks_for_a_password_only_if_sudo_needs_one(refusal: str, flags: str) -> None:
+    own = machine(21)
+    machines = [replace(own, login=replace(own.login, refusal=refusal))]
+    command = site_command("my cluster", machines, {"become_ask_pass": True, "become_method": "sudo"})
+    assert command == f"ansible-playbook quorum.kubeadm.site -i 'my cluster'{flags}"

@@ -81,6 +81,10 @@ def test_small_machines_become_workers() -> None:
     assert propose(machines).members("kube_control_plane") == ["vm21", "vm22", "vm23"]
 
 
+def test_control_planes_without_workers_run_the_workloads() -> None:
+    assert propose(three(groups=["kube_control_plane"])).members("kube_node") == ["vm21", "vm22", "vm23"]
+
+
 def test_the_names_and_groups_of_an_inventory_file_are_kept() -> None:
     machines = [
         machine(21, typed="Web_1", groups=["kube_node"], variables={"ansible_host": "10.0.0.21"}),
@@ -154,7 +158,7 @@ def test_a_single_machine_uses_the_address_that_the_controller_reaches() -> None
 
 def test_the_other_network_is_named_and_can_be_chosen() -> None:
     machines = three("eth0 10.0.0.N/24", "eth1 10.9.0.N/24")
-    assert "-e init_network=10.9.0.0/24" in propose(machines).values["vm21"]["kube_node_ip"].reason
+    assert "init_network selects another: 10.9.0.0/24." in propose(machines).values["vm21"]["kube_node_ip"].reason
     assert addresses(propose(machines, ipaddress.ip_network("10.9.0.0/16"))) == [f"10.9.0.{n}" for n in THREE]
     with pytest.raises(InputError, match=r"no address in init_network .* 10.0.0.21 \(eth0\), 10.9.0.21 \(eth1\)"):
         propose(machines, ipaddress.ip_network("10.8.0.0/16"))
