@@ -61,6 +61,7 @@ table bridge {table} {{
   }}
 }}
 """
+ISOLATED = "add rule inet {table} forward iifname {bridge} oifname != {bridge} counter reject\n"
 FROM_VM = f"ether saddr & ff:ff:ff:00:00:00 == {VM_MAC_PREFIX}:00:00:00"
 # nft deletes only a table that exists.
 NO_TABLE = "table inet {table}\ndelete table inet {table}\n"
@@ -92,13 +93,14 @@ def ensure(settings: Settings, segment: str = "") -> str:
 
 
 def keep_inside(settings: Settings, names: Collection[str]) -> None:
-    """Keep packets for Services and pods, and all packets of VMs and of a routed lab, in these networks.
+    """Keep packets for Services and pods, and all packets of VMs and of a routed or isolated lab, in these networks.
 
     The rules last until a reboot.
     """
     bridges = ", ".join(one["network_interface"] for one in _networks() if one["name"] in names)
     routed = NO_BRIDGE_TABLE + ROUTED if settings.routed else ""
-    _nft(settings, NO_TABLE + KEEP_INSIDE + routed, f"{{ {bridges} }}")
+    isolated = ISOLATED if settings.isolated else ""
+    _nft(settings, NO_TABLE + KEEP_INSIDE + routed + isolated, f"{{ {bridges} }}")
 
 
 def _nft(settings: Settings, rules: str, bridge: str = "") -> None:

@@ -82,6 +82,8 @@ class Settings:
     family: str = ""
     # Whether the nodes are in two subnets with a router between them, and without a VIP.
     routed: bool = False
+    # Whether the host forwards nothing out of the lab. Unlike `publishing.fence`, this leaves no rules on the nodes.
+    isolated: bool = False
 
     @property
     def cidr(self) -> str:

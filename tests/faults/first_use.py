@@ -67,7 +67,8 @@ kube_host_extra_packages=["{package}"]
 
 def install_tools(lab: FirstUseLab) -> None:
     lab.shell(quick_start.read().install)
-    installed = {row["name"].lower() for row in json.loads(lab.shell("python -m pip list --format json").text)}
+    listing = lab.shell("python -m pip list --format json --disable-pip-version-check").text
+    installed = {row["name"].lower() for row in json.loads(listing)}
     require("ansible-core" in installed, "the environment is not active")
     require(not installed & TEST_TOOLS, f"test tools were installed: {sorted(installed & TEST_TOOLS)}")
 
@@ -199,7 +200,7 @@ def groups(lab: FirstUseLab) -> dict[int, Steps]:
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     # A lab for monitors has the package repository.
-    lab = FirstUseLab(Site(replace(site.settings, monitored=True), MACHINES, site.work), NAME)
+    lab = FirstUseLab(Site(replace(site.settings, monitored=True, isolated=True), MACHINES, site.work), NAME)
     if min(only, default=0) in ON_THREE_MACHINES:
         lab.update_collection()
     return lab.rows(groups(lab), only)
@@ -212,10 +213,11 @@ def section(data: report_rows.Run) -> list[str]:
         "An ordinary user with an empty home directory runs the commands from the pages' text, with DNS names in place "
         "of the example addresses. The machines are Debian containers that refuse root, and host keys are checked. "
         "The machines resolve upstream's names to the lab's mock, trust its CA, and have a local Debian repository. "
-        "nftables rules keep their traffic inside the lab. The tutorial's images are imported into them, and its "
+        "The host forwards none of their traffic out of the lab. The tutorial's images are imported into them, and its "
         "manifests are put into the controller's cache. "
         f"One file, `{OVERRIDES}`, is added to the inventory directory. It sets `kube_source_key_fingerprint` and "
         f"`kube_source_checksums` for the mock, and these variables for containers: {overrides}, and "
-        "`kube_host_swap: keep` if the lab's host has swap."
+        "`kube_host_swap: keep` if the lab's host has swap. `init` runs before that, so it reports the findings that "
+        "these variables resolve."
     )
     return logged_campaign.section("First use, as the README describes it", setup, STEPS, data)

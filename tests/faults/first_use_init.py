@@ -11,7 +11,8 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from lab import network, nodes, publishing
+from lab import network, nodes
+from lab.podman import inside
 from lab.shell import run
 from tests import quick_start
 from tests.e2e.support import Run
@@ -25,6 +26,13 @@ ACCEPT_KEYS = re.compile(r"^\s*((?:mkdir -p .* && )?printf '%s\\n' .* >> \S+)\s*
 # No container has this node's address.
 ABSENT = "w9"
 FOREIGN = "w2"
+JOINED = """
+set -e
+mkdir -p /etc/kubernetes
+printf 'kind: Config\\nclusters:\\n- cluster:\\n    server: https://{server}:6443\\n' >/etc/kubernetes/kubelet.conf
+printf '[Service]\\nExecStart=/usr/bin/kubelet\\n' >/usr/lib/systemd/system/kubelet.service
+systemctl daemon-reload
+"""
 # These overlap the collection's default networks of pods and Services.
 ROUTES = ("10.244.7.0/24", "10.100.0.0/16")
 
@@ -57,8 +65,6 @@ def _complicate_network(lab: FirstUseLab, names: Sequence[str]) -> dict[str, str
     for name in names:
         run(["podman", "network", "connect", network.second(settings), settings.container(name)])
         addresses[name] = lab.site.on(name, "ip", "-4", "-o", "address", "show", "dev", "eth1").split()[3]
-        unfence = f"insert rule inet {publishing.FENCE_TABLE} out oifname eth1 accept"
-        lab.site.on(name, "nft", unfence)
     for route in ROUTES:
         lab.site.on(names[-1], "ip", "route", "add", route, "via", settings.gateway)
     return addresses
@@ -122,13 +128,13 @@ def on_running_cluster(lab: FirstUseLab, names: Sequence[str]) -> str:
         on_foreign_node(lab, FOREIGN)
     finally:
         nodes.remove(lab.site.settings, [FOREIGN])
-    return Passed("the other cluster's node is an imitation: a kubelet and its kubeconfig")
+    return Passed("the other cluster's node is an imitation: a stopped kubelet and its kubeconfig")
 
 
 def on_foreign_node(lab: FirstUseLab, name: str) -> None:
     """The machine has what a join with kubeadm leaves behind."""
     run(["podman", "cp", lab.binaries / "kubelet", f"{lab.site.settings.container(name)}:/usr/bin/kubelet"])
-    lab.site.on(name, "sh", "-c", "mkdir -p /etc/kubernetes && echo 'kind: Config' >/etc/kubernetes/kubelet.conf")
+    inside(lab.site.settings, name, JOINED.format(server=lab.address(ABSENT)))
     lab.accept_host_keys([name])
     command = f"{quick_start.read([lab.dns_name(name)]).init} -e init_dir=another"
     refused(lab, command, "quorum.kubeadm.adopt", directory="another")

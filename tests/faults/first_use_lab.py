@@ -113,12 +113,12 @@ class FirstUseLab(LoggedCampaign):
         self.shell(f"mkdir -p ~/checkout && cd ~/checkout && tar -xf ~/{SOURCES}")
 
     def update_collection(self) -> None:
-        """A resumed step must run the current code. It replaces the files in the user's current directory."""
+        """A resumed step must run the current code. The inventory and the environment stay."""
         if self.controller.path(f"{HOME}/{SOURCES}").exists():
             self.deliver_checkout()
         else:
             self.deliver_archive()
-            self.shell(f"test -f MANIFEST.json && tar -xzf ~/{ARCHIVE}")
+            self.shell(f'cd "$(dirname ~/*/MANIFEST.json)" && tar -xzf ~/{ARCHIVE}')
 
     def replace_machines(self, names: Sequence[str]) -> None:
         """Fresh machines have new host keys, which the user has not accepted."""
@@ -132,7 +132,6 @@ class FirstUseLab(LoggedCampaign):
         authorize = f"echo {shlex.quote(self.controller.public_key)} >~{USER}/.ssh/authorized_keys"
         parallel(lambda name: inside(settings, name, PREPARE + authorize), names)
         publishing.make_known(self.upstream, names)
-        publishing.fence(settings, names)
         for name in names:
             self.controller.resolve(self.dns_name(name), self.address(name))
 
