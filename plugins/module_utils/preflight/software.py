@@ -13,6 +13,7 @@ from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable, Shell
 from ..host.software_origin import RUNTIME_PACKAGES
 from ..releases.download_sources import PACKAGES, files_of
+from ..releases.versions import RELEASES
 from ..reset.owned import UNIT_FILES
 from ..site.facts import NodeInfo
 from ..site.foreign_vip import TAKE_OVER, foreign_balancers
@@ -68,7 +69,7 @@ def mirrors_without_tls(context: PreflightContext) -> Iterator[Finding]:
 
 def checksums(context: PreflightContext) -> Iterator[Finding]:
     source, version = context.inputs.source, context.inputs.version
-    if source.kind == "bundle" or version is None:
+    if source.kind == "bundle" or version is None or version.series not in RELEASES:
         return
     machines = {(MACHINES.get(node.arch, ""), node.os_family) for _host, node in context.kubernetes_hosts()}
     for arch in sorted({arch for arch, _family in machines} - {""}):

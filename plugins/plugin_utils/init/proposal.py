@@ -181,10 +181,7 @@ def _host_settings(machine: InspectedMachine, families: Sequence[int]) -> Iterat
 
 
 def open_firewalls(proposal: Proposal, blocking: Sequence[str]) -> None:
-    """blocking: the hosts whose firewall preflight objects to."""
-    if not blocking:
-        proposal.choose("kube_host_firewall", "check", "No firewall on the machines blocks the cluster's traffic.")
-        return
+    """blocking: the hosts whose firewall blocks traffic that site can allow."""
     reason = f"The firewall of {host_list(blocking)} blocks the cluster's traffic. site opens only the ports it needs."
     proposal.choose("kube_host_firewall", "manage", reason)
     servers = (proposal.machines[host] for host in proposal.members(BALANCERS) or proposal.members(PLANES))

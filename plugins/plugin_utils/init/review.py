@@ -12,9 +12,12 @@ from typing import Any
 from ansible.module_utils.common.yaml import yaml_load
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable, alternatives_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.causes import invalid_variable, one_per_mistake
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import find
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER, GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, open_firewalls
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.corrections import with_correction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import ROLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import read_host
 
@@ -61,7 +64,14 @@ def preflight(
         "groups": groups,
         "hosts": hosts,
     }
-    return find(inputs, {host: results[host]["node"] for host in hosts})
+    findings = find(inputs, {host: results[host]["node"] for host in hosts})
+    addresses = {host: str(variables[host]["ansible_host"]) for host in hosts}
+    return [
+        with_correction(finding, name, variables.get(finding.host, settings).get(name))
+        if (name := invalid_variable(finding))
+        else finding
+        for finding in one_per_mistake(findings, addresses=addresses, defaults=(), ignored=())
+    ]
 
 
 def _findings(proposal: Proposal) -> list[Finding]:
@@ -72,12 +82,21 @@ def _findings(proposal: Proposal) -> list[Finding]:
     )
 
 
+def _can_be_opened(finding: Finding) -> bool:
+    """site cannot help with rules that preflight does not understand, or that no service loads at boot."""
+    actions = [action for actions in alternatives_of(finding.next_step) for action in actions]
+    return SetVariable("kube_host_firewall", "manage") in actions or "blocks this controller" in finding.found
+
+
 def review(proposal: Proposal) -> list[Finding]:
     """Add the firewall's settings to the proposal, and return what site would then find."""
     findings = _findings(proposal)
-    blocking = list(dict.fromkeys(finding.host for finding in findings if finding.check == "firewall"))
-    open_firewalls(proposal, blocking)
-    findings = _findings(proposal) if blocking else findings
+    objections = [finding for finding in findings if finding.check == "firewall"]
+    if blocking := list(dict.fromkeys(finding.host for finding in objections if _can_be_opened(finding))):
+        open_firewalls(proposal, blocking)
+        findings = _findings(proposal)
+    elif not objections:
+        proposal.choose("kube_host_firewall", "check", "No firewall on the machines blocks the cluster's traffic.")
     # Preflight reports the overlaps with the machines' own networks.
     routes = [] if any(finding.check == "overlap" for finding in findings) else proposal.findings
     # The proposal explains what happens to swap.

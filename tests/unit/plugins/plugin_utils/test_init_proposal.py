@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.compatibilit
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import INPUT, Chain, Rule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.software_origin import KUBELET_UNIT
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import review, text
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.files import write_inventory
@@ -215,7 +216,7 @@ def test_preflight_finds_nothing_in_the_written_inventory(count: int, vip: str, 
     [
         ({"kube_vip": "10.7.0.100"}, {}, "not in any of its subnets"),
         ({"kube_vip": "10.0.0.22"}, {}, "is the VIP"),
-        ({"kube_vip": "10.0.0.100/24"}, {}, "kube_vip is"),
+        ({"kube_version": "1.20.0"}, {}, "not supported"),
         ({"kube_vip": "10.0.0.9"}, {"arp": {"address": "10.0.0.9", "answered": True, "mac": "02:aa"}}, "using the VIP"),
         ({"kube_version": "1.32.9"}, {}, "only for existing clusters"),
         ({"kube_pod_cidr": "10.0.0.0/16"}, {}, "overlaps"),
@@ -246,6 +247,26 @@ def test_a_closed_firewall_is_managed_and_admits_the_controller(program: str) ->
     assert others(review.review(proposal)) == []
     assert proposal.cluster["kube_host_firewall"] == "manage"
     assert proposal.cluster["kube_host_firewall_clients"] == ["198.51.100.9"]
+
+
+@pytest.mark.parametrize(
+    "chain",
+    [
+        pytest.param(
+            Chain("nftables", "inet own input", INPUT, False, (Rule(True, unsure=True),)), id="not understood"
+        ),
+        pytest.param(Chain("iptables", "INPUT", INPUT, False, lasting=False), id="not loaded at boot"),
+    ],
+)
+def test_a_firewall_that_site_cannot_open_is_left_to_the_user(chain: Chain) -> None:
+    proposal = propose(three(firewall={"chains": [chain.as_dict()], "client": ""}))
+    assert {finding.check for finding in others(review.review(proposal))} == {"firewall"}
+    assert "kube_host_firewall" not in proposal.cluster
+
+
+def test_a_vip_with_a_prefix_gives_one_finding_with_the_correction() -> None:
+    (finding,) = others(review.review(propose(three(variables={"kube_vip": "10.0.0.100/24"}))))
+    assert "10.0.0.100" in finding.next_step
 
 
 def test_swap_and_the_ssh_port_are_set_where_they_apply(tmp_path: Path) -> None:
