@@ -31,7 +31,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     Playbook,
     Shell,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import aligned, host_list, share_texts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import aligned, host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES
@@ -124,7 +124,7 @@ class Step(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         machines, findings, secrets = read_machines(task_vars)
-        findings = share_texts([*findings, *listed_twice(machines), *existing_clusters(machines)], {})
+        findings += (*listed_twice(machines), *existing_clusters(machines))
         hosts = len(task_vars["ansible_play_hosts_all"])
         if keys := unknown_keys(task_vars):
             raise self._key_refusal(keys, findings, hosts)
