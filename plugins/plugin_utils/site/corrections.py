@@ -62,8 +62,8 @@ def _proposals(name: str, value: str) -> Iterator[tuple[str, str]]:
         if "/" in text and name.endswith("_cidr"):
             yield str(ipaddress.ip_network(text, strict=False)), "Write the network's first address"
     option = role_arguments.all_options()[name]
-    choices = ("true", "false") if option["type"] == "bool" else map(str, option.get("choices", ()))
-    for choice in difflib.get_close_matches(text.lower(), list(choices), 1, 0.7):
+    choices = ["true", "false"] if option["type"] == "bool" else [str(one) for one in option.get("choices", ())]
+    for choice in difflib.get_close_matches(text.lower(), choices, 1, 0.7):
         yield choice, "Correct the spelling"
 
 

@@ -234,6 +234,11 @@ def test_a_login_that_fails_on_every_host_is_one_finding(run: Run) -> None:
     assert line.startswith("FATAL cp1, cp2, cp3, lb1, lb2, w1, w2: cannot read its facts: Missing sudo password")
 
 
+def test_a_playbook_without_preflight_also_names_the_mistake(run: Run) -> None:
+    assert run.step("cluster_layout", {"vip": "10.0.0.100/24", "playbook": "upgrade"}, {"groups": {}})["failed"]
+    assert run.printed == ["FATAL cluster: kube_vip is '10.0.0.100/24'. Next: Remove /24: set kube_vip to 10.0.0.100"]
+
+
 def test_a_secret_is_never_proposed(run: Run) -> None:
     run.path.write_text(INVENTORY + "kube_source_proxy=http://me:hunter2@proxy:3128 # office\n")
     (line,) = run.findings()

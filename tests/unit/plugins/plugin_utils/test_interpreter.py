@@ -39,6 +39,8 @@ def test_a_run_without_a_configuration_has_no_warning(tmp_path: Path) -> None:
     (tmp_path / "ansible.cfg").write_text("")
     environment = {
         **os.environ,
+        # Discovery must not find a shim of pyenv that has no Python behind it.
+        "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.defpath}",
         "ANSIBLE_COLLECTIONS_PATH": str(COLLECTIONS),
         "ANSIBLE_CONFIG": str(tmp_path / "ansible.cfg"),
     }
