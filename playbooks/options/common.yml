@@ -1,7 +1,7 @@
 ---
 title: Common options
 description: >-
-  Each of these means the same in every playbook that lists it. Their names are so general that an inventory may use them for
+  Several playbooks accept these. Their names are so general that an inventory may use them for
   something else, so they are not read from it.
 options:
   nodes:
