@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from ..common.addresses import LOCAL_HOSTS, LOOPBACKS
+from ..common.addresses import LOCAL_HOSTS
 from ..common.urls import split_endpoint
 from ..host.kubernetes import yaml_scalar
 from ..host.manifest_flags import flag
+from ..load_balancer import local_proxy
 from ..site.running_settings import API
 from . import kubespray
 from .survey import MANAGED, Survey
@@ -38,7 +39,7 @@ def describe_proxy(files: Mapping[str, Any]) -> dict[str, Any]:
         **own,
         "port": _local_port(server),
         "listens_locally": flag(plane["running"][API], "bind-address") in WILDCARDS,
-        "has_local_name": LOOPBACKS[0] in plane["certificate_names"],
+        "has_local_name": local_proxy.ADDRESS in plane["certificate_names"],
     }
 
 

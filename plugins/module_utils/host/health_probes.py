@@ -9,7 +9,6 @@ import glob
 import json
 import os
 import re
-import socket
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +20,8 @@ from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
 from ..common.paths import HAPROXY_SOCKET, STATIC_PODS
 from ..common.units import EVICTION_GUARD_STATUS
+from ..errors import UnreachableError
+from ..load_balancer.haproxy_socket import AdminSocket
 from .component_health import HEALTH_ENDPOINTS, LOG_PATTERN, health_url
 from .daemons import read_daemons
 from .facts import actual_path, read_disk
@@ -82,14 +83,10 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def read_proxy_servers(host: Host) -> str:
-    """The local proxy's list of API servers, or "". AdminSocket would add its package to every call of node_info."""
+    """The local proxy's list of API servers, or ""."""
     try:
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(PROBE_SECONDS)
-            connection.connect(host.real(HAPROXY_SOCKET))
-            connection.sendall(b"show servers state kube_api\n")
-            return b"".join(iter(lambda: connection.recv(LOG_BYTES), b"")).decode("utf-8", "replace")
-    except OSError:
+        return AdminSocket(host.real(HAPROXY_SOCKET), PROBE_SECONDS)("show servers state kube_api")
+    except UnreachableError:
         return ""
 
 

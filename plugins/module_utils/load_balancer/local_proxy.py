@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
-ADDRESS = "127.0.0.1"
+from ..common.addresses import LOOPBACKS
+
+ADDRESS = LOOPBACKS[0]
 # The default of kube_local_proxy_port.
 PORT = 7445
 # How many health checks each API server gets per second, at most, from all proxies together.
