@@ -18,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER, HOST
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.spellings import converters
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.value_checks import COMMENT
 
 READERS: dict[str, read.Reader] = {
@@ -58,6 +59,9 @@ def _proposals(name: str, value: str) -> Iterator[tuple[str, str]]:
         yield text, COMMENT_ADVICE if comment else "Remove the white space"
     yield from _shortened(text)
     yield text.lower(), "Use lower case"
+    # The playbooks cannot convert a value from -e or from a host_vars file.
+    usual = converters().get(name, str)(text)
+    yield str(usual).lower() if isinstance(usual, bool) else str(usual), "Use the usual spelling"
     with suppress(ValueError):
         if "/" in text and name.endswith("_cidr"):
             yield str(ipaddress.ip_network(text, strict=False)), "Write the network's first address"

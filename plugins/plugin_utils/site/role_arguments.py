@@ -121,6 +121,8 @@ def _errors(name: str, text: str) -> str:
     # Ansible's `bool` filter would treat this as false.
     if option["type"] == "bool" and isinstance(value, str) and value != value.strip():
         return f"{value!r} has white space around it"
+    if option["type"] == "bool" and str(value).lower() in ("y", "t"):
+        return f"Ansible would read {value!r} as false"
     # Ansible would convert it to the string "None".
     if option["type"] in ("str", "path") and value is None and option.get("default"):
         return f"it is empty. Without it the value is {option['default']}"

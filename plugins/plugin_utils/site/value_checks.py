@@ -85,6 +85,10 @@ def _packages(value: Any) -> str:
     return ""
 
 
+def _endpoint(value: Any) -> str:
+    return "it is not a name with an optional port, like api.example.com:6443" if "/" in str(value) else ""
+
+
 def _guard_limit(value: Any) -> str:
     """0 could be taken for "no limit", but would leave a guard that protects nothing."""
     if float(value) >= 60:
@@ -124,6 +128,7 @@ CHECKS: dict[str, Callable[[Any], str]] = {
     "containerd_registry_mirrors": _parsed_by(parse_registries),
     "etcd_extra_env": _environment,
     **{lifetime.variable: lifetime.problem for lifetime in (CA, LEAF)},
+    "kube_control_plane_endpoint": _endpoint,
     "kube_control_plane_etcd_external": _unknown_keys(EXTERNAL_ETCD_KEYS),
     "kube_control_plane_eviction_guard_seconds": _guard_limit,
     "kube_control_plane_host_files": _files(check_modes),

@@ -25,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.action.step import ActionModule
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.variable_places import VariablePlaces
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import cluster_layout
 from tests.consistency.repo import ROOT, load
 from tests.unit.preflight_world import ADDRESSES, blank_node
 
@@ -206,6 +207,26 @@ def test_one_mistake_gives_one_finding(run: Run, text: str, mistake: str, says: 
     assert named <= set(re.findall(r"(\w+)=", text)), lines[0]
     number = text[: text.index(mistake) + len(mistake)].count("\n") + 1
     assert re.search(rf"See .*hosts.ini:{number}\b", lines[0]), lines[0]
+
+
+@pytest.mark.parametrize(
+    ("name", "written", "usual"),
+    [
+        ("kube_cni", "Calico", "calico"),
+        ("etcd_backup_enabled", "y", "true"),
+        ("kube_local_proxy", "n", "false"),
+        ("etcd_backup_interval_hours", "daily", "24"),
+        ("kube_control_plane_endpoint", "https://api.example.com:6443/", "api.example.com:6443"),
+    ],
+)
+def test_a_spelling_that_cannot_be_converted_gets_its_correction(
+    run: Run, monkeypatch: pytest.MonkeyPatch, name: str, written: str, usual: str
+) -> None:
+    """add_host overrides neither extra variables nor host_vars files."""
+    monkeypatch.setattr(cluster_layout, "respelled", lambda *_arguments: {})
+    run.path.write_text(f"{INVENTORY}{name}={written}\n")
+    (line,) = run.findings()
+    assert f"set {name} to {usual}. See" in line
 
 
 def test_the_inventory_without_a_mistake_has_no_finding(run: Run) -> None:
