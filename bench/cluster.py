@@ -30,7 +30,7 @@ from tests.lanes import KUBE_VERSION
 
 WORK = CHECKOUT / ".build" / "bench"
 TIMEOUT = 3600
-ERROR_LINE = re.compile(r"fatal: |\[ERROR\]|error: |\S+ failed on ")
+ERROR_LINE = re.compile(r"FATAL |fatal: |\[ERROR\]|error: |\S+ failed on ")
 KINDS = {"lb": "lb", "cp": "control_plane", "w": "worker", "etcd": "etcd"}
 WATCHED = (
     "containerd", "kubelet", "haproxy", "keepalived", "etcd", "kube-apiserver", "kube-controller-manager",

@@ -123,4 +123,4 @@ def test_denied_test_pods_are_a_warning_for_verify_and_stop_a_change_of_the_pod_
 def test_a_working_control_plane_is_not_wiped_if_it_could_not_join_again(site: Site) -> None:
     """Too little memory stops only a machine that is about to join."""
     options = "nodes=cp3 replace_anew=true kube_preflight_min_memory_mib_control_plane=99999999"
-    assert_refused(site, "nothing was changed. cp3:", "playbooks/replace_node.yml", "-e", options)
+    assert_refused(site, "FATAL cp3:", "playbooks/replace_node.yml", "-e", options)

@@ -20,7 +20,7 @@ Results:
     recorders: The hosts to ask for their records. Empty if every address is certain.
     unread: The hosts outside the play that have no address yet, and have not been tried.
     host_variables: For `add_host`, each host's name and `kube_node_ip`. Empty unless `final` is set.
-    findings: One for each host without an address, if `final` is set.
+    findings: One for each host whose address is needed and unknown, if `final` is set.
 """
 
 from __future__ import annotations
@@ -32,10 +32,9 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import WARNING
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_detection import (
     AddressDetection,
     AddressFacts,
@@ -43,6 +42,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_detect
     ip_families,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_verdict
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -113,4 +113,5 @@ class Step(PlanAction):
         if unknown := [finding.host for finding in findings if finding.level == WARNING]:
             self.messages.warning(f"The address of {host_list(unknown)} is unknown. This playbook does not need it.")
         variables = [{"name": name, "kube_node_ip": address} for name, address in detection.addresses.items()]
-        return {"host_variables": variables, **OperationPlan(findings).verdict()}
+        refusals = [finding for finding in findings if finding.level == FATAL]
+        return {"host_variables": variables, **show_verdict(self.messages, refusals)}
